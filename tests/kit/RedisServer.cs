@@ -17,9 +17,10 @@ public sealed class RedisServer : IDisposable
     private readonly List<RedisConnection> _connections = [];
 
     /// <summary>Starts the server and connects to it.</summary>
-    public RedisServer()
+    /// <param name="program">Which one; that on the path is taken for Redis 7.0.</param>
+    public RedisServer(string program = "redis-server")
     {
-        var start = new ProcessStartInfo("redis-server")
+        var start = new ProcessStartInfo(program)
         {
             RedirectStandardOutput = true,
             ArgumentList =
