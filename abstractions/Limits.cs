@@ -71,6 +71,19 @@ public static class Limits
     /// <summary>Origins in one vector: all that are known, and the node's own, which nobody refuses it.</summary>
     public const int VectorEntriesMax = 2 * OriginsMax;
 
+    /// <summary>Slots that ARGETRANGE answers, as in Redis.</summary>
+    public const int ArrayRangeSlotsMax = 1_000_000;
+
+    /// <summary>Predicates of one ARGREP, as in Redis.</summary>
+    public const int PredicatesMax = 250;
+
+    /// <summary>Bytes of a regular expression, as in Redis.</summary>
+    public const int ExpressionBytesMax = 2048;
+
+    /// <summary>States that the repetitions of a regular expression come to when they are written out. Each may take a
+    /// step for every byte that is searched.</summary>
+    public const int RepeatedStatesMax = 16 * 1024;
+
     /// <summary>Scripts kept for EVALSHA that only EVAL has brought, as in Redis 7.4; beyond, the least used make room.
     /// </summary>
     public const int EvalScriptsMax = 500;

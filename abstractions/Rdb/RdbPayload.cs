@@ -10,8 +10,8 @@ namespace Marekvs.Abstractions.Rdb;
 /// </summary>
 public static class RdbPayload
 {
-    /// <summary>The newest version that is read: Redis 7.4's.</summary>
-    private const ushort VersionMax = 12;
+    /// <summary>The newest version that is read: Redis 8.8's.</summary>
+    private const ushort VersionMax = 14;
 
     private const int FooterBytes = sizeof(ushort) + sizeof(ulong);
 

@@ -69,4 +69,7 @@ public static class RdbValueType
 
     /// <summary>A stream whose consumers say when they were last active; Redis from 7.2 on.</summary>
     public const byte Stream3 = 21;
+
+    /// <summary>An array: its cursor, and elements with their indexes; Redis from 8.8 on.</summary>
+    public const byte Array = 28;
 }

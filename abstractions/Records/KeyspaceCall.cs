@@ -396,6 +396,9 @@ public enum KeyspaceEvents
     /// <summary>n: a key came into being.</summary>
     New = 1 << 13,
 
-    /// <summary>A: every class that stands for commands, expiry and eviction; not m and n, as in Redis.</summary>
+    /// <summary>Every class of Redis 7 that stands for commands, expiry and eviction; not m and n.</summary>
     All = Generic | String | List | Set | Hash | SortedSet | Expired | Evicted | Stream | Module,
+
+    /// <summary>a: array commands. A stands for this class and <see cref="All"/>.</summary>
+    Array = 1 << 14,
 }

@@ -6,6 +6,8 @@ namespace Marekvs.Host.Settings;
 /// <summary>The letters of <c>notify-keyspace-events</c>.</summary>
 internal static class EventLetters
 {
+    private const KeyspaceEvents OfLetterA = KeyspaceEvents.All | KeyspaceEvents.Array;
+
     // In the order Redis shows them.
     private static readonly (char Letter, KeyspaceEvents Event)[] Letters =
     [
@@ -19,6 +21,7 @@ internal static class EventLetters
         ('e', KeyspaceEvents.Evicted),
         ('t', KeyspaceEvents.Stream),
         ('d', KeyspaceEvents.Module),
+        ('a', KeyspaceEvents.Array),
         ('K', KeyspaceEvents.Keyspace),
         ('E', KeyspaceEvents.Keyevent),
         ('m', KeyspaceEvents.KeyMiss),
@@ -27,7 +30,7 @@ internal static class EventLetters
 
     /// <summary>The letters as a setting.</summary>
     public static SettingShape<KeyspaceEvents> Shape { get; } = new(
-        "letters of \"Ag$lshzxeKEtmdn\"", JsonForm.Text, TryParse);
+        "letters of \"Ag$lshzxeKEtmdna\"", JsonForm.Text, TryParse);
 
     public static bool TryParse(string text, out KeyspaceEvents events)
     {
@@ -35,7 +38,7 @@ internal static class EventLetters
         foreach (char letter in text)
         {
             KeyspaceEvents found = letter == 'A'
-                ? KeyspaceEvents.All
+                ? OfLetterA
                 : Letters.FirstOrDefault(l => l.Letter == letter).Event;
             if (found == KeyspaceEvents.None)
             {
@@ -52,10 +55,10 @@ internal static class EventLetters
     public static string Format(KeyspaceEvents events)
     {
         var text = new StringBuilder();
-        if ((events & KeyspaceEvents.All) == KeyspaceEvents.All)
+        if ((events & OfLetterA) == OfLetterA)
         {
             text.Append('A');
-            events &= ~KeyspaceEvents.All;
+            events &= ~OfLetterA;
         }
 
         foreach ((char letter, KeyspaceEvents one) in Letters)

@@ -168,7 +168,8 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             Cluster = Cluster,
         };
         var keyspace = Keyspace.Open(options, _store, Modules.Types, Time, new Random(1), NullLogger.Instance);
-        keyspace.EnabledEvents = KeyspaceEvents.All | KeyspaceEvents.Keyevent | KeyspaceEvents.Keyspace;
+        keyspace.EnabledEvents =
+            KeyspaceEvents.All | KeyspaceEvents.Array | KeyspaceEvents.Keyevent | KeyspaceEvents.Keyspace;
         return keyspace;
     }
 
@@ -193,6 +194,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
         KeyspaceEvents.Expired => 'x',
         KeyspaceEvents.Evicted => 'e',
         KeyspaceEvents.Stream => 't',
+        KeyspaceEvents.Array => 'a',
         KeyspaceEvents.KeyMiss => 'm',
         KeyspaceEvents.Module => 'd',
         KeyspaceEvents.New => 'n',

@@ -127,7 +127,7 @@ public sealed class ServerCommandTests
         "-ERR CONFIG SET failed (possibly related to argument 'protected-mode') - argument must be 'yes' or 'no'")]
     [DataRow("CONFIG SET notify-keyspace-events q",
         "-ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - " +
-        "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.")]
+        "Invalid event class character. Use 'Ag$lshzxeKEtmdna'.")]
     [DataRow("CONFIG SET client-output-buffer-limit \"foo 1 2 3\"",
         "-ERR CONFIG SET failed (possibly related to argument 'client-output-buffer-limit') - " +
         "Invalid client class specified in buffer limit configuration.")]
@@ -139,7 +139,7 @@ public sealed class ServerCommandTests
 
     [TestMethod]
     [DataRow("notify-keyspace-events", "KEA", "AKE")]
-    [DataRow("notify-keyspace-events", "Kg$lshzxetd", "AK")]
+    [DataRow("notify-keyspace-events", "Kg$lshzxetda", "AK")]
     [DataRow("notify-keyspace-events", "", "")]
     [DataRow("proto-max-bulk-len", "1mb", "1048576")]
     [DataRow("maxmemory", "100mb", "104857600")]

@@ -94,9 +94,9 @@ public sealed class RestoreTests : CommandTests
     public void Restore_OtherVersion_IsReadUpToTheNewestKnown()
     {
         byte[] payload = Encoding.Latin1.GetBytes(Sealed([0, 1, (byte)'v']));
-        payload[3] = 12;
+        payload[3] = 14;
         Assert.AreEqual(Resp.Ok, Restore("a", "0", Checked(payload)));
-        payload[3] = 13;
+        payload[3] = 15;
         Assert.AreEqual(
             Resp.Error("ERR DUMP payload version or checksum are wrong"), Restore("b", "0", Checked(payload)));
     }
