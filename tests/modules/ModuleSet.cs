@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Scripts;
+using Marekvs.Modules.Arrays;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
 using Marekvs.Modules.Keys;
@@ -33,6 +34,7 @@ internal static class ModuleSet
             new ListsModule(),
             new ZsetsModule(),
             new StreamsModule(),
+            new ArraysModule(),
             new PubSubModule(new MessageHub()),
             nested,
             new ScriptingModule(

@@ -1,6 +1,7 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Scripts;
+using Marekvs.Modules.Arrays;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
 using Marekvs.Modules.Keys;
@@ -34,7 +35,7 @@ internal static class SimulatedModules
             NullLogger<ScriptingModule>.Instance);
         var table = new ModuleTable(
             new StringsModule(), new KeysModule(), new SetsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
-            new StreamsModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting);
+            new StreamsModule(), new ArraysModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting);
         ((MemorySharedMap)maps.Open("functions")).ReplaceElsewhere(new Dictionary<byte[], byte[]>(BytesComparer.Instance)
         {
             [Encoding.ASCII.GetBytes(Library)] = Encoding.ASCII.GetBytes(

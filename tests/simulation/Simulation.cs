@@ -101,7 +101,7 @@ internal sealed class Simulation : IDisposable
     /// <summary>In half of the seeds everything happens to a few keys.</summary>
     private IReadOnlyList<Family> ChooseFamilies()
     {
-        IReadOnlyList<Family> all = Workload.All();
+        IReadOnlyList<Family> all = _options.Families();
         return _random.Next(2) == 0 ? all : [.. _random.GetItems([.. all], _random.Next(1, 4)).Distinct()];
     }
 

@@ -1,6 +1,7 @@
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Reads;
+using Marekvs.Simulation.Tests.Workloads;
 using Marekvs.Storage.Engine.Causality;
 
 namespace Marekvs.Simulation.Tests;
@@ -73,6 +74,9 @@ internal sealed record SimulationOptions
 
     /// <summary>Few keys, which are often deleted.</summary>
     public bool IsNarrow { get; init; }
+
+    /// <summary>Makes the families of which a seed takes all, or a few.</summary>
+    public Func<IReadOnlyList<Family>> Families { get; init; } = Workload.All;
 
     /// <summary>Clients send scripts.</summary>
     public bool HasScripts { get; init; }

@@ -18,6 +18,7 @@ public sealed class SimulationTests
     private const string ScriptSeeds = "200";
     private const int FailuresMax = 20;
     private const int SlowestShown = 8;
+    private const int FamilySeeds = 10;
     private const int StreamSeeds = 50;
     private const int UsualSeeds = 100;
 
@@ -26,6 +27,7 @@ public sealed class SimulationTests
     {
         [""] = SimulationOptions.From,
         ["usual"] = SimulationOptions.AtUsualPace,
+        ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["streams"] = SimulationOptions.StreamsAlone,
         ["alone"] = SimulationOptions.StartingAlone,
         ["scripts"] = SimulationOptions.WithScripts,
@@ -38,6 +40,9 @@ public sealed class SimulationTests
     [TestMethod]
     public void Cluster_AtThePaceOfRealNodes_IsTheSameWithinTwoSeconds() =>
         RunMany((1, UsualSeeds), "usual");
+
+    [TestMethod]
+    public void Arrays_ManySeeds_BecomeTheSameAndLoseNothing() => RunMany((1, FamilySeeds), "arrays");
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");

@@ -10,5 +10,5 @@ internal static class AclNode
 
     /// <summary>Every module of ours there is.</summary>
     public static string[] Modules { get; } =
-        ["hashes", "hyperloglog", "keys", "lists", "pubsub", "scripting", "sets", "streams", "strings", "zsets"];
+        ["arrays", "hashes", "hyperloglog", "keys", "lists", "pubsub", "scripting", "sets", "streams", "strings", "zsets"];
 }

@@ -130,7 +130,6 @@ public sealed partial class AclSetUserTests
     [DataRow("ACL DELUSER nosuch")]
     [DataRow("ACL WHOAMI")]
     [DataRow("ACL USERS")]
-    [DataRow("ACL CAT")]
     [DataRow("ACL CAT nosuch")]
     [DataRow("ACL CAT a b")]
     [DataRow("ACL GENPASS 0")]
@@ -155,6 +154,15 @@ public sealed partial class AclSetUserTests
     public void Acl_AnySubcommand_AnswersAsRedis(string command)
     {
         Assert.AreEqual(_theirs.Run(command), _ours.Run(command));
+    }
+
+    [TestMethod]
+    public void AclCat_Alone_HasArraysBesidesTheCategoriesOfRedis7()
+    {
+        string expected = _theirs.Run("ACL CAT")
+            .Replace("*21", "*22", StringComparison.Ordinal)
+            .Replace("string\r\n", "string\r\n$5\r\narray\r\n", StringComparison.Ordinal);
+        Assert.AreEqual(expected, _ours.Run("ACL CAT"));
     }
 
     /// <summary>Since Redis 7.2; earlier versions guessed rules from what is allowed.</summary>

@@ -196,7 +196,31 @@ public sealed class ScenarioTests
         },
     ];
 
-    private static readonly Scenario[] All = [.. Strings, .. Collections, .. Lists, .. Streams];
+    private static readonly Scenario[] Arrays =
+    [
+        new("writes to different slots all stay, and of one slot the later")
+        {
+            A = ["ARMSET a 0 a 3 a"], B = ["ARMSET a 1 b 3 b"], C = ["ARSET a 2 c"],
+            After = [("ARGETRANGE a 0 3", "a b c b"), ("ARCOUNT a", "4")],
+        },
+        new("an emptied range keeps what was written into it unseen")
+        {
+            Before = ["ARSET a 0 p q r"], A = ["ARDELRANGE a 0 9"], B = ["ARMSET a 1 x 5 y"],
+            After = [("ARSCAN a 0 9", "1 x 5 y")],
+        },
+        new("inserts on both sides meet in the same slots")
+        {
+            Before = ["ARINSERT a p"], A = ["ARINSERT a x y"], B = ["ARINSERT a z"],
+            After = [("ARGETRANGE a 0 2", "p z y"), ("ARNEXT a", "2")],
+        },
+        new("an array that both sides emptied by halves keeps its cursor")
+        {
+            Before = ["ARINSERT a p q"], A = ["ARDEL a 0"], B = ["ARDEL a 1"],
+            After = [("EXISTS a", "1"), ("ARLEN a", "0"), ("ARLASTITEMS a 5", ""), ("ARNEXT a", "2")],
+        },
+    ];
+
+    private static readonly Scenario[] All = [.. Strings, .. Collections, .. Lists, .. Arrays, .. Streams];
 
     public static IEnumerable<object[]> Plays =>
         from scenario in All

@@ -80,6 +80,22 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         new MixedFamily("log", "XADD K * f U", "XTRIM K MAXLEN 3", "XADD K MAXLEN 4 * f U", "XADD K * g U", "DEL K"),
     ];
 
+    /// <summary>Arrays, written by index and at their cursors.</summary>
+    public static IReadOnlyList<Family> Arrays() =>
+    [
+        new ElementFamily("array")
+        {
+            Add = static (client, key) => ["ARSET", key, client.Unique, "e" + client.Unique],
+            Remove = static (key, index) => ["ARDEL", key, index],
+            List = static key => ["ARSCAN", key, "0", "1000000000"],
+            Read = static listing => listing.Parts.Select(pair => (pair.Parts[1].Text!, $"{pair.Parts[0].Number}")),
+            Count = "ARCOUNT",
+        },
+        new MixedFamily(
+            "ring", "ARRING K 3 U", "ARRING K 5 U U", "ARINSERT K U", "ARSEEK K 0", "ARSEEK K 7", "ARDEL K 0 1",
+            "ARDELRANGE K 2 9", "ARSET K 1 U", "COPY K L REPLACE", "PEXPIRE K T"),
+    ];
+
     /// <summary>Few keys, which are often deleted.</summary>
     public static IReadOnlyList<Family> Few() =>
     [
