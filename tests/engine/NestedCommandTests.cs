@@ -88,6 +88,28 @@ public sealed class NestedCommandTests
         Assert.AreEqual(":1\r\n", runner.Run("DBSIZE"));
     }
 
+    /// <summary>What the store confirms is of the key that was flushed, and says nothing of the new one.</summary>
+    [TestMethod]
+    [DataRow("SET a new", "GET a")]
+    [DataRow("RPUSH a new", "LINDEX a 0")]
+    public async Task Key_WrittenAfterAFlush_WhileACheckpointCommitsTheOldOne_IsStoredWhole(string write, string read)
+    {
+        await using KeyspaceRunner runner = Open();
+        var store = (SortedStore)runner.Store;
+        runner.Run("SET a old");
+        store.HoldsCommits = true;
+        Task checkpoint = Task.Run(() => runner.Keyspace.CheckpointAsync());
+        await Eventually.HoldsAsync("the checkpoint commits", () => store.IsHoldingCommit);
+        runner.Run($"STEPS FLUSHALL | {write}");
+        store.HoldsCommits = false;
+        await checkpoint;
+
+        await runner.ReopenAsync();
+        Assert.AreEqual("*1\r\n$1\r\na\r\n", runner.Run("KEYS *"));
+        Assert.AreEqual("$3\r\nnew\r\n", runner.Run(read));
+        Assert.AreEqual(":1\r\n", runner.Run("DBSIZE"));
+    }
+
     [TestMethod]
     public async Task Steps_InTransaction_AreTakenBackWithTheirCommand()
     {

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Journal;
@@ -124,7 +123,6 @@ internal sealed class CallCommit(
                 if (call.HasFlushedInPlace && entry.HasContent)
                 {
                     Readmit(shard, entry, call.Effects);
-                    continue;
                 }
 
                 entry.IsDropped = true;
@@ -158,14 +156,17 @@ internal sealed class CallCommit(
     }
 
     /// <summary>Takes a key in again that was written after everything was flushed; the store will have nothing of it.
-    /// </summary>
-    private void Readmit(Shard shard, KeyEntry entry, CallEffects effects)
+    /// It gets an entry of its own, since a checkpoint may be about to confirm what it took of the old one.</summary>
+    private void Readmit(Shard shard, KeyEntry old, CallEffects effects)
     {
-        entry.IsDirty = entry.IsCounted = entry.HasCountedDeadline = false;
-        entry.IsStored = entry.IsValueStored = false;
-        entry.NextDirty = null;
-        entry.StoredAttention = entry.QueuedAttention = Cell.NoDeadline;
-        entry.AccountedCost = 0;
+        var entry = new KeyEntry(old.Name, old.Hash, old.Partition)
+        {
+            Value = old.Value,
+            Elements = old.Elements,
+            IsUsed = true,
+            LastUsedSeconds = old.LastUsedSeconds,
+            WrittenThrough = old.WrittenThrough,
+        };
         shard.Add(entry);
         effects.AddToDigest(entry);
         effects.Touch(entry);
