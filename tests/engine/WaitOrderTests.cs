@@ -122,6 +122,22 @@ public sealed class WaitOrderTests
         Assert.AreEqual(0, runner.Keyspace.Statistics.WaitingCalls);
     }
 
+    /// <summary>A timer that is due may still ring after it was disposed of.</summary>
+    [TestMethod]
+    public async Task Take_TheClockOfAnEarlierWaitRingsLate_GoesOnWaiting()
+    {
+        await using KeyspaceRunner runner = Open();
+        var time = new LateTimers();
+        var ticket = new CallTicket();
+        new Execution.WaitClock(ticket, time, 100).Dispose();
+        Execute(runner, "BAG.TAKE k 0", ticket);
+        Task ready = ticket.WhenReady().AsTask();
+        time.Ring();
+        runner.Run("BAG.PUT k a v");
+        await ready;
+        Assert.AreEqual(CallRetry.KeyChanged, ticket.Retry);
+    }
+
     [TestMethod]
     public async Task Take_ManyKeysAndThreads_EveryNameIsTakenOnce()
     {
@@ -176,5 +192,16 @@ public sealed class WaitOrderTests
             [.. words.Select((word, i) => new ArgumentRange(words.Take(i).Sum(before => before.Length), word.Length))];
         byte[] bytes = [.. words.SelectMany(word => word)];
         return new CommandArgs(bytes, ranges);
+    }
+
+    private sealed class LateTimers : TimeProvider
+    {
+        public Action Ring { get; private set; } = () => { };
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Ring = () => callback(state);
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
     }
 }

@@ -5,6 +5,8 @@ internal sealed class WaitClock : IDisposable
 {
     private readonly CallTicket _ticket;
     private readonly ITimer _timer;
+    private readonly Lock _lock = new();
+    private bool _isOver;
 
     public WaitClock(CallTicket ticket, TimeProvider time, long milliseconds)
     {
@@ -16,11 +18,26 @@ internal sealed class WaitClock : IDisposable
     /// <summary>Whether time is up: a call that happened to run then must not wait again.</summary>
     public bool IsTimeUp { get; private set; }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isOver = true;
+        }
+
+        _timer.Dispose();
+    }
 
     private void Ring()
     {
-        IsTimeUp = true;
-        _ticket.TimeOutNow();
+        lock (_lock)
+        {
+            // A timer that was due rings though it is disposed of, and the ticket may serve the next call by then.
+            if (!_isOver)
+            {
+                IsTimeUp = true;
+                _ticket.TimeOutNow();
+            }
+        }
     }
 }
