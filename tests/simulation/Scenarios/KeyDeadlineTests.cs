@@ -115,6 +115,59 @@ public sealed class KeyDeadlineTests
         cluster.Check();
     }
 
+    /// <summary>A's DEL has cancelled the deadline, and C hears only of what B added behind it. C sees that end with
+    /// the rest: it goes where C writes to the key, and stays where C only reads.</summary>
+    [TestMethod]
+    public void Key_WrittenAnewAfterAnEndThatADeleteHadCancelled_LosesOnlyWhatWasSeenToEnd()
+    {
+        using var cluster = new ScenarioCluster(Delivery.Stream);
+        cluster.Run(cluster.A, "SADD s x", "SADD read x", "PEXPIRE s 2500", "PEXPIRE read 2500");
+        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.C, "TTL read") is not ['-', ..], "C has the keys");
+        cluster.Cut(cluster.A, cluster.C);
+        cluster.Run(cluster.A, "DEL s read");
+        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.B, "EXISTS s read") == "0", "B hears of the DEL");
+        cluster.Run(cluster.B, "SADD read seen", "SADD s seen");
+        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.C, "SMEMBERS s") == "seen x", "C hears of B");
+        cluster.Part();
+        cluster.Run(cluster.B, "SADD s unseen");
+        cluster.Wait(3000);
+        Assert.AreEqual("0", ScenarioCluster.Answer(cluster.C, "EXISTS s read"));
+        cluster.Run(cluster.C, "SADD s y");
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("SMEMBERS s", "unseen y");
+        cluster.Expect("SMEMBERS read", "seen");
+        cluster.Check();
+    }
+
+    /// <summary>C hides what a deadline ended that A had cancelled. A new deadline is for what C's client sees, and takes
+    /// the hidden along; other writes leave it.</summary>
+    [TestMethod]
+    [DataRow(Delivery.Stream)]
+    [DataRow(Delivery.Exchange)]
+    public void Deadline_GivenWhileOldContentIsHidden_EndsThatContentEverywhere(Delivery delivery)
+    {
+        using var cluster = new ScenarioCluster(delivery);
+        cluster.Run(cluster.A, "SADD s old", "SADD added old");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Wait(1000);
+        cluster.Run(cluster.A, "EXPIRE s 1000", "EXPIRE added 1000", "SADD s unseen");
+        cluster.Run(cluster.B, "PEXPIRE s 300", "PEXPIRE added 300");
+        cluster.Run(cluster.C, "SADD s before", "SADD added before");
+        cluster.Wait(400);
+        cluster.Run(cluster.C, "SADD s after", "SADD added after");
+        cluster.Network.HealAll();
+        cluster.Cut(cluster.A);
+        cluster.WaitUntil(() => ScenarioCluster.Answer(cluster.C, "SUNION s added") == "after", "C hears of the end");
+        cluster.Run(cluster.C, "EXPIRE s 100", "SADD added last");
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("SMEMBERS s", "after unseen");
+        cluster.Expect("SMEMBERS added", "after before last old");
+        cluster.Check();
+    }
+
     private static void ExpectOnlyLater(ScenarioCluster cluster)
     {
         string[] later = ["after", "after", "after", "after", "1", "1", "1", "-1"];
