@@ -101,6 +101,7 @@ internal sealed class Dispatcher
         if (!session.Ticket.IsBlocked && FindBusy(entry) is { IsEmpty: false } busy)
         {
             session.Ticket.Abandon();
+            session.Routing.IsHere = false;
             return Reject(session, entry, busy);
         }
 
@@ -132,7 +133,7 @@ internal sealed class Dispatcher
             case RoutedEnd.Answered:
                 session.Writer.Raw(reply.Bytes);
                 session.Transaction.Commands.IsAborted = session.Transaction.IsRunning &&
-                    reply.Bytes is ([(byte)'*', (byte)'-', ..] or [(byte)'_', ..]);
+                    reply.Bytes is ([(byte)'*', (byte)'-', ..] or [(byte)'_' or (byte)'-', ..]);
                 return Conclude(session, entry, args, mark);
             case RoutedEnd.InDoubt:
                 session.Transaction.End();

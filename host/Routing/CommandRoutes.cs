@@ -81,9 +81,17 @@ internal sealed class CommandRoutes
     }
 
     /// <summary>Sends a command that has waited here, if its soft owner is another node by now.</summary>
-    public bool TrySendOnward(Session session, CommandEntry entry, CommandArgs args) =>
-        IsRouted(session, entry, args, out LookedAt keys) &&
-        TrySend(session, entry, args, keys, countsLocal: false);
+    public bool TrySendOnward(Session session, CommandEntry entry, CommandArgs args)
+    {
+        if (Lead is { IsAgreed: true })
+        {
+            // A node that refused it may be about to lead, and waits until nothing is left here.
+            (session.Routing.Refuser, session.Routing.Tries) = (0, 0);
+        }
+
+        return IsRouted(session, entry, args, out LookedAt keys) &&
+            TrySend(session, entry, args, keys, countsLocal: false);
+    }
 
     /// <summary>A node has not run a command: sends it to the next that may be its soft owner.</summary>
     /// <returns>False when it runs here.</returns>

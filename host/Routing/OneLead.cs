@@ -13,9 +13,10 @@ namespace Marekvs.Host.Routing;
 /// before it writes meets there, also what has one key only. So nobody pays for this who has no such calls.</para>
 /// <para>A node begins to lead, whether after the agreement or because nodes came or went, when every connected node
 /// has said that it takes this one for the lead, that nothing is under way there any more which looks and writes, and
-/// that its journal has arrived. Until then calls wait. <code>
-/// "can"                     -> 1   this version knows how
-/// "yield" number of the lead u16 -> 1   done, or 0: another node leads
+/// that its journal has arrived, behind which the answer comes. Until then calls wait, and are refused when that takes
+/// long: silence is never taken for consent. <code>
+/// "can"                          -> 1   this version knows how
+/// "yield" number of the lead u16 -> 1   done, or 0 and the number u16 of the node that leads instead
 /// </code></para>
 /// </summary>
 internal sealed class OneLead : IPeerQuestions
@@ -24,11 +25,13 @@ internal sealed class OneLead : IPeerQuestions
     public const ushort Partition = 0;
 
     private static readonly byte[] Yes = [1];
-    private static readonly byte[] No = [0];
     private static readonly byte[] Mark = "lead"u8.ToArray();
 
-    // A node that is connected and does not answer is no reason to stop for ever.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    // Calls are refused before the nodes that sent them give up, and would be in doubt.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
+
+    // A lead that others reach and this node does not is behind a cut after so long, and each side goes on by itself.
+    private static readonly TimeSpan CutAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
 
     private readonly ICommandRouter _router;
@@ -38,7 +41,7 @@ internal sealed class OneLead : IPeerQuestions
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Lock _beginning = new();
-    private Task<bool> _preparing = Task.FromResult(false);
+    private Task<LeadClaim> _preparing = Task.FromResult(LeadClaim.Lost);
     private volatile bool _isAgreed;
     private int _round;
     private int _readyRound = -1;
@@ -55,6 +58,18 @@ internal sealed class OneLead : IPeerQuestions
         (_router, _self, _map, _runs, _time, _logger) = (router, self, map, runs, time, logger);
         map.OnChange(ReadMap);
         ReadMap();
+    }
+
+    /// <summary>What a node says to one that wants to lead, the least first.</summary>
+    private enum Consent
+    {
+        /// <summary>It is silent, or follows another that is connected.</summary>
+        Withheld,
+
+        /// <summary>It follows one that is out of reach, or knows nothing of leads.</summary>
+        Apart,
+
+        Given,
     }
 
     string IPeerQuestions.Name => "@lead";
@@ -93,12 +108,11 @@ internal sealed class OneLead : IPeerQuestions
     }
 
     /// <summary>Prepares this node to lead.</summary>
-    /// <returns>False when it does not: another node leads, or one of an earlier version is connected.</returns>
-    public Task<bool> PrepareAsync()
+    public Task<LeadClaim> PrepareAsync()
     {
         lock (_beginning)
         {
-            return _isAgreed && IsReady && _router.SoftOwnerOf(Partition) == _self ? Task.FromResult(true)
+            return _isAgreed && IsReady && _router.SoftOwnerOf(Partition) == _self ? Task.FromResult(LeadClaim.Won)
                 : _preparing.IsCompleted ? (_preparing = Task.Run(BeginAsync))
                 : _preparing;
         }
@@ -112,9 +126,10 @@ internal sealed class OneLead : IPeerQuestions
                 return Yes;
             case [var word, { Length: 2 } lead] when word.AsSpan().SequenceEqual("yield"u8):
                 Agree();
-                if (_router.SoftOwnerOf(Partition) != BinaryPrimitives.ReadUInt16LittleEndian(lead))
+                byte[] followed = ToBytes(_router.SoftOwnerOf(Partition));
+                if (!followed.AsSpan().SequenceEqual(lead))
                 {
-                    return No;
+                    return [0, .. followed];
                 }
 
                 await _runs.WhenOverAsync().ConfigureAwait(false);
@@ -124,46 +139,85 @@ internal sealed class OneLead : IPeerQuestions
         }
     }
 
-    private async Task<bool> BeginAsync()
+    private static byte[] ToBytes(ushort node)
+    {
+        byte[] bytes = new byte[sizeof(ushort)];
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes, node);
+        return bytes;
+    }
+
+    private async Task<LeadClaim> BeginAsync()
+    {
+        using var patience = new CancellationTokenSource(Patience, _time);
+        try
+        {
+            return await ClaimAsync(patience.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            _logger.LogWarning("This node cannot lead yet, and refuses what waited: a connected node has not let go");
+            return LeadClaim.Open;
+        }
+    }
+
+    private async Task<LeadClaim> ClaimAsync(CancellationToken patience)
     {
         long began = _time.GetTimestamp();
-        byte[] self = new byte[2];
-        BinaryPrimitives.WriteUInt16LittleEndian(self, _self);
         while (_router.SoftOwnerOf(Partition) == _self)
         {
             int round = Volatile.Read(ref _round);
-            IReadOnlyList<ushort> peers = _router.Peers;
-            if (!_isAgreed && !(await AskAllAsync(peers, "can"u8.ToArray()).ConfigureAwait(false)))
+            Consent consent = _isAgreed
+                ? Consent.Given
+                : await AskAllAsync(["can"u8.ToArray()], patience).ConfigureAwait(false);
+            if (consent == Consent.Apart)
             {
-                return false;
+                break;
             }
 
-            await KeepAsync().ConfigureAwait(false);
-            bool haveYielded = await AskAllAsync(peers, "yield"u8.ToArray(), self).ConfigureAwait(false);
-            bool isLate = _time.GetElapsedTime(began) > Patience;
-            if ((haveYielded && round == Volatile.Read(ref _round)) || isLate)
+            if (consent == Consent.Given)
             {
-                if (!haveYielded)
+                await KeepAsync().WaitAsync(patience).ConfigureAwait(false);
+                consent = await AskAllAsync(["yield"u8.ToArray(), ToBytes(_self)], patience).ConfigureAwait(false);
+            }
+
+            bool isCut = consent == Consent.Apart && _time.GetElapsedTime(began) >= CutAfter;
+            if ((consent == Consent.Given || isCut) && round == Volatile.Read(ref _round))
+            {
+                if (isCut)
                 {
-                    _logger.LogWarning("This node leads though not all connected nodes have answered in time");
+                    _logger.LogWarning("This node leads though others follow one that it cannot reach, or none");
                 }
 
                 Volatile.Write(ref _readyRound, round);
-                return true;
+                return LeadClaim.Won;
             }
 
-            await Task.Delay(Pause, _time).ConfigureAwait(false);
+            await Task.Delay(Pause, _time, patience).ConfigureAwait(false);
         }
 
-        return false;
+        return LeadClaim.Lost;
     }
 
-    private async Task<bool> AskAllAsync(IReadOnlyList<ushort> peers, params byte[][] question)
+    /// <returns>The least that a connected node grants.</returns>
+    private async Task<Consent> AskAllAsync(byte[][] question, CancellationToken patience)
     {
         var command = new RoutedCommand(RoutedArguments.Write([Encoding.ASCII.GetBytes("@lead"), .. question]));
-        RoutedReply[] replies = await Task.WhenAll(peers.Select(peer => _router.Send(peer, command).Reply))
-            .ConfigureAwait(false);
-        return replies.All(reply => reply.End == RoutedEnd.Answered && reply.Bytes.AsSpan().SequenceEqual(Yes));
+        Consent[] all = await Task.WhenAll(_router.Peers.Select(peer => AskAsync(peer, command)))
+            .WaitAsync(patience).ConfigureAwait(false);
+        return all.Append(Consent.Given).Min();
+    }
+
+    private async Task<Consent> AskAsync(ushort peer, RoutedCommand question)
+    {
+        RoutedReply reply = await _router.Send(peer, question).Reply.ConfigureAwait(false);
+        return (reply.End, reply.Bytes) switch
+        {
+            (RoutedEnd.Answered, [1]) => Consent.Given,
+            (RoutedEnd.Answered, [0, .. { Length: sizeof(ushort) } lead])
+                when !_router.Peers.Contains(BinaryPrimitives.ReadUInt16LittleEndian(lead)) => Consent.Apart,
+            (RoutedEnd.NotRun, _) when _router.Peers.Contains(peer) => Consent.Apart,
+            _ => Consent.Withheld,
+        };
     }
 
     /// <summary>Lets nodes know that are away, and this one after a restart.</summary>

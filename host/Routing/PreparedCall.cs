@@ -1,15 +1,23 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Host.Commands;
 
 namespace Marekvs.Host.Routing;
 
 /// <summary>A command that waits for something before it runs here, such as that this node may lead. It has not run
 /// then, and is looked at again.</summary>
-/// <param name="prepared">What it waits for.</param>
-internal sealed class PreparedCall(Task prepared) : IRoutedCall
+internal sealed class PreparedCall : IRoutedCall
 {
+    private static readonly RoutedReply NotRun = new(RoutedEnd.NotRun, [], 0);
+
+    /// <param name="prepared">What it waits for.</param>
+    public PreparedCall(Task prepared) => Reply = WaitAsync(prepared);
+
+    /// <param name="claim">The claim to lead; where that stays open, the command is refused.</param>
+    public PreparedCall(Task<LeadClaim> claim) => Reply = WaitForLeadAsync(claim);
+
     public ushort Node => 0;
 
-    public Task<RoutedReply> Reply { get; } = WaitAsync(prepared);
+    public Task<RoutedReply> Reply { get; }
 
     /// <summary>It soon ends by itself.</summary>
     public void Stop(CallStop how)
@@ -19,6 +27,11 @@ internal sealed class PreparedCall(Task prepared) : IRoutedCall
     private static async Task<RoutedReply> WaitAsync(Task prepared)
     {
         await prepared.ConfigureAwait(false);
-        return new RoutedReply(RoutedEnd.NotRun, [], 0);
+        return NotRun;
     }
+
+    private static async Task<RoutedReply> WaitForLeadAsync(Task<LeadClaim> claim) =>
+        await claim.ConfigureAwait(false) == LeadClaim.Open
+            ? new RoutedReply(RoutedEnd.Answered, [.. "-"u8, .. CommandErrors.NoLead, .. "\r\n"u8], 0)
+            : NotRun;
 }

@@ -122,9 +122,9 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
 
     private async Task RunAsync()
     {
-        if (Lead is not null && !await Lead.PrepareAsync().ConfigureAwait(false))
+        if (Lead is not null && await Lead.PrepareAsync().ConfigureAwait(false) is not LeadClaim.Won and var claim)
         {
-            End(reply: null, journalPosition: 0);
+            EndUnled(claim);
             return;
         }
 
@@ -158,8 +158,21 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
             return;
         }
 
-        await PossibleLead.PrepareAsync().ConfigureAwait(false);
+        LeadClaim claim = await PossibleLead.PrepareAsync().ConfigureAwait(false);
+        if (claim == LeadClaim.Open || (claim == LeadClaim.Lost && PossibleLead.IsAgreed))
+        {
+            EndUnled(claim);
+            return;
+        }
+
         await AnswerAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>This node does not lead: the sender looks for another, or the client is told to try again.</summary>
+    private void EndUnled(LeadClaim claim)
+    {
+        Answer(CommandErrors.NoLead);
+        End(claim == LeadClaim.Open ? _writer.Written.ToArray() : null, journalPosition: 0);
     }
 
     private void End(byte[]? reply, long journalPosition)

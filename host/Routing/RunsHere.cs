@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Host.Connections;
-using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Routing;
 
@@ -12,9 +11,7 @@ namespace Marekvs.Host.Routing;
 /// since the barrier between write and look is left to who waits.</para>
 /// </summary>
 /// <param name="clients">The connections.</param>
-/// <param name="keyspace">What they write to.</param>
-/// <param name="journals">Tells what others have of this node's journal; null where nobody does.</param>
-internal sealed class RunsHere(ClientRegistry clients, Keyspace keyspace, IJournalWitnesses? journals)
+internal sealed class RunsHere(ClientRegistry clients)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
 
@@ -29,8 +26,7 @@ internal sealed class RunsHere(ClientRegistry clients, Keyspace keyspace, IJourn
     /// <summary>It is over.</summary>
     public void End(RoutedExecution execution) => _executions.TryRemove(execution, out _);
 
-    /// <summary>Waits until all that runs here now is over, or waits for keys elsewhere, and the other nodes have what
-    /// it wrote.</summary>
+    /// <summary>Waits until all that runs here now is over, or waits for keys elsewhere.</summary>
     public async Task WhenOverAsync()
     {
         Interlocked.MemoryBarrierProcessWide();
@@ -49,18 +45,6 @@ internal sealed class RunsHere(ClientRegistry clients, Keyspace keyspace, IJourn
             }
 
             await Task.Delay(Pause, clients.Time).ConfigureAwait(false);
-        }
-
-        long end = ((IReplica)keyspace).Journal.End.Position;
-        while (journals is not null)
-        {
-            Task grown = journals.WhenGrown();
-            if (journals.Count(end, partition: null).Having >= journals.Count(0, partition: null).Having)
-            {
-                break;
-            }
-
-            await grown.ConfigureAwait(false);
         }
     }
 }

@@ -120,7 +120,7 @@ internal sealed class Listeners : IAsyncDisposable
         // A lead for all has to have all data.
         if (settings.Get(SettingTable.LeadsAsOne) && server.Cluster.Leases is null)
         {
-            executor.Runs = new RunsHere(server.Clients, server.Keyspace, server.Cluster as IJournalWitnesses);
+            executor.Runs = new RunsHere(server.Clients);
             executor.Lead = new OneLead(
                 router, self, blueprint.Shared.Open("routing"), executor.Runs, server.Time,
                 blueprint.Logs.CreateLogger("routing"));

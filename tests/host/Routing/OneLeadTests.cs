@@ -1,6 +1,7 @@
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Records;
+using Marekvs.Host.Commands;
 using Marekvs.Host.Routing;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -95,7 +96,67 @@ public sealed class OneLeadTests
             routed);
         await routed.WhenWaiting;
         await WaitForAsync(() => node.Keyspace.Statistics.WaitingCalls == 2);
-        Assert.AreEqual("\u0000", await AskAsync(node, "yield", "\u0003\u0000"));
+        Assert.AreEqual("\u0000\u0002\u0000", await AskAsync(node, "yield", "\u0003\u0000"));
+        await YieldAsync(node);
+        Assert.IsNull((await routed.WhenEnded).Reply);
+        Assert.AreEqual(0, node.Keyspace.Statistics.WaitingCalls);
+        AssertIsForLead(_router.Calls.Single());
+    }
+
+    /// <summary>The others are silent, or follow a node that is connected: that one may still hand things out.</summary>
+    [TestMethod]
+    [DataRow("can", null)]
+    [DataRow("yield", null)]
+    [DataRow("yield", "\u0000")]
+    [DataRow("yield", "\u0000\u0003\u0000")]
+    public async Task Call_WhileAConnectedNodeHasNotLetGo_IsRefusedAndHasNoEffect(string question, string? answer)
+    {
+        _router.Owners = [1];
+        await using NodeRunner node = Start();
+        MemoryConnection client = node.Connect();
+        await client.SendAsync("BAG.PUT k1 a v\r\n" + TakesTwo);
+        if (question == "yield")
+        {
+            await AnswerAllAsync(node, "can", "\u0001");
+        }
+
+        await AnswerAllAsync(node, question, answer, after: TimeSpan.FromSeconds(6));
+        await AnswerAllAsync(node, question, answer, after: TimeSpan.FromSeconds(6));
+        string refused = $":1\r\n{Queued}-{Encoding.ASCII.GetString(CommandErrors.NoLead)}\r\n";
+        Assert.AreEqual(refused, await client.ReceiveAsync(refused.Length));
+        await client.SendAsync("BAG.COUNT k1\r\n");
+        Assert.AreEqual(":1\r\n", await client.ReceiveAsync(4));
+    }
+
+    /// <summary>The others follow node 4, which is cut off from this one.</summary>
+    [TestMethod]
+    public async Task Call_WhileOthersFollowALeadOutOfReach_RunsOnThisSideOfTheCut()
+    {
+        _router.Owners = [1];
+        await using NodeRunner node = Start();
+        MemoryConnection client = node.Connect();
+        await client.SendAsync(TakesTwo);
+        await AnswerAllAsync(node, "can", "\u0001");
+        await AnswerAllAsync(node, "yield", "\u0000\u0004\u0000");
+        await AnswerAllAsync(node, "yield", "\u0000\u0004\u0000", after: TimeSpan.FromSeconds(5));
+        Assert.AreEqual(Queued + TookNothing, await client.ReceiveAsync((Queued + TookNothing).Length));
+    }
+
+    /// <summary>It waits here because its owner would not have it.</summary>
+    [TestMethod]
+    public async Task Yield_GivesBackWhatTheLeadHadRefused()
+    {
+        await using NodeRunner node = Start();
+        await node.Connect().SendAsync("BAG.TAKE k 0\r\n");
+        await WaitForAsync(() => _router.Calls.Count == 1);
+        _router.Calls[0].Refuse();
+        await WaitForAsync(() => node.Keyspace.Statistics.WaitingCalls == 1);
+        await YieldAsync(node);
+        AssertIsForLead(_router.Calls[1]);
+    }
+
+    private static async Task YieldAsync(NodeRunner node)
+    {
         Task<string?> yielded = AskAsync(node, "yield", "\u0002\u0000");
         await WaitForAsync(() =>
         {
@@ -103,9 +164,6 @@ public sealed class OneLeadTests
             return yielded.IsCompleted;
         });
         Assert.AreEqual("\u0001", await yielded);
-        Assert.IsNull((await routed.WhenEnded).Reply);
-        Assert.AreEqual(0, node.Keyspace.Statistics.WaitingCalls);
-        AssertIsForLead(_router.Calls.Single());
     }
 
     private static void AssertIsForLead(FakeCall call)
@@ -136,7 +194,7 @@ public sealed class OneLeadTests
     private NodeRunner Start()
     {
         var node = new NodeRunner(_router);
-        node.Executor.Runs = new RunsHere(node.Clients, node.Keyspace, journals: null)
+        node.Executor.Runs = new RunsHere(node.Clients)
         {
             Reconsider = node.Dispatcher.Routes!.SendWaitingOnward,
         };
@@ -145,8 +203,8 @@ public sealed class OneLeadTests
         return node;
     }
 
-    /// <summary>Both other nodes are asked something, and answer.</summary>
-    private async Task AnswerAllAsync(NodeRunner node, string question, string answer)
+    /// <summary>Both other nodes are asked something, and answer after some time; null: they never do.</summary>
+    private async Task AnswerAllAsync(NodeRunner node, string question, string? answer, TimeSpan after = default)
     {
         await Eventually.HoldsAsync($"both are asked: {question}", () =>
         {
@@ -161,6 +219,7 @@ public sealed class OneLeadTests
 
         FakeCall[] calls = [.. _router.Calls];
         _router.Calls.Clear();
-        Array.ForEach(calls, call => call.Answer(answer));
+        node.Time.Advance(after);
+        Array.ForEach(calls, answer is null ? call => call.Lose() : call => call.Answer(answer));
     }
 }
