@@ -36,25 +36,6 @@ proc ::redis::__method__config {id fd args} {
     return [list $name 0]
 }
 
-# Redis 7.4 words some things in other ways than 7.0, for which the tests were written. They are shown the old words.
-set ::old_words {
-    "No permissions to access a key" "this user has no permissions to access one of the keys used as arguments"
-    "No permissions to access a channel" "this user has no permissions to access one of the channels used as arguments"
-    "User command-test has no permissions" "This user has no permissions"
-    "User test-channels has no permissions" "This user has no permissions"
-    "User scripter has no permissions" "This user has no permissions"
-    " sanitize-payload" ""
-    " watch=0 " " "
-}
-rename ::redis::redis_read_reply ::redis::suite_read_reply
-proc ::redis::redis_read_reply {id fd} {
-    set isError [catch {suite_read_reply $id $fd} reply]
-    if {[string length $reply] < 1000} {
-        set reply [string map $::old_words $reply]
-    }
-    return -code $isError $reply
-}
-
 # Tests give a script 200 ms until others are refused. A machine with much else to do has not begun it by then.
 rename after suite_after
 proc after {time args} {

@@ -8,19 +8,18 @@ namespace Marekvs.Compat.Suite;
 /// <summary>Redis's test suite, which is fetched when it is first needed and never a part of this repository.</summary>
 internal static class SuiteSource
 {
-    private const string Root = "redis-7.0.15/";
-
     /// <summary>Puts the suite's files into a directory, so that each run has its own.</summary>
     /// <exception cref="InvalidOperationException">They cannot be had.</exception>
-    public static void Unpack(string directory)
+    public static void Unpack(SuiteEdition edition, string directory)
     {
-        using var archive = new GZipStream(File.OpenRead(Fetch()), CompressionMode.Decompress);
+        using var archive = new GZipStream(File.OpenRead(Fetch(edition)), CompressionMode.Decompress);
         using var tar = new TarReader(archive);
         while (tar.GetNextEntry() is TarEntry entry)
         {
-            if (entry.EntryType == TarEntryType.RegularFile && entry.Name.StartsWith($"{Root}tests/", StringComparison.Ordinal))
+            string name = entry.Name.Split('/', 2)[^1];
+            if (entry.EntryType == TarEntryType.RegularFile && name.StartsWith("tests/", StringComparison.Ordinal))
             {
-                string path = Path.Combine(directory, entry.Name[Root.Length..]);
+                string path = Path.Combine(directory, name);
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
                 entry.ExtractToFile(path, overwrite: false);
             }
@@ -29,19 +28,21 @@ internal static class SuiteSource
         Directory.CreateDirectory(Path.Combine(directory, "tests", "tmp"));
     }
 
-    private static string Fetch()
+    /// <summary>The path of the archive, whose name tells the version.</summary>
+    public static string Fetch(SuiteEdition edition)
     {
         string cache = typeof(SuiteSource).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
             .Single(attribute => attribute.Key == "SuiteCache").Value!;
         string script = Path.Combine(AppContext.BaseDirectory, "fetch-suite.sh");
-        using Process process = Process.Start(new ProcessStartInfo("bash", [script, cache])
+        using Process process = Process.Start(new ProcessStartInfo("bash", [script, cache, edition.Version])
         {
+            RedirectStandardOutput = true,
             RedirectStandardError = true,
         })!;
         string complaint = process.StandardError.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode == 0
-            ? Path.Combine(cache, "redis_7.0.15.orig.tar.gz")
+            ? process.StandardOutput.ReadToEnd().TrimEnd()
             : throw new InvalidOperationException($"Redis's test suite could not be fetched.\n{complaint}");
     }
 }

@@ -4,6 +4,9 @@ namespace Marekvs.Compat.Suite;
 /// <param name="Unit">Its file in the suite's <c>tests/unit</c>, without the extension.</param>
 internal sealed record UnitOptions(string Unit)
 {
+    /// <summary>Whose unit it is.</summary>
+    public SuiteEdition Edition { get; init; } = SuiteEdition.Pinned;
+
     /// <summary>Whether slow tests are left out.</summary>
     public bool IsQuick { get; init; }
 

@@ -42,7 +42,7 @@ internal sealed class UnitResult
     /// <summary>Runs a unit without the tests that are listed as not to be run.</summary>
     public static async Task<UnitResult> RunAsync(UnitOptions options)
     {
-        KnownDifference[] known = [.. KnownDifference.ReadAll().Where(row => row.Unit == options.Unit)];
+        KnownDifference[] known = [.. KnownDifference.ReadAll(options.Edition).Where(row => row.Unit == options.Unit)];
         IReadOnlyList<TestOutcome> outcomes = await UnitRun.RunAsync(options with
         {
             Skipped = [.. known.Where(row => !row.IsRun).Select(row => row.Test)],
@@ -54,7 +54,7 @@ internal sealed class UnitResult
     public string Describe() => string.Join('\n',
     [
         .. Unexpected.Select(outcome => $"FAILED {Unit}: {outcome.Name}\n{Indented(outcome.Detail)}"),
-        .. Outdated.Select(row => $"OUTDATED {Unit}: {row.Test}\n    passes or is gone; take it out of exceptions.tsv"),
+        .. Outdated.Select(row => $"OUTDATED {Unit}: {row.Test}\n    passes or is gone; take it off the list"),
     ]);
 
     private static string Indented(string text) => "    " + text.ReplaceLineEndings("\n    ");

@@ -32,7 +32,7 @@ internal sealed class UnitRun : IDisposable
     public static async Task<IReadOnlyList<TestOutcome>> RunAsync(UnitOptions options)
     {
         using var run = new UnitRun(options);
-        SuiteSource.Unpack(run._directory.Path);
+        SuiteSource.Unpack(options.Edition, run._directory.Path);
         await run.RunAsync();
         return run._outcomes;
     }
@@ -96,7 +96,7 @@ internal sealed class UnitRun : IDisposable
     {
         var requests = new Queue<(string Request, string Data)>(
         [
-            ("run_code", $"blocks blocks.tcl {{{BlocksCode()}}}"),
+            .. _options.Edition.Preludes.Select(file => ("run_code", $"prelude {file} {{{CodeOf(file)}}}")),
             ("run", $"unit/{_options.Unit}"),
         ]);
         while (true)
@@ -178,7 +178,7 @@ internal sealed class UnitRun : IDisposable
             name, Verdict.Failed, detail.Length > DetailCharactersMax ? detail[..DetailCharactersMax] + "..." : detail));
     }
 
-    private static string BlocksCode() => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "blocks.tcl"));
+    private static string CodeOf(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, file));
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }
