@@ -748,14 +748,14 @@ internal sealed class EngineCall : KeyspaceCall
     {
         (ulong next, KeyPageRequest? needed) =
             _walk.Visit(_space, cursor, count, _moment, Pages, visit);
-        Needs.KeyPage = needed;
+        Needs.KeyPage ??= needed;
         return next;
     }
 
     public override byte[]? RandomKey()
     {
         (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, _random, Pages);
-        Needs.KeyPage = needed;
+        Needs.KeyPage ??= needed;
         return name;
     }
 
