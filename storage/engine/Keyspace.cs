@@ -28,6 +28,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly Random _random;
     private readonly JournalLog _journal;
     private readonly JournalSyncer _syncer;
+    private volatile SyncMode _sync;
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;
     private readonly Notifications _notifications;
@@ -142,8 +143,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, time), options.RunsInline,
             logger);
-        bool syncsByItself = options.BackgroundWork && options.Sync == SyncMode.Interval;
-        _syncer = new JournalSyncer(journal, syncsByItself ? options.SyncInterval : null);
+        _sync = options.Sync;
+        _syncer = new JournalSyncer(journal, SyncInterval);
     }
 
     /// <inheritdoc/>
@@ -250,7 +251,24 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public void RefuseWrites(string? reason) => _refusals.Set(reason);
 
     /// <summary>Whether replies to writes must wait for <see cref="WhenSynced"/>.</summary>
-    public bool SyncBeforeReply => _options.Sync == SyncMode.Always;
+    public bool SyncBeforeReply => _sync == SyncMode.Always;
+
+    /// <summary>When writes are made safe against power loss.</summary>
+    public SyncMode Sync
+    {
+        get => _sync;
+        set
+        {
+            if (value != _sync)
+            {
+                _sync = value;
+                _syncer.ChangeInterval(SyncInterval);
+            }
+        }
+    }
+
+    private TimeSpan? SyncInterval =>
+        _options.BackgroundWork && _sync == SyncMode.Interval ? _options.SyncInterval : null;
 
     /// <summary>Figures.</summary>
     public KeyspaceStatistics Statistics => new()
@@ -480,6 +498,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>Keys that commands will soon ask for.</summary>
     public KeysAhead LookAhead() => new(_data);
+
+    /// <summary>Keys that clients watch.</summary>
+    public int CountWatchedKeys() => _data.Shards.Sum(shard => shard.Watches.Count);
 
     /// <summary>Keys that calls wait for, and those of them that a call also waits for to go.</summary>
     public (int All, int OfLoss) CountAwaitedKeys() =>

@@ -125,4 +125,8 @@ public readonly record struct ExpectedKey(byte[] Name, ulong Digest);
 /// <summary>How one command of a transaction went.</summary>
 /// <param name="Ticks">The time it took, in ticks of the clock's timestamps.</param>
 /// <param name="Error">The error it answered, or null.</param>
-public readonly record struct StepResult(long Ticks, byte[]? Error);
+public readonly record struct StepResult(long Ticks, byte[]? Error)
+{
+    /// <summary>The size of its reply.</summary>
+    public int ReplyBytes { get; init; }
+}

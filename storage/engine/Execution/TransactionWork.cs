@@ -149,7 +149,7 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
         writer.Write(answer);
         ReadOnlySpan<byte> written = writer.Written[mark..];
         byte[]? error = written is [(byte)'-', ..] ? written[1..written.IndexOf((byte)'\r')].ToArray() : null;
-        transaction.SetResult(index, new StepResult(time.GetTimestamp() - started, error));
+        transaction.SetResult(index, new StepResult(time.GetTimestamp() - started, error) { ReplyBytes = written.Length });
         if (!command.CanRunAgain)
         {
             transaction.SetReply(index, writer.Written[mark..]);

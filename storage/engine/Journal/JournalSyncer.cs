@@ -10,17 +10,17 @@ internal sealed class JournalSyncer : IDisposable
     private readonly AutoResetEvent _due = new(initialState: false);
     private readonly Lock _lock = new();
     private readonly Thread _thread;
-    private readonly TimeSpan _interval;
     private TaskCompletionSource _round = NewRound();
     private bool _hasWaiters;
     private int _hasBegun;
+    private volatile int _intervalMilliseconds;
     private volatile bool _isAwaited;
     private volatile bool _closing;
 
     public JournalSyncer(JournalLog journal, TimeSpan? interval)
     {
         _journal = journal;
-        _interval = interval ?? Timeout.InfiniteTimeSpan;
+        _intervalMilliseconds = MillisecondsOf(interval);
         _thread = new Thread(Run) { IsBackground = true, Name = "journal-sync" };
     }
 
@@ -31,6 +31,13 @@ internal sealed class JournalSyncer : IDisposable
         {
             _thread.Start();
         }
+    }
+
+    /// <summary>Syncs at another interval from now on; null: only when somebody waits.</summary>
+    public void ChangeInterval(TimeSpan? interval)
+    {
+        _intervalMilliseconds = MillisecondsOf(interval);
+        Notice();
     }
 
     /// <summary>Completes when everything up to a position is on disk.</summary>
@@ -78,13 +85,15 @@ internal sealed class JournalSyncer : IDisposable
         }
     }
 
+    private static int MillisecondsOf(TimeSpan? interval) => (int?)interval?.TotalMilliseconds ?? Timeout.Infinite;
+
     private static TaskCompletionSource NewRound() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private void Run()
     {
         while (!_closing)
         {
-            if (!_due.WaitOne(_journal.HasFailed ? Timeout.InfiniteTimeSpan : _interval) &&
+            if (!_due.WaitOne(_journal.HasFailed ? Timeout.Infinite : _intervalMilliseconds) &&
                 _journal.TellGrowth(_journal.Synced, Notice))
             {
                 // All of it is on disk: the next interval begins with the next write.
