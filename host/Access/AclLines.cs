@@ -12,14 +12,14 @@ internal sealed class AclLines
     private readonly List<(string Place, string Line, int Number)> _lines = [];
     private readonly List<string> _unreadable = [];
 
-    /// <summary>Adds a line.</summary>
+    /// <summary>Adds a line, unless it is empty or a comment.</summary>
     /// <param name="place">Where it stands: the name of a file or setting, and the number of the line.</param>
     /// <param name="line">The line, one byte in each character.</param>
     /// <param name="number">Its number.</param>
     public void Add(string place, string line, int number)
     {
         line = AclWords.Trim(line);
-        if (line.Length > 0)
+        if (line is [not '#', ..])
         {
             _lines.Add((place, line, number));
         }

@@ -25,6 +25,8 @@ internal sealed record KeyPattern(string Pattern, KeyRights Rights)
     /// <returns>Null when it is none.</returns>
     public static KeyPattern? Parse(string word)
     {
+        // Rights alone are those on the key without a name.
+        word = word.Contains('~', StringComparison.Ordinal) ? word : word + '~';
         KeyRights rights = word[0] == '~' ? KeyRights.All : KeyRights.None;
         int at = word.IndexOf('~', StringComparison.Ordinal);
         foreach (char letter in at > 0 ? word.AsSpan(1, at - 1) : default)
@@ -43,7 +45,7 @@ internal sealed record KeyPattern(string Pattern, KeyRights Rights)
             rights |= right;
         }
 
-        return at < 0 || rights == KeyRights.None || AclWords.HasSpaces(word)
+        return rights == KeyRights.None || AclWords.HasSpaces(word)
             ? null
             : new KeyPattern(word[(at + 1)..], rights);
     }

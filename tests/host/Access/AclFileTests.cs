@@ -17,7 +17,7 @@ public sealed class AclFileTests : IDisposable
     [TestMethod]
     public async Task File_AtStart_BringsItsUsers()
     {
-        File.WriteAllText(FilePath, "user alice on >p ~a +get (~b +set)\n\n  user bob off\n");
+        File.WriteAllText(FilePath, "user alice on >p ~a +get (~b +set)\n\n # user carl on\n  user bob off\n");
         await using TestNode node = await AclNode.StartAsync(("MAREKVS_ACLFILE", FilePath));
         using RedisConnection client = node.Connect();
         Assert.AreEqual(Replies.Bulks("alice", "bob", "default"), client.Run("ACL USERS"));
