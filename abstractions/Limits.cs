@@ -112,6 +112,12 @@ public static class Limits
     [EditorBrowsable(EditorBrowsableState.Never)]
     public const int ReplyDepthMax = 64;
 
+    /// <summary>Keys that HOTKEYS follows at one time, for each metric; the lighter half makes room for others.</summary>
+    public const int HotKeysFollowedMax = 4096;
+
+    /// <summary>Bytes of a name that HOTKEYS looks at; keys that differ only behind them count as one.</summary>
+    public const int HotKeyBytesMax = 1024;
+
     /// <summary>Connections that HTTP has at one time.</summary>
     public const int HttpConnectionsMax = 256;
 

@@ -23,6 +23,7 @@ internal static class CommandWords
         (CommandFlags.NoAsyncLoading, "no_async_loading"),
         (CommandFlags.NoMulti, "no_multi"),
         (CommandFlags.AllowBusy, "allow_busy"),
+        (CommandFlags.RunsCommands, "script_runner"),
         (CommandFlags.MovableKeys, "movablekeys"),
     ];
 

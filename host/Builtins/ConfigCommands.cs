@@ -2,33 +2,38 @@ using System.Text;
 using System.Text.Unicode;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Diagnostics;
 
 namespace Marekvs.Host.Builtins;
 
 /// <summary>CONFIG and its subcommands.</summary>
 internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite)
 {
+    private readonly OrderedDictionary<string, ConfigParameter> _byName = new(
+        parameters.SelectMany(parameter => parameter.Names, (parameter, name) => KeyValuePair.Create(name, parameter))
+            .DistinctBy(pair => pair.Key),
+        StringComparer.OrdinalIgnoreCase);
 
     public Reply Get(in CommandCall call)
     {
-        List<ConfigParameter> found = [];
-        foreach (ConfigParameter parameter in parameters)
+        List<string> found = [];
+        foreach (string name in _byName.Keys)
         {
             for (int i = 2; i < call.Args.Count; i++)
             {
-                if (GlobPattern.Matches(call.Args[i], Encoding.ASCII.GetBytes(parameter.Name), ignoreCase: true))
+                if (GlobPattern.Matches(call.Args[i], Encoding.ASCII.GetBytes(name), ignoreCase: true))
                 {
-                    found.Add(parameter);
+                    found.Add(name);
                     break;
                 }
             }
         }
 
         call.Writer.Map(found.Count);
-        foreach (ConfigParameter parameter in found)
+        foreach (string name in found)
         {
-            call.Writer.Bulk(parameter.Name);
-            call.Writer.Bulk(parameter.Get());
+            call.Writer.Bulk(name);
+            call.Writer.Bulk(_byName[name].Get());
         }
 
         return Reply.Written;
@@ -44,6 +49,7 @@ internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigP
 
         Redact(call);
         List<ConfigParameter> set = [];
+        HashSet<string> named = new(StringComparer.OrdinalIgnoreCase);
         List<Action> changes = [];
         for (int i = 2; i < call.Args.Count; i += 2)
         {
@@ -53,24 +59,24 @@ internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigP
                 return Reply.Error($"ERR Unknown option or number of arguments for CONFIG SET - '{name}'");
             }
 
-            if (set.Contains(parameter))
+            if (!named.Add(name))
             {
-                return Refuse(parameter, "duplicate parameter");
+                return Refuse(name, "duplicate parameter");
             }
 
             if (parameter.Set is null)
             {
-                return Refuse(parameter, "can't set immutable config");
+                return Refuse(name, "can't set immutable config");
             }
 
             if (!Utf8.IsValid(call.Args[i + 1]))
             {
-                return Refuse(parameter, "argument must be UTF-8 text");
+                return Refuse(name, "argument must be UTF-8 text");
             }
 
             if (parameter.Set(Encoding.UTF8.GetString(call.Args[i + 1]), out Action change) is { } mistake)
             {
-                return Refuse(parameter, mistake);
+                return Refuse(name, mistake);
             }
 
             set.Add(parameter);
@@ -85,6 +91,7 @@ internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigP
     public Reply ResetStatistics(in CommandCall call)
     {
         server.Statistics.Reset();
+        server.Clients.Accounts.Slots?.Reset();
         foreach (Commands.CommandEntry entry in server.Table.All)
         {
             entry.ResetFigures();
@@ -93,21 +100,20 @@ internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigP
         return Reply.Ok;
     }
 
-    private ConfigParameter? Find(string name) =>
-        parameters.FirstOrDefault(parameter => parameter.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+    private ConfigParameter? Find(string name) => _byName.GetValueOrDefault(name);
 
     /// <summary>Keeps secrets from monitors and logs, whatever becomes of the command.</summary>
     private void Redact(in CommandCall call)
     {
-        for (int i = 2; i < Math.Min(call.Args.Count - 1, 63); i += 2)
+        for (int i = 2; i < call.Args.Count - 1; i += 2)
         {
             if (call.Session is Session session && Find(Encoding.UTF8.GetString(call.Args[i])) is { IsSecret: true })
             {
-                session.Redact(1UL << (i + 1));
+                session.Redact(Caller.BitOf(i + 1));
             }
         }
     }
 
-    private static Reply Refuse(ConfigParameter parameter, string mistake) => Reply.Error(
-        $"ERR CONFIG SET failed (possibly related to argument '{parameter.Name}') - {mistake}");
+    private static Reply Refuse(string name, string mistake) => Reply.Error(
+        $"ERR CONFIG SET failed (possibly related to argument '{name.ToLowerInvariant()}') - {mistake}");
 }

@@ -16,6 +16,12 @@ internal delegate string? ParameterSetter(string value, out Action change);
 /// <param name="Set">Changes it, or null when it holds until the process ends.</param>
 internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterSetter? Set = null)
 {
+    /// <summary>Another name that it has, or null.</summary>
+    public string? Alias { get; init; }
+
+    /// <summary>All that it is called.</summary>
+    public IEnumerable<string> Names => Alias is null ? [Name] : [Name, Alias];
+
     /// <summary>The setting that CONFIG REWRITE writes it to, or null when there is nothing to write.</summary>
     public Setting? Kept { get; init; }
 
@@ -71,7 +77,18 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
         {
             string? word = Array.Find(words, w => w.Equals(value, StringComparison.OrdinalIgnoreCase));
             change = () => set(word!);
-            return word is not null ? null : $"argument(s) must be one of the following: {string.Join(", ", words)}";
+            return word is not null ? null : NoneOf(words);
+        });
+
+    /// <summary>Some of a few words, with blanks between them.</summary>
+    public static ConfigParameter Choices(string name, string[] words, Func<string> get, Action<string> set) => new(
+        name,
+        get,
+        (string value, out Action change) =>
+        {
+            string[] given = value.ToLowerInvariant().Split(' ');
+            change = () => set(string.Join(' ', words.Intersect(given)));
+            return given.Except(words).Any() ? NoneOf(words) : null;
         });
 
     /// <summary>A word that is always the same: setting it to itself is accepted, for clients do that.</summary>
@@ -109,6 +126,8 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
             change = static () => { };
             return given == get() ? null : refusal;
         });
+
+    private static string NoneOf(string[] words) => $"argument(s) must be one of the following: {string.Join(", ", words)}";
 
     private static string? OutOf(long number, long least, long most) => number >= least && number <= most
         ? null

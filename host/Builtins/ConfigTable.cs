@@ -1,6 +1,5 @@
 using System.Globalization;
 using Marekvs.Abstractions.Scripts;
-using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -15,13 +14,11 @@ namespace Marekvs.Host.Builtins;
 /// </summary>
 internal static class ConfigTable
 {
-    private static readonly string[] BusyNames = ["busy-reply-threshold", "lua-time-limit"];
-
     public static IReadOnlyList<ConfigParameter> Build(ServerContext server)
     {
         NodeSettings settings = server.Settings;
         LiveSettings live = server.Live;
-        CallTimes times = server.Clients.CallTimes;
+        ScriptStatus scripts = server.Clients.Scripts;
         ListenAddress listen = settings.Get(SettingTable.RespAddress);
         List<ConfigParameter> parameters =
         [
@@ -78,32 +75,21 @@ internal static class ConfigTable
                 () => EventLetters.Format(server.EnabledEvents),
                 (string value, out Action change) => SetEvents(server, value, out change))
             { Kept = SettingTable.Events },
-            .. BusyThreshold(server.Clients.Scripts),
-            Number("slowlog-log-slower-than",
-                () => times.SlowMicroseconds, v => times.SlowMicroseconds = v, -1, long.MaxValue)
-                with { Kept = SettingTable.SlowMicroseconds },
-            Number("slowlog-max-len", () => times.Slow.LengthMax, v => times.Slow.LengthMax = v, 0, long.MaxValue)
-                with { Kept = SettingTable.SlowLogLength },
-            Number("latency-monitor-threshold",
-                () => times.LongMilliseconds, v => times.LongMilliseconds = v, 0, long.MaxValue)
-                with { Kept = SettingTable.LongMilliseconds },
-            YesNo("latency-tracking", () => times.CountsDurations, v => times.CountsDurations = v)
-                with { Kept = SettingTable.CountsDurations },
-            new("latency-tracking-info-percentiles",
-                () => string.Join(' ', times.Percentiles.Select(LatencyProfile.NameOf)),
-                (string value, out Action change) => SetPercentiles(times, value, out change))
-            { Kept = SettingTable.Percentiles },
-            Choice("loglevel", ["debug", "verbose", "notice", "warning"],
+            Number("busy-reply-threshold",
+                () => scripts.BusyMilliseconds, v => scripts.BusyMilliseconds = v, 0, long.MaxValue)
+                with { Kept = SettingTable.BusyMilliseconds, Alias = "lua-time-limit" },
+            .. DiagnosticParameters.Of(server.Clients.CallTimes),
+            .. DiagnosticParameters.Of(server.Clients.Accounts),
+            Choice("loglevel", ["debug", "verbose", "notice", "warning", "nothing"],
                 () => RedisWordOf(live.LogFrom), v => live.LogFrom = LevelOf(v))
                 with { Kept = SettingTable.LogFrom, Spelling = () => WordOf(live.LogFrom) },
             new("enable-debug-command",
                 () => settings.Get(SettingTable.DebugCommand).ToString().ToLowerInvariant()),
-            Fixed("appendfsync", settings.Get(SettingTable.Sync) switch
-            {
-                SyncMode.Always => "always",
-                SyncMode.No => "no",
-                _ => "everysec",
-            }),
+            Choice("appendfsync", ["everysec", "always", "no"],
+                () => server.Sync == SyncMode.Interval ? "everysec" : WordOf(server.Sync),
+                v => server.Sync = v == "everysec" ? SyncMode.Interval : Enum.Parse<SyncMode>(v, ignoreCase: true))
+                with { Kept = SettingTable.Sync, Spelling = () => WordOf(server.Sync) },
+            UntilTheEnd("availability-zone", () => server.Cluster.View.Self.Zone),
             UntilTheEnd("dir", () => settings.DataDirectory, "can't set protected config"),
             new("maxmemory-clients",
                 static () => "0",
@@ -118,13 +104,6 @@ internal static class ConfigTable
         parameters.AddRange(KeptParameters.Create());
         return parameters;
     }
-
-    /// <summary>One parameter that has two names in Redis.</summary>
-    private static IEnumerable<ConfigParameter> BusyThreshold(ScriptStatus scripts) =>
-        BusyNames.Select(name => Number(
-            name, () => scripts.BusyMilliseconds, v => scripts.BusyMilliseconds = v, 0, long.MaxValue)
-            with
-        { Kept = name == BusyNames[0] ? SettingTable.BusyMilliseconds : null });
 
     /// <summary>Who would be let in without a descriptor left could not be served.</summary>
     private static ConfigParameter LimitClients(LiveSettings live)
@@ -174,6 +153,7 @@ internal static class ConfigTable
     {
         LogLevel.Debug => "debug",
         LogLevel.Information => "notice",
+        LogLevel.None => "nothing",
         _ => "warning",
     };
 
@@ -181,22 +161,14 @@ internal static class ConfigTable
     {
         "debug" or "verbose" => LogLevel.Debug,
         "notice" => LogLevel.Information,
+        "nothing" => LogLevel.None,
         _ => LogLevel.Warning,
     };
 
+    private static string WordOf(SyncMode mode) => mode.ToString().ToLowerInvariant();
+
     private static string WordOf(LogLevel level) =>
         level == LogLevel.Information ? "info" : level.ToString().ToLowerInvariant();
-
-    private static string? SetPercentiles(CallTimes times, string value, out Action change)
-    {
-        bool areRight = SettingTable.Percentiles.TryRead(value, out object? percentiles);
-        bool areNumbers = value.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .All(word => double.TryParse(word, CultureInfo.InvariantCulture, out _));
-        change = () => times.Percentiles = (IReadOnlyList<double>)percentiles!;
-        return areRight ? null
-            : areNumbers ? "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]"
-            : "Invalid latency-tracking-info-percentiles parameters";
-    }
 
     private static string? SetOutputLimits(LiveSettings live, string value, out Action change)
     {

@@ -2,6 +2,7 @@ using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Diagnostics;
 
 namespace Marekvs.Host.Builtins;
 
@@ -62,7 +63,7 @@ internal static class ConnectionAccess
             {
                 user = i + 1;
                 i += 2;
-                session.Redact(i < 64 ? 3UL << (i - 1) : 0);
+                session.Redact(Caller.BitOf(user) | Caller.BitOf(user + 1));
             }
             else if (Ascii.EqualsIgnoreCase(args[i], "SETNAME"u8) && i + 1 < args.Count)
             {
@@ -97,7 +98,8 @@ internal static class ConnectionAccess
 
     private static void Describe(Session session, RespWriter writer)
     {
-        writer.Map(7);
+        string zone = session.Clients.Zone;
+        writer.Map(zone.Length == 0 ? 7 : 8);
         writer.Bulk("server"u8);
         writer.Bulk("redis"u8);
         writer.Bulk("version"u8);
@@ -112,5 +114,10 @@ internal static class ConnectionAccess
         writer.Bulk("master"u8);
         writer.Bulk("modules"u8);
         writer.Array(0);
+        if (zone.Length > 0)
+        {
+            writer.Bulk("availability_zone"u8);
+            writer.Bulk(zone);
+        }
     }
 }

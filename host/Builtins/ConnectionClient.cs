@@ -7,6 +7,9 @@ namespace Marekvs.Host.Builtins;
 /// <summary>The subcommands of CLIENT that name and describe connections.</summary>
 internal static class ConnectionClient
 {
+    /// <summary>The letter of the one capability that there is.</summary>
+    public const string FollowsRedirects = "r";
+
     /// <summary>A name has characters that would break a line of CLIENT LIST.</summary>
     public static ReadOnlySpan<byte> BadName =>
         "ERR Client names cannot contain spaces, newlines or special characters."u8;
@@ -51,6 +54,25 @@ internal static class ConnectionClient
         return Reply.Ok;
     }
 
+    /// <summary>Unknown capabilities are passed over, so that clients may name all they have.</summary>
+    public static Reply SetCapabilities(in CommandCall call)
+    {
+        for (int i = 2; i < call.Args.Count; i++)
+        {
+            if (Ascii.EqualsIgnoreCase(call.Args[i], "redirect"u8))
+            {
+                ((Session)call.Session).Capabilities = FollowsRedirects;
+            }
+        }
+
+        return Reply.Ok;
+    }
+
+    /// <summary>An importer sees keys whose time is over. Here every node ends them by itself, so there is no import
+    /// mode.</summary>
+    public static Reply ImportSource(in CommandCall call) =>
+        Ascii.EqualsIgnoreCase(call.Args[2], "OFF"u8) ? Reply.Ok : Reply.Error("ERR Server is not in import mode"u8);
+
     public static Reply Info(in CommandCall call)
     {
         StringBuilder text = new();
@@ -61,47 +83,14 @@ internal static class ConnectionClient
 
     public static Reply List(in CommandCall call)
     {
-        ClientRegistry clients = ((Session)call.Session).Clients;
-        CommandArgs args = call.Args;
-        IEnumerable<Session> sessions;
-        if (args.Count == 2)
+        var filter = new ConnectionFilter((Session)call.Session, call.Keyspace.Databases, kills: false);
+        if (filter.Read(call.Args) is { } mistake)
         {
-            sessions = clients.Sessions;
-        }
-        else if (args.Count == 4 && Ascii.EqualsIgnoreCase(args[2], "TYPE"u8))
-        {
-            if (!ConnectionFilter.TryParseType(args[3], out ClientType type))
-            {
-                return Reply.Error(ConnectionFilter.UnknownType(args[3]));
-            }
-
-            sessions = clients.Sessions.Where(session => ConnectionFilter.TypeOf(session) == type);
-        }
-        else if (args.Count > 3 && Ascii.EqualsIgnoreCase(args[2], "ID"u8))
-        {
-            List<Session> found = [];
-            for (int i = 3; i < args.Count; i++)
-            {
-                if (!RedisNumber.TryParseInt64(args[i], out long id))
-                {
-                    return Reply.Error("ERR Invalid client ID"u8);
-                }
-
-                if (clients.Find(id) is Session session)
-                {
-                    found.Add(session);
-                }
-            }
-
-            sessions = found;
-        }
-        else
-        {
-            return Reply.SyntaxError;
+            return Reply.Error($"ERR {mistake}");
         }
 
         StringBuilder text = new();
-        foreach (Session session in sessions)
+        foreach (Session session in filter.Choose())
         {
             ConnectionLine.Append(text, session);
         }

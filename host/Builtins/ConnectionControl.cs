@@ -33,12 +33,13 @@ internal static class ConnectionControl
             return KillAddress(caller, Encoding.UTF8.GetString(call.Args[2]));
         }
 
-        if (!ConnectionFilter.TryParse(call.Args, caller, out ConnectionFilter filter, out string error))
+        var filter = new ConnectionFilter(caller, call.Keyspace.Databases, kills: true);
+        if (filter.Read(call.Args) is { } mistake)
         {
-            return Reply.Error(error);
+            return Reply.Error($"ERR {mistake}");
         }
 
-        IReadOnlyList<Session> chosen = filter.Choose(caller);
+        IReadOnlyList<Session> chosen = filter.Choose();
         foreach (Session session in chosen)
         {
             Kill(caller, session);

@@ -4,149 +4,148 @@ using Marekvs.Host.Connections;
 
 namespace Marekvs.Host.Builtins;
 
-/// <summary>Redis's classes of clients.</summary>
-internal enum ClientType
+/// <summary>Chooses connections, as CLIENT LIST and CLIENT KILL describe them: those that meet every condition.</summary>
+/// <param name="caller">The connection that asks.</param>
+/// <param name="databases">How many databases there are.</param>
+/// <param name="kills">Whether it is for CLIENT KILL, which spares the caller unless told, and is stricter about ids.
+/// </param>
+internal sealed class ConnectionFilter(Session caller, int databases, bool kills)
 {
-    Normal,
-    Master,
-    Replica,
-    PubSub,
-}
+    private const string SyntaxError = "syntax error";
+    private const string Negation = "NOT-";
 
-/// <summary>Chooses connections, as CLIENT KILL describes them.</summary>
-internal sealed class ConnectionFilter
-{
-    private const string SyntaxError = "ERR syntax error";
+    // Of Redis and Valkey; no connection here has some of them.
+    private const string KnownFlags = "ABEIMNOPRSTUbcdeirtux";
 
-    private readonly List<Func<Session, bool>> _conditions = [];
-    private bool _skipsCaller = true;
+    private readonly List<Predicate<Session>> _conditions = [];
+    private List<long>? _named;
+    private bool? _skipsCaller;
+    private string _option = "";
 
-    /// <summary>Reads the options of CLIENT KILL.</summary>
-    /// <param name="args">The command; options begin at argument 2.</param>
-    /// <param name="caller">The connection that asks.</param>
-    /// <param name="filter">The filter.</param>
-    /// <param name="error">What is wrong with the options.</param>
-    /// <returns>False with an error.</returns>
-    public static bool TryParse(CommandArgs args, Session caller, out ConnectionFilter filter, out string error)
+    private bool IsNegated => _option.StartsWith(Negation, StringComparison.Ordinal);
+
+    /// <summary>Reads the options, which begin at argument 2.</summary>
+    /// <returns>Null, or what is wrong.</returns>
+    public string? Read(CommandArgs args)
     {
-        filter = new ConnectionFilter();
-        error = "";
-        for (int i = 2; i < args.Count; i += 2)
+        string? mistake = null;
+        for (int i = 2; mistake is null && i < args.Count; i += 2)
         {
-            error = SyntaxError;
-            if (i + 1 == args.Count || !filter.TryAdd(args[i], args[i + 1], caller, ref error))
-            {
-                return false;
-            }
+            _option = Encoding.ASCII.GetString(args[i]).ToUpperInvariant();
+            mistake = i + 1 == args.Count ? SyntaxError
+                : _option is "ID" or "NOT-ID" ? RequireId(args, ref i)
+                : Add(args[i + 1]);
         }
 
-        return true;
+        return mistake;
     }
 
-    /// <summary>The class of a connection.</summary>
-    /// <param name="session">The connection.</param>
-    public static ClientType TypeOf(Session session) =>
-        session.IsSubscribed ? ClientType.PubSub : ClientType.Normal;
+    /// <summary>The connections the filter chooses; in the order of their ids, or as these were named.</summary>
+    public IReadOnlyList<Session> Choose() =>
+    [
+        .. (_named?.Select(caller.Clients.Find).OfType<Session>() ?? caller.Clients.Sessions).Where(session =>
+            !((_skipsCaller ?? kills) && session == caller) && _conditions.TrueForAll(condition => condition(session))),
+    ];
 
-    /// <summary>Reads the name of a class.</summary>
-    /// <param name="name">The name.</param>
-    /// <param name="type">The class.</param>
-    public static bool TryParseType(ReadOnlySpan<byte> name, out ClientType type)
-    {
-        type = ClientType.Normal;
-        if (Ascii.EqualsIgnoreCase(name, "master"u8))
-        {
-            type = ClientType.Master;
-        }
-        else if (Ascii.EqualsIgnoreCase(name, "replica"u8) || Ascii.EqualsIgnoreCase(name, "slave"u8))
-        {
-            type = ClientType.Replica;
-        }
-        else if (Ascii.EqualsIgnoreCase(name, "pubsub"u8))
-        {
-            type = ClientType.PubSub;
-        }
-        else
-        {
-            return Ascii.EqualsIgnoreCase(name, "normal"u8);
-        }
-
-        return true;
-    }
-
-    /// <summary>The answer to a class there is none of.</summary>
-    /// <param name="name">What was sent.</param>
-    public static string UnknownType(ReadOnlySpan<byte> name) =>
-        $"ERR Unknown client type '{Encoding.UTF8.GetString(name)}'";
-
-    /// <summary>The connections the filter chooses.</summary>
-    /// <param name="caller">The connection that asks.</param>
-    public IReadOnlyList<Session> Choose(Session caller) =>
-        [.. caller.Clients.Sessions.Where(session =>
-            !(_skipsCaller && session == caller) && _conditions.TrueForAll(condition => condition(session)))];
-
-    private bool TryAdd(
-        ReadOnlySpan<byte> option, ReadOnlySpan<byte> value, Session caller, ref string error)
+    private string? Add(ReadOnlySpan<byte> value)
     {
         string text = Encoding.UTF8.GetString(value);
-        if (Ascii.EqualsIgnoreCase(option, "ID"u8))
+        return (IsNegated ? _option[Negation.Length..] : _option) switch
         {
-            error = "ERR client-id should be greater than 0";
-            return RedisNumber.TryParseInt64(value, out long id) && id > 0 && Require(session => session.Id == id);
-        }
-
-        if (Ascii.EqualsIgnoreCase(option, "MAXAGE"u8))
-        {
-            error = "ERR maxage is not an integer or out of range";
-            return RedisNumber.TryParseInt64(value, out long seconds) && TryRequireAge(seconds, ref error);
-        }
-
-        if (Ascii.EqualsIgnoreCase(option, "TYPE"u8))
-        {
-            error = UnknownType(value);
-            return TryParseType(value, out ClientType type) && Require(session => TypeOf(session) == type);
-        }
-
-        if (Ascii.EqualsIgnoreCase(option, "ADDR"u8))
-        {
-            return Require(session => session.RemoteAddress == text);
-        }
-
-        if (Ascii.EqualsIgnoreCase(option, "LADDR"u8))
-        {
-            return Require(session => session.LocalAddress == text);
-        }
-
-        if (Ascii.EqualsIgnoreCase(option, "USER"u8))
-        {
-            error = $"ERR No such user '{text}'";
-            return caller.Clients.Users.Find(value) is { } user && Require(session => session.User == user);
-        }
-
-        if (!Ascii.EqualsIgnoreCase(option, "SKIPME"u8))
-        {
-            return false;
-        }
-
-        _skipsCaller = Ascii.EqualsIgnoreCase(value, "yes"u8);
-        return _skipsCaller || Ascii.EqualsIgnoreCase(value, "no"u8);
+            "ADDR" => Require(session => session.RemoteAddress == text),
+            "LADDR" => Require(session => session.LocalAddress == text),
+            "IP" => Require(session => HostOf(session.RemoteAddress) == text),
+            "NAME" => RequireName(text, session => session.Name),
+            "LIB-NAME" => RequireName(text, session => session.LibraryName),
+            "LIB-VER" => RequireName(text, session => session.LibraryVersion),
+            "TYPE" => RequireType(text),
+            "USER" => caller.Clients.Users.Find(value) is { } user
+                ? Require(session => session.User == user)
+                : $"No such user '{text}'",
+            "DB" => RequireDatabase(value),
+            "FLAGS" => RequireLetters(text, "flags", KnownFlags, ConnectionLine.FlagsOf),
+            "CAPA" => RequireLetters(text, "capa", ConnectionClient.FollowsRedirects, session => session.Capabilities),
+            "MAXAGE" when !IsNegated => RequireSeconds(value, session => session.CreatedAt),
+            "IDLE" when !IsNegated => RequireSeconds(value, session => session.LastInteraction),
+            "SKIPME" when !IsNegated => SkipCaller(text.ToLowerInvariant()),
+            _ => SyntaxError,
+        };
     }
 
-    private bool TryRequireAge(long seconds, ref string error)
+    /// <summary>Takes as many numbers as follow.</summary>
+    private string? RequireId(CommandArgs args, ref int at)
     {
-        if (seconds <= 0)
+        List<long> ids = [];
+        for (int i = at + 1; i < args.Count && RedisNumber.TryParseInt64(args[i], out long id); i++)
         {
-            error = "ERR maxage should be greater than 0";
-            return false;
+            ids.Add(id);
         }
 
-        return Require(session =>
-            session.Clients.Time.GetElapsedTime(session.CreatedAt).TotalSeconds >= seconds);
+        at += ids.Count - 1;
+        if (kills && (ids.Count == 0 || ids.Min() < 1))
+        {
+            return "client-id should be greater than 0";
+        }
+
+        // A last word cannot be an option.
+        if (!kills && (ids.Count == 0 || at + 3 == args.Count))
+        {
+            return "Invalid client ID";
+        }
+
+        if (!kills && !IsNegated)
+        {
+            _named = ids;
+        }
+
+        HashSet<long> set = [.. ids];
+        return Require(session => set.Contains(session.Id));
     }
 
-    private bool Require(Func<Session, bool> condition)
+    private string? RequireName(string name, Func<Session, string> nameOf) =>
+        Require(session => name.Length > 0 && nameOf(session) == name);
+
+    private string? RequireType(string type) => type.ToLowerInvariant() switch
     {
-        _conditions.Add(condition);
-        return true;
+        "normal" => Require(session => !session.IsSubscribed),
+        "pubsub" => Require(session => session.IsSubscribed),
+        "master" or "primary" or "replica" or "slave" => Require(_ => false),
+        _ => $"Unknown client type '{type}'",
+    };
+
+    private string? RequireDatabase(ReadOnlySpan<byte> value) =>
+        !RedisNumber.TryParseInt64(value, out long number) ? $"{_option} is not an integer or out of range"
+        : number < 0 || number >= databases ? $"{_option} number should be between 0 and {databases - 1}"
+        : Require(session => session.Database == number);
+
+    private string? RequireLetters(string letters, string what, string known, Func<Session, string> lettersOf)
+    {
+        HashSet<char> wanted = [.. letters];
+        return wanted.IsSubsetOf(known)
+            ? Require(session => wanted.IsSubsetOf(lettersOf(session)))
+            : $"Unknown {what} found in the {(IsNegated ? _option : "provided")} filter: {letters}";
     }
+
+    private string? RequireSeconds(ReadOnlySpan<byte> value, Func<Session, long> since)
+    {
+        string name = _option.ToLowerInvariant();
+        return !RedisNumber.TryParseInt64(value, out long seconds) ? $"{name} is not an integer or out of range"
+            : seconds <= 0 ? $"{name} should be greater than 0"
+            : Require(session => caller.Clients.Time.GetElapsedTime(since(session)).TotalSeconds >= seconds);
+    }
+
+    private string? SkipCaller(string word)
+    {
+        _skipsCaller = word == "yes";
+        return word is "yes" or "no" ? null : SyntaxError;
+    }
+
+    /// <summary>Adds the condition of the option being read, in which there was no mistake.</summary>
+    private string? Require(Predicate<Session> condition)
+    {
+        _conditions.Add(IsNegated ? session => !condition(session) : condition);
+        return null;
+    }
+
+    private static string HostOf(string address) => address[..address.LastIndexOf(':')].Trim('[', ']');
 }

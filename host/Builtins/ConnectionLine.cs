@@ -8,7 +8,8 @@ namespace Marekvs.Host.Builtins;
 
 /// <summary>
 /// Describes a connection in Redis's words and order, one line each:
-/// <code>id=3 addr=127.0.0.1:53346 laddr=127.0.0.1:6379 fd=8 name= age=0 idle=0 flags=N db=0 ... lib-ver=\n</code>
+/// <code>id=3 addr=127.0.0.1:53346 laddr=127.0.0.1:6379 fd=8 name= age=0 idle=0 flags=N db=0 ...\n</code>
+/// What came after Redis 7.4 stands at the end, so that earlier fields keep their places.
 /// </summary>
 internal static class ConnectionLine
 {
@@ -55,7 +56,19 @@ internal static class ConnectionLine
             $"user={session.User.Name} redir={session.Tracking.Mode?.Redirect ?? -1} resp={session.Writer.ProtocolVersion} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"lib-name={session.LibraryName} lib-ver={session.LibraryVersion}\n");
+            $"lib-name={session.LibraryName} lib-ver={session.LibraryVersion} ");
+        ClientTraffic traffic = session.Traffic;
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"tot-net-in={traffic.InputBytes} tot-net-out={traffic.OutputBytes} ");
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"tot-cmds={traffic.Commands + session.Tally.Commands} read-events={traffic.Reads} ");
+        text.Append(
+            CultureInfo.InvariantCulture,
+            $"avg-pipeline-len-sum={traffic.Commands} avg-pipeline-len-cnt={traffic.Pipelines} ");
+        text.Append(CultureInfo.InvariantCulture, $"omem-shared=0 omem-unshared={output}");
+        text.Append(session.Capabilities.Length == 0 ? "\n" : $" capa={session.Capabilities}\n");
     }
 
     /// <summary>The line without its end.</summary>
@@ -67,7 +80,9 @@ internal static class ConnectionLine
         return text.ToString(0, text.Length - 1);
     }
 
-    private static string FlagsOf(Session session)
+    /// <summary>The letters of its states.</summary>
+    /// <param name="session">The connection.</param>
+    public static string FlagsOf(Session session)
     {
         string flags =
             (session.IsMonitor ? "O" : "")

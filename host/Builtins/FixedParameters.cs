@@ -13,24 +13,19 @@ internal static class FixedParameters
     private static IEnumerable<ConfigParameter> Facts() =>
     [
         // Everything is in the journal, and there is no file of a snapshot.
-        Fixed("appendonly", "yes"),
-        Fixed("save", ""),
         UntilTheEnd("dbfilename", () => "", "can't set protected config"),
-        Fact("sanitize-dump-payload", "yes"),
 
         // Nothing is evicted.
         Fixed("maxmemory-policy", "noeviction"),
 
-        // A node is nobody's replica and has none.
-        Fact("masteruser", ""),
-        Fact("masterauth", "") with { IsSecret = true },
+        // A node has no replicas.
         .. Named("0", "min-replicas-to-write", "min-slaves-to-write"),
-        .. Named("no", "replica-read-only", "slave-read-only"),
-        .. Named("yes", "replica-serve-stale-data", "slave-serve-stale-data"),
 
         // Under which address it is found is a setting (MAREKVS_ADVERTISE).
         Fact("bind-source-addr", ""),
         Fact("cluster-announce-bus-port", "0"),
+        .. Named("", "cluster-announce-client-ipv4", "cluster-announce-client-ipv6"),
+        .. Named("0", "cluster-announce-client-port", "cluster-announce-client-tls-port"),
         Fact("cluster-announce-hostname", ""),
         Fact("cluster-announce-ip", ""),
         Fact("cluster-announce-port", "0"),
@@ -40,10 +35,13 @@ internal static class FixedParameters
         .. Named("0", "replica-announce-port", "slave-announce-port"),
 
         // Who sets these counts on their effect.
-        Fact("ignore-warnings", ""),
-        Fact("oom-score-adj-values", "0 200 800"),
-        Fact("proc-title-template", ""),
+        Fact("hide-user-data-from-log", "no"),
+        Fact("import-mode", "no"),
+        Fact("rdma-bind", ""),
+        Fact("rdma-port", "0"),
         Fact("tls-auth-clients", "no"),
+        Fact("tls-auth-clients-user", "off"),
+        Fact("tls-auto-reload-interval", "0"),
         Fact("tls-ca-cert-dir", ""),
         Fact("tls-ca-cert-file", ""),
         Fact("tls-cert-file", ""),
@@ -69,23 +67,28 @@ internal static class FixedParameters
     private static IEnumerable<ConfigParameter> AtStart() =>
     [
         new("always-show-logo", () => "no"),
-        new("aof_rewrite_cpulist", () => ""),
+        new("aof_rewrite_cpulist", () => "") { Alias = "aof-rewrite-cpulist" },
         new("appenddirname", () => "journal"),
         new("appendfilename", () => ""),
-        new("bgsave_cpulist", () => ""),
-        new("bio_cpulist", () => ""),
+        new("bgsave_cpulist", () => "") { Alias = "bgsave-cpulist" },
+        new("bio_cpulist", () => "") { Alias = "bio-cpulist" },
         new("cluster-config-file", () => ""),
         new("cluster-port", () => "0"),
         new("daemonize", () => "no"),
         new("disable-thp", () => "no"),
         new("enable-module-command", () => "no"),
         new("enable-protected-configs", () => "no"),
+        new("hash-seed", () => ""),
         new("io-threads-do-reads", () => "yes"),
         new("logfile", () => ""),
+        new("mptcp", () => "no"),
         new("pidfile", () => ""),
         new("rdbchecksum", () => "no"),
+        new("rdma-completion-vector", () => "-1"),
+        new("rdma-rx-size", () => "0"),
+        new("repl-mptcp", () => "no"),
         new("replicaof", () => ""),
-        new("server_cpulist", () => ""),
+        new("server_cpulist", () => "") { Alias = "server-cpulist" },
         new("set-proc-title", () => "no"),
         new("slaveof", () => ""),
         new("socket-mark-id", () => "0"),
@@ -94,6 +97,7 @@ internal static class FixedParameters
         new("syslog-facility", () => ""),
         new("syslog-ident", () => ""),
         new("unixsocket", () => ""),
+        new("unixsocketgroup", () => ""),
         new("unixsocketperm", () => "0"),
     ];
 

@@ -21,6 +21,8 @@ namespace Marekvs.Host.Builtins;
 /// </summary>
 internal sealed class InfoSections
 {
+    private static readonly TimeSpan ActiveWithin = TimeSpan.FromMilliseconds(512);
+
     private readonly ServerContext _server;
     private readonly RateSampler _sampler;
 
@@ -36,6 +38,7 @@ internal sealed class InfoSections
             WithFacts(new("stats", true, WriteStatistics)),
             new("replication", true, WriteReplication),
             new("cpu", true, WriteProcessor),
+            new("hotkeys", true, WriteHotKeys),
             new("modules", true, WriteModules),
             new("commandstats", false, WriteCommands),
             new("errorstats", true, WriteErrors),
@@ -101,6 +104,15 @@ internal sealed class InfoSections
         (int awaited, int awaitedToGo) = _server.IsOpen ? _server.Keyspace.CountAwaitedKeys() : default;
         text.Add("total_blocking_keys", awaited);
         text.Add("total_blocking_keys_on_nokey", awaitedToGo);
+        text.Add("watching_clients", _server.Clients.Sessions.Count(s => s.Transaction.Commands.Watches.Count > 0));
+        text.Add("total_watched_keys", _server.IsOpen ? _server.Keyspace.CountWatchedKeys() : 0);
+        text.Add("active_clients", _server.Clients.Sessions.Count(
+            session => _server.Time.GetElapsedTime(session.LastInteraction) < ActiveWithin));
+        text.Add("cluster_connections", _server.Cluster.Links.Count);
+        PauseKind pause = _server.Clients.Pause.Kind;
+        text.Add("paused_reason", pause == PauseKind.None ? "none" : "client_pause");
+        text.Add("paused_actions", pause.ToString().ToLowerInvariant());
+        text.Add("paused_timeout_milliseconds", (long)_server.Clients.Pause.Left.TotalMilliseconds);
     }
 
     private void WriteMemory(InfoText text)
@@ -112,6 +124,7 @@ internal sealed class InfoSections
         text.AddBytes("used_memory", used);
         text.AddBytes("used_memory_rss", Environment.WorkingSet);
         text.AddBytes("used_memory_peak", peak);
+        text.Add("used_memory_peak_time", _sampler.MemoryPeakAt.ToUnixTimeSeconds());
         text.Add("used_memory_peak_perc", Percent(used, peak));
         text.Add("used_memory_overhead", Math.Max(0, used - keyspace.ResidentBytes));
         text.Add("used_memory_dataset", keyspace.ResidentBytes);
@@ -126,10 +139,14 @@ internal sealed class InfoSections
         text.Add("mem_fragmentation_ratio", (double)Environment.WorkingSet / Math.Max(1, used), 2);
         text.Add("mem_fragmentation_bytes", Environment.WorkingSet - used);
         text.Add("mem_clients_normal", _server.Clients.Sessions.Sum(session => session.MemoryBytes));
+        text.Add("mem_clients_normal_shared", 0);
+        text.Add("mem_clients_normal_unshared", _server.Clients.Sessions.Sum(session => session.OutputBytes));
+        text.Add("mem_cluster_links", _server.Cluster.Links.Sum(link => link.QueuedBytes));
         text.Add("mem_clients_slaves", 0);
         text.Add("mem_replication_backlog", 0);
         text.Add("mem_allocator", "dotnet");
         text.Add("active_defrag_running", 0);
+        text.Add("lazyfree_pending_objects", 0);
         text.Add("gc_heap_bytes", collector.HeapSizeBytes);
         text.Add("gc_pause_seconds", GC.GetTotalPauseDuration().TotalSeconds, 3);
     }
@@ -161,6 +178,7 @@ internal sealed class InfoSections
         text.Add("rdb_last_bgsave_status", _sampler.LastCheckpointFailed ? "err" : "ok");
         text.Add("rdb_last_bgsave_time_sec", keyspace.LastCheckpointMilliseconds / 1000);
         text.Add("rdb_saves", keyspace.Checkpoints);
+        text.Add("rdb_saves_consecutive_failures", _sampler.CheckpointFailuresInRow);
         text.Add("aof_enabled", 1);
         text.Add("aof_rewrite_in_progress", keyspace.CheckpointRunning);
         text.Add("aof_rewrite_scheduled", 0);
@@ -210,6 +228,28 @@ internal sealed class InfoSections
         text.Add("acl_access_denied_cmd", refusals.CountOf(AclReason.Command));
         text.Add("acl_access_denied_key", refusals.CountOf(AclReason.Key));
         text.Add("acl_access_denied_channel", refusals.CountOf(AclReason.Channel));
+        text.Add("acl_access_denied_db", refusals.CountOf(AclReason.Database));
+        WriteCalls(text);
+    }
+
+    private void WriteCalls(InfoText text)
+    {
+        (long commands, long pipelines) = (_server.Statistics.PipelinedCommands, _server.Statistics.Pipelines);
+        text.Add("avg_pipeline_length_sum", commands);
+        text.Add("avg_pipeline_length_cnt", pipelines);
+        text.Add("avg_pipeline_length", (double)commands / Math.Max(1, pipelines), 2);
+        SlowCalls slow = _server.Table.All.Select(entry => entry.Slow).Aggregate(SlowCalls.None, SlowCalls.Sum);
+        text.Add("slowlog_commands_count", slow.Count);
+        text.Add("slowlog_commands_time_ms_max", slow.MicrosecondsMax / 1e3, 2);
+        text.Add("slowlog_commands_time_ms_sum", slow.Microseconds / 1e3, 2);
+    }
+
+    private void WriteHotKeys(InfoText text)
+    {
+        if (_server.Clients.Accounts.HotKeys is { } search)
+        {
+            text.Add("hotkeys-tracking-active", search.IsActive);
+        }
     }
 
     /// <summary>Every node takes writes, so to a Redis client each is a master without replicas.</summary>
@@ -257,10 +297,15 @@ internal sealed class InfoSections
                     $"cmdstat_{entry.DisplayName}",
                     string.Create(CultureInfo.InvariantCulture,
                         $"calls={figures.Calls},usec={microseconds:F0},usec_per_call={each:F2},") +
-                    $"rejected_calls={figures.Rejected},failed_calls={figures.Failed}");
+                    $"rejected_calls={figures.Rejected},failed_calls={figures.Failed}{Describe(entry.Slow)}");
             }
         }
     }
+
+    private string Describe(SlowCalls slow) => slow.Count == 0 || !_server.Live.HasLongReplies ? "" : string.Create(
+        CultureInfo.InvariantCulture,
+        $",slowlog_count={slow.Count},slowlog_time_ms_sum={slow.Microseconds / 1e3:F2}" +
+        $",slowlog_time_ms_max={slow.MicrosecondsMax / 1e3:F2}");
 
     private void WriteErrors(InfoText text)
     {

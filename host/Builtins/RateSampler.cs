@@ -17,19 +17,25 @@ internal sealed class RateSampler : IDisposable
     private ITimer? _timer;
     private readonly Queue<Sample> _samples = new();
     private volatile Rates _rates = new(0, 0, 0);
-    private long _memoryPeak;
+    private readonly Lock _peakLock = new();
+    private (long Bytes, DateTimeOffset At) _peak;
     private long _checkpoints;
     private long _checkpointFailures;
-    private volatile bool _lastCheckpointFailed;
+    private long _failuresInRow;
 
     public RateSampler(ServerContext server) => _server = server;
 
     /// <summary>Per second, over the last seconds.</summary>
     public Rates Rates => _rates;
 
-    public long MemoryPeak => Math.Max(Interlocked.Read(ref _memoryPeak), HeapRoom.OfProcess.Used);
+    public long MemoryPeak => LookAtMemory().Bytes;
 
-    public bool LastCheckpointFailed => _lastCheckpointFailed;
+    public DateTimeOffset MemoryPeakAt => LookAtMemory().At;
+
+    /// <summary>Checkpoints that failed since the last one that did not.</summary>
+    public long CheckpointFailuresInRow => Volatile.Read(ref _failuresInRow);
+
+    public bool LastCheckpointFailed => CheckpointFailuresInRow > 0;
 
     /// <summary>Begins to look, once the data is open.</summary>
     public void Start()
@@ -58,17 +64,27 @@ internal sealed class RateSampler : IDisposable
             }
         }
 
-        Interlocked.Exchange(ref _memoryPeak, MemoryPeak);
+        LookAtMemory();
         KeyspaceStatistics keyspace = _server.Keyspace.Statistics;
         if (keyspace.CheckpointFailures != _checkpointFailures || keyspace.Checkpoints != _checkpoints)
         {
-            _lastCheckpointFailed = keyspace.CheckpointFailures != _checkpointFailures;
+            long before = keyspace.Checkpoints == _checkpoints ? _failuresInRow : 0;
+            Volatile.Write(ref _failuresInRow, before + keyspace.CheckpointFailures - _checkpointFailures);
             if (keyspace.Checkpoints != _checkpoints)
             {
                 _server.Clients.CallTimes.AddEvent("checkpoint", keyspace.LastCheckpointMilliseconds);
             }
 
             (_checkpoints, _checkpointFailures) = (keyspace.Checkpoints, keyspace.CheckpointFailures);
+        }
+    }
+
+    private (long Bytes, DateTimeOffset At) LookAtMemory()
+    {
+        long used = HeapRoom.OfProcess.Used;
+        lock (_peakLock)
+        {
+            return _peak = used > _peak.Bytes ? (used, _server.Time.GetUtcNow()) : _peak;
         }
     }
 

@@ -28,6 +28,13 @@ internal sealed class SaveCommands(ServerContext server)
 
     public Reply SaveInBackground(in CommandCall call)
     {
+        if (call.Args.Count == 2 && Ascii.EqualsIgnoreCase(call.Args[1], "CANCEL"u8))
+        {
+            return Reply.Error(_checkpoint.IsCompleted
+                ? "ERR Background saving is currently not in progress or scheduled"u8
+                : "ERR a checkpoint is not given up: the next one would have to write the same"u8);
+        }
+
         if (call.Args.Count > 2 ||
             (call.Args.Count == 2 && !Ascii.EqualsIgnoreCase(call.Args[1], "SCHEDULE"u8)))
         {

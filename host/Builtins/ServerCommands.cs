@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
+using Marekvs.Host.Cluster;
 using Marekvs.Host.Connections;
 
 namespace Marekvs.Host.Builtins;
@@ -116,7 +117,8 @@ internal sealed class ServerCommands(ServerContext server)
         return Reply.Written;
     }
 
-    /// <summary>Stops the node in order. NOSAVE loses nothing: what is acknowledged is in the journal.</summary>
+    /// <summary>Stops the node in order. NOSAVE loses nothing: what is acknowledged is in the journal. It
+    /// hands over to the others with FAILOVER or without.</summary>
     public Reply Shutdown(in CommandCall call)
     {
         HashSet<string> words = new(StringComparer.OrdinalIgnoreCase);
@@ -128,7 +130,10 @@ internal sealed class ServerCommands(ServerContext server)
         bool isAbort = words.Remove("ABORT");
         bool isSave = words.Remove("SAVE");
         bool isNoSave = words.Remove("NOSAVE");
-        bool hasOther = words.Remove("NOW") | words.Remove("FORCE");
+        bool isForced = words.Remove("FORCE");
+        bool isSafe = words.Remove("SAFE");
+        bool isFailover = words.Remove("FAILOVER");
+        bool hasOther = words.Remove("NOW") || isForced || isSafe || isFailover;
         if (words.Count > 0 || (isSave && isNoSave) || (isAbort && (isSave || isNoSave || hasOther)))
         {
             return Reply.SyntaxError;
@@ -137,6 +142,16 @@ internal sealed class ServerCommands(ServerContext server)
         if (isAbort)
         {
             return Reply.Error("ERR No shutdown in progress."u8);
+        }
+
+        if (isFailover && !server.Cluster.IsDistributed)
+        {
+            return Reply.Error("ERR SHUTDOWN FAILOVER is only supported in cluster mode."u8);
+        }
+
+        if (isSafe && !isForced && server.Cluster.IsDistributed && SlotRanges.OfSelf(server.Cluster.View).Any())
+        {
+            return Reply.Error("ERR Errors trying to SHUTDOWN. This node owns slots: drain it first, or leave out SAFE."u8);
         }
 
         server.Lifetime.RequestStop();

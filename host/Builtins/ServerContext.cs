@@ -21,6 +21,7 @@ internal sealed class ServerContext
     private ICluster? _cluster;
     private long? _memoryMax;
     private KeyspaceEvents? _events;
+    private SyncMode? _sync;
     private volatile string? _replicationId;
 
     public required NodeSettings Settings { get; init; }
@@ -92,6 +93,13 @@ internal sealed class ServerContext
         set => Change(keyspace => keyspace.EnabledEvents = value, () => _events = value);
     }
 
+    /// <summary>When writes are made safe against power loss.</summary>
+    public SyncMode Sync
+    {
+        get => _keyspace?.Sync ?? _sync ?? Settings.Get(SettingTable.Sync);
+        set => Change(keyspace => keyspace.Sync = value, () => _sync = value);
+    }
+
     /// <summary>The cluster; one that is awaited until the data is open.</summary>
     public ICluster Cluster
     {
@@ -100,6 +108,7 @@ internal sealed class ServerContext
         {
             _cluster = value;
             Clients.Mode = ShowsCluster ? "cluster" : "standalone";
+            Clients.Zone = value.View.Self.Zone;
         }
     }
 
@@ -164,6 +173,7 @@ internal sealed class ServerContext
         {
             keyspace.MemoryMax = MemoryMax;
             keyspace.EnabledEvents = EnabledEvents;
+            keyspace.Sync = Sync;
             Cluster = cluster;
             _keyspace = keyspace;
         }

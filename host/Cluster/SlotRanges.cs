@@ -12,7 +12,7 @@ internal readonly record struct SlotRange(int First, int Last, ClusterMember Own
 /// <summary>Partitions as clients of Redis Cluster see them: ranges of slots.</summary>
 internal static class SlotRanges
 {
-    private const int SlotsPerPartition = Limits.Slots / Limits.Partitions;
+    public const int SlotsPerPartition = Limits.Slots / Limits.Partitions;
 
     /// <summary>All slots that have an owner, in as few ranges as can be.</summary>
     public static IEnumerable<SlotRange> Of(ClusterView view)
@@ -40,6 +40,10 @@ internal static class SlotRanges
 
     /// <summary>Those slots by their first owner.</summary>
     public static ILookup<ushort, SlotRange> ByOwner(ClusterView view) => Of(view).ToLookup(range => range.Owner.Origin.Node);
+
+    /// <summary>The slots that this node is the first owner of, in order.</summary>
+    public static IEnumerable<int> OfSelf(ClusterView view) => Of(view).Where(range => range.Owner.IsSelf)
+        .SelectMany(range => Enumerable.Range(range.First, range.Last - range.First + 1));
 
     private static ushort? FirstOwner(ClusterView view, int partition)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Diagnostics;
 
@@ -11,6 +12,7 @@ internal sealed class CommandEntry
     private long _ticks;
     private long _rejected;
     private long _failed;
+    private SlowCalls _slow = SlowCalls.None;
 
     /// <summary>Wraps a row.</summary>
     /// <param name="spec">The row.</param>
@@ -58,6 +60,9 @@ internal sealed class CommandEntry
     /// <summary>How long executions took, since the start or the last reset.</summary>
     public LatencyHistogram Durations { get; } = new();
 
+    /// <summary>The executions that were slow, since the start or the last reset.</summary>
+    public SlowCalls Slow => _slow;
+
     /// <summary>Adds executions.</summary>
     /// <param name="calls">How many.</param>
     /// <param name="ticks">How long they took together, in ticks of the time provider.</param>
@@ -73,6 +78,10 @@ internal sealed class CommandEntry
     /// <summary>Adds a call that ran and answered an error.</summary>
     public void CountFailed() => Interlocked.Increment(ref _failed);
 
+    /// <summary>Adds a call that was slow.</summary>
+    public void CountSlow(long microseconds) =>
+        ImmutableInterlocked.Update(ref _slow, SlowCalls.Sum, new SlowCalls(1, microseconds, microseconds));
+
     /// <summary>Sets all figures to zero (CONFIG RESETSTAT).</summary>
     public void ResetFigures()
     {
@@ -80,6 +89,7 @@ internal sealed class CommandEntry
         Interlocked.Exchange(ref _ticks, 0);
         Interlocked.Exchange(ref _rejected, 0);
         Interlocked.Exchange(ref _failed, 0);
+        _slow = SlowCalls.None;
         Durations.Reset();
     }
 

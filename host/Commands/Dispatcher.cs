@@ -22,6 +22,7 @@ internal sealed class Dispatcher
     private readonly ClientRegistry _clients;
     private readonly ServerStatistics _statistics;
     private readonly CallTimes _callTimes;
+    private readonly CallAccounts _accounts;
     private readonly TransactionQueue _transactions;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -43,6 +44,7 @@ internal sealed class Dispatcher
         _transactions = new TransactionQueue(clients) { Keyspace = keyspace };
         _statistics = clients.Statistics;
         _callTimes = clients.CallTimes;
+        _accounts = clients.Accounts;
         _time = clients.Time;
         _logger = logger;
     }
@@ -103,6 +105,15 @@ internal sealed class Dispatcher
             session.Ticket.Abandon();
             session.Routing.IsHere = false;
             return Reject(session, entry, busy);
+        }
+
+        // Rules may have changed while it waited for keys.
+        if (session.Ticket.IsBlocked && (session.Flags & SessionFlags.Restricted) != 0 &&
+            _clients.Users.Check(session, entry, args, session.Database) is { IsNone: false } denial)
+        {
+            session.Ticket.Abandon();
+            session.Routing.IsHere = false;
+            return Reject(session, entry, denial.Refusal(session.User, entry, args));
         }
 
         if (entry.MayBeRouted && session.Ticket.IsBlocked && Routes!.TrySendOnward(session, entry, args))
@@ -245,10 +256,16 @@ internal sealed class Dispatcher
         long ticks = session.Tally.Add(entry, _time.GetTimestamp());
         if (_callTimes.AreNoticed(ticks))
         {
-            _callTimes.Notice(session, entry, args, ticks);
+            _callTimes.Notice(session.Caller, entry, args, ticks);
         }
 
-        if (writer.Length > mark && writer.Written[mark] == (byte)'-')
+        int replyBytes = writer.Length - mark;
+        if (_accounts.IsNoticed(args, replyBytes) && !session.Ticket.IsStreaming)
+        {
+            _accounts.Book(session.Caller, entry.Spec, args, ticks, replyBytes);
+        }
+
+        if (replyBytes > 0 && writer.Written[mark] == (byte)'-')
         {
             entry.CountFailed();
             _statistics.Errors.Count(writer.Written[mark..]);
@@ -265,6 +282,9 @@ internal sealed class Dispatcher
         }
 
         Step next = Finish(session, entry, mark);
+        session.Streamed = session.Ticket.IsStreaming
+            ? new StreamedCall(session.Caller, entry.Spec, new KeptArguments(args), ticks) { ReplyBytes = replyBytes }
+            : null;
         if (!entry.Spec.Has(CommandFlags.SkipMonitor | CommandFlags.Admin))
         {
             _clients.Monitors.Show(session, args);

@@ -193,7 +193,7 @@ internal sealed class SessionCalls : NestedCalls
             Clients.Monitors.Show(_client!, _shown[i].Args.Value, isNested: i > 0, _shown[i].Database);
         }
 
-        Clients.Statistics.CountCommands(_counts.Count);
+        Clients.Statistics.CountNested(_counts.Count);
         _owner.Return(this);
     }
 
@@ -224,7 +224,7 @@ internal sealed class SessionCalls : NestedCalls
 
         if (count.Slow is not null && _client is not null)
         {
-            Clients.CallTimes.Notice(_client, entry, count.Slow.Value, count.Ticks);
+            Clients.CallTimes.Notice(_client.Caller, entry, count.Slow.Value, count.Ticks);
         }
     }
 

@@ -142,6 +142,7 @@ internal sealed class TransactionQueue(ClientRegistry clients)
     {
         CommandEntry entry = session.Transaction.Entries[index];
         StepResult result = session.Transaction.Commands.ResultAt(index);
+        CommandArgs args = session.Transaction.Commands.ArgsAt(index);
         entry.CountCalls(1, result.Ticks);
         if (clients.CallTimes.CountsDurations)
         {
@@ -150,7 +151,12 @@ internal sealed class TransactionQueue(ClientRegistry clients)
 
         if (clients.CallTimes.AreNoticed(result.Ticks))
         {
-            clients.CallTimes.Notice(session, entry, session.Transaction.Commands.ArgsAt(index), result.Ticks);
+            clients.CallTimes.Notice(session.Caller, entry, args, result.Ticks);
+        }
+
+        if (clients.Accounts.IsNoticed(args, result.ReplyBytes))
+        {
+            clients.Accounts.Book(session.Caller, entry.Spec, args, result.Ticks, result.ReplyBytes);
         }
 
         if (result.Error is not null)

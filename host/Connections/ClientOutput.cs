@@ -92,7 +92,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     {
         int count = Math.Min(bytes.Length, PartBytes);
         pipe.Write(bytes[..count]);
-        session.Clients.Statistics.CountOutput(count);
+        CountSent(count);
         ValueTask<FlushResult> flush = pipe.FlushAsync();
         if (flush.IsCompletedSuccessfully && (mayGoOn || count == bytes.Length))
         {
@@ -167,7 +167,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
                 pipe.Write(bytes.Span);
                 part?.Return();
-                session.Clients.Statistics.CountOutput(bytes.Length);
+                CountSent(bytes.Length);
                 flush = pipe.FlushAsync();
             }
         }
@@ -239,6 +239,12 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     {
         _taken?.SetResult();
         _taken = null;
+    }
+
+    private void CountSent(int bytes)
+    {
+        session.Traffic.OutputBytes += bytes;
+        session.Clients.Statistics.CountOutput(bytes);
     }
 
     private void Count(long bytes)

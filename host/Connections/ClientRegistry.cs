@@ -47,6 +47,7 @@ internal sealed class ClientRegistry : IDisposable
         Time = time;
         _logger = logger;
         CallTimes = new CallTimes(time);
+        Accounts = new CallAccounts(time, CallTimes.Excerpts);
         Users = new UserDirectory(this);
         Pause = new PauseGate(time, OnPauseEnded);
         Monitors = new MonitorFeed(time);
@@ -66,6 +67,9 @@ internal sealed class ClientRegistry : IDisposable
 
     /// <summary>What is done about how long calls take.</summary>
     public CallTimes CallTimes { get; }
+
+    /// <summary>Where what calls cost is booked.</summary>
+    public CallAccounts Accounts { get; }
 
     /// <summary>The users connections act as.</summary>
     public UserDirectory Users { get; }
@@ -93,6 +97,9 @@ internal sealed class ClientRegistry : IDisposable
 
     /// <summary>What HELLO and INFO call the kind of node this is: <c>standalone</c> or <c>cluster</c>.</summary>
     public string Mode { get; set; } = "standalone";
+
+    /// <summary>The zone that HELLO tells; empty for none.</summary>
+    public string Zone { get; set; } = "";
 
     /// <summary>Why commands on data are refused now: an error with its code. Null when they are not.</summary>
     public ReadOnlySpan<byte> Refusal => _refusal;
@@ -259,6 +266,7 @@ internal sealed class ClientRegistry : IDisposable
     {
         _sweep.Dispose();
         Pause.Dispose();
+        Accounts.HotKeys?.Stop();
     }
 
     /// <summary>Closes what has idled or stalled for too long.</summary>

@@ -24,6 +24,9 @@ internal sealed class CommandTally(CallTimes times)
     /// <summary>When the last command ended, as a timestamp.</summary>
     public long LastAt => _lastAt;
 
+    /// <summary>Commands that have not been taken yet.</summary>
+    public long Commands => _commands;
+
     /// <summary>Begins timing: what follows is the next command's time.</summary>
     /// <param name="now">A timestamp.</param>
     public void Start(long now) => _lastAt = now;

@@ -97,7 +97,9 @@ internal sealed class ConnectionLoop
     {
         _input.Take(read);
         _foreseen = 0;
-        _session.QueryBytes = (int)Math.Min(_input.Length + _reader.HeldBytes, int.MaxValue);
+        long held = _input.Length;
+        _session.Traffic.CountRead(held);
+        _session.QueryBytes = (int)Math.Min(held + _reader.HeldBytes, int.MaxValue);
         long now = _session.Clients.Time.GetTimestamp();
         _session.LastInteraction = now;
         _session.Tally.Start(now);
@@ -276,7 +278,12 @@ internal sealed class ConnectionLoop
         CommandTally tally = _session.Tally;
         _turn.Pause(tally.LastAt);
         tally.Publish();
-        _statistics.CountCommands(tally.TakeCommands());
+        if (tally.TakeCommands() is > 0 and long commands)
+        {
+            _session.Traffic.CountPipeline(commands);
+            _statistics.CountPipeline(commands);
+        }
+
         if (_unfinished == Step.Next)
         {
             _reader.Release();
@@ -470,7 +477,19 @@ internal sealed class ConnectionLoop
     {
         try
         {
-            return await _session.Ticket.WritePartAsync(_session.Writer);
+            if (!await _session.Ticket.WritePartAsync(_session.Writer))
+            {
+                return false;
+            }
+
+            _session.Streamed?.ReplyBytes += _session.Writer.Length;
+            if (!_session.Ticket.IsStreaming)
+            {
+                _session.Streamed?.BookIn(_session.Clients.Accounts);
+                _session.Streamed = null;
+            }
+
+            return true;
         }
         catch (StorageException)
         {
@@ -516,6 +535,7 @@ internal sealed class ConnectionLoop
         _session.QueryBytes = _reader.HeldBytes;
         if (bytes > 0)
         {
+            _session.Traffic.CountReleased(bytes);
             _statistics.CountInput(bytes);
         }
     }

@@ -66,7 +66,7 @@ internal sealed class MonitorFeed
         for (int i = 0; i < args.Count; i++)
         {
             line.WriteByte((byte)' ');
-            WriteQuoted(line, source.IsRedacted(i) ? "(redacted)"u8 : args[i]);
+            WriteQuoted(line, source.Caller.Hides(i) ? "(redacted)"u8 : args[i]);
         }
 
         line.WriteBytes("\r\n"u8);

@@ -7,7 +7,9 @@ internal sealed class ServerStatistics
 {
     private long _connectionsReceived;
     private long _connectionsRejected;
-    private long _commandsProcessed;
+    private long _nestedCommands;
+    private long _pipelinedCommands;
+    private long _pipelines;
     private long _inputBytes;
     private long _outputBytes;
     private long _queryLimitDisconnections;
@@ -23,7 +25,13 @@ internal sealed class ServerStatistics
     public long ConnectionsRejected => Interlocked.Read(ref _connectionsRejected);
 
     /// <summary>Commands run (<c>total_commands_processed</c>).</summary>
-    public long CommandsProcessed => Interlocked.Read(ref _commandsProcessed);
+    public long CommandsProcessed => PipelinedCommands + Interlocked.Read(ref _nestedCommands);
+
+    /// <summary>How often commands of a connection ran in a row, be it one.</summary>
+    public long Pipelines => Interlocked.Read(ref _pipelines);
+
+    /// <summary>The commands of those: all but what scripts ran.</summary>
+    public long PipelinedCommands => Interlocked.Read(ref _pipelinedCommands);
 
     /// <summary>Bytes received (<c>total_net_input_bytes</c>).</summary>
     public long InputBytes => Interlocked.Read(ref _inputBytes);
@@ -53,7 +61,13 @@ internal sealed class ServerStatistics
 
     public void CountRejection() => Interlocked.Increment(ref _connectionsRejected);
 
-    public void CountCommands(long count) => Interlocked.Add(ref _commandsProcessed, count);
+    public void CountNested(long count) => Interlocked.Add(ref _nestedCommands, count);
+
+    public void CountPipeline(long commands)
+    {
+        Interlocked.Add(ref _pipelinedCommands, commands);
+        Interlocked.Increment(ref _pipelines);
+    }
 
     public void CountInput(long bytes) => Interlocked.Add(ref _inputBytes, bytes);
 
@@ -74,7 +88,9 @@ internal sealed class ServerStatistics
     {
         Interlocked.Exchange(ref _connectionsReceived, 0);
         Interlocked.Exchange(ref _connectionsRejected, 0);
-        Interlocked.Exchange(ref _commandsProcessed, 0);
+        Interlocked.Exchange(ref _nestedCommands, 0);
+        Interlocked.Exchange(ref _pipelinedCommands, 0);
+        Interlocked.Exchange(ref _pipelines, 0);
         Interlocked.Exchange(ref _inputBytes, 0);
         Interlocked.Exchange(ref _outputBytes, 0);
         Interlocked.Exchange(ref _queryLimitDisconnections, 0);

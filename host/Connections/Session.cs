@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Access;
 using Marekvs.Host.Commands;
+using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Routing;
 using Marekvs.Host.Tracking;
 using Marekvs.Storage.Engine;
@@ -111,6 +112,9 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <summary>The version of its client library, or empty.</summary>
     public string LibraryVersion { get; set; } = "";
 
+    /// <summary>What it says that it can do (CLIENT CAPA), a letter for each.</summary>
+    public string Capabilities { get; set; } = "";
+
     /// <summary>The user it acts as.</summary>
     public AclUser User { get; private set; }
 
@@ -140,9 +144,14 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <summary>The command that runs or ran last, or null.</summary>
     public CommandEntry? LastCommand { get; set; }
 
-    /// <summary>Whether an argument of the command that runs must not be shown.</summary>
-    /// <param name="index">The argument.</param>
-    public bool IsRedacted(int index) => index < 64 && (_redactedArguments & (1UL << index)) != 0;
+    /// <summary>What monitors and logs are told of it while a command runs.</summary>
+    public Caller Caller => new(RemoteAddress, Name, _redactedArguments);
+
+    /// <summary>The call whose reply is being sent in parts, or null.</summary>
+    public StreamedCall? Streamed { get; set; }
+
+    /// <summary>What it has sent and been sent.</summary>
+    public ClientTraffic Traffic { get; } = new();
 
     /// <summary>Replies not yet sent.</summary>
     public RespWriter Writer { get; } = new();
@@ -202,7 +211,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
 
     /// <summary>Keeps arguments of the command that runs from monitors and logs until it has ended, with the whole transaction
     /// that it is in.</summary>
-    /// <param name="arguments">Bit i set: argument i.</param>
+    /// <param name="arguments">Their bits, see <see cref="Caller.BitOf"/>.</param>
     public void Redact(ulong arguments)
     {
         _redactedArguments |= arguments;

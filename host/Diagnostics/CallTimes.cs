@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Commands;
-using Marekvs.Host.Connections;
 
 namespace Marekvs.Host.Diagnostics;
 
@@ -20,11 +19,15 @@ internal sealed class CallTimes
     public CallTimes(TimeProvider time)
     {
         _time = time;
+        Slow = new CommandLog(Excerpts);
         SetNotice();
     }
 
     /// <summary>The slow calls.</summary>
-    public SlowLog Slow { get; } = new();
+    public CommandLog Slow { get; }
+
+    /// <summary>What logs show of a command.</summary>
+    public CommandExcerpts Excerpts { get; } = new();
 
     /// <summary>The long events.</summary>
     public LatencyEvents Events { get; } = new();
@@ -62,11 +65,11 @@ internal sealed class CallTimes
     public bool AreNoticed(long ticks) => ticks >= Volatile.Read(ref _noticeTicks);
 
     /// <summary>Takes note of a call that took long.</summary>
-    /// <param name="session">Who sent it.</param>
+    /// <param name="caller">Who sent it.</param>
     /// <param name="entry">The command.</param>
     /// <param name="args">What was sent.</param>
     /// <param name="ticks">Its time.</param>
-    public void Notice(Session session, CommandEntry entry, CommandArgs args, long ticks)
+    public void Notice(Caller caller, CommandEntry entry, CommandArgs args, long ticks)
     {
         AddEvent(
             entry.Spec.Has(CommandFlags.Fast) ? "fast-command" : "command",
@@ -75,7 +78,8 @@ internal sealed class CallTimes
         long microseconds = (long)(ticks * (1e6 / _time.TimestampFrequency));
         if (slow >= 0 && microseconds >= slow && !entry.Spec.Has(CommandFlags.SkipSlowlog))
         {
-            Slow.Add(session, args, UnixSeconds(), microseconds);
+            entry.CountSlow(microseconds);
+            Slow.Add(caller, args, UnixSeconds(), microseconds);
         }
     }
 

@@ -20,11 +20,16 @@ internal sealed class LatencyCommands(ServerContext server)
         foreach (LatencySeries series in all)
         {
             LatencySample newest = series.Samples[^1];
-            call.Writer.Array(4);
+            call.Writer.Array(server.Live.HasLongReplies ? 6 : 4);
             call.Writer.Bulk(series.Name);
             call.Writer.Integer(newest.At);
             call.Writer.Integer(newest.Milliseconds);
             call.Writer.Integer(series.MillisecondsMax);
+            if (server.Live.HasLongReplies)
+            {
+                call.Writer.Integer(series.MillisecondsSum);
+                call.Writer.Integer(series.Count);
+            }
         }
 
         return Reply.Written;

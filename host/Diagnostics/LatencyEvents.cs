@@ -9,7 +9,14 @@ internal readonly record struct LatencySample(long At, long Milliseconds);
 /// <param name="Name">Its name.</param>
 /// <param name="Samples">The newest, oldest first; never empty.</param>
 /// <param name="MillisecondsMax">The longest ever, or since the last reset.</param>
-internal sealed record LatencySeries(string Name, IReadOnlyList<LatencySample> Samples, long MillisecondsMax);
+internal sealed record LatencySeries(string Name, IReadOnlyList<LatencySample> Samples, long MillisecondsMax)
+{
+    /// <summary>How many events there were since then.</summary>
+    public long Count { get; init; }
+
+    /// <summary>How long they took together.</summary>
+    public long MillisecondsSum { get; init; }
+}
 
 /// <summary>Remembers when things took long, by what they were (LATENCY).</summary>
 internal sealed class LatencyEvents
@@ -77,9 +84,13 @@ internal sealed class LatencyEvents
     {
         private readonly List<LatencySample> _samples = [];
         private long _millisecondsMax;
+        private long _millisecondsSum;
+        private long _count;
 
         public void Add(LatencySample sample)
         {
+            _count++;
+            _millisecondsSum += sample.Milliseconds;
             _millisecondsMax = Math.Max(_millisecondsMax, sample.Milliseconds);
             if (_samples.Count > 0 && _samples[^1].At == sample.At)
             {
@@ -96,6 +107,7 @@ internal sealed class LatencyEvents
             _samples.Add(sample);
         }
 
-        public LatencySeries Snapshot(string name) => new(name, [.. _samples], _millisecondsMax);
+        public LatencySeries Snapshot(string name) =>
+            new(name, [.. _samples], _millisecondsMax) { Count = _count, MillisecondsSum = _millisecondsSum };
     }
 }

@@ -39,6 +39,9 @@ internal sealed class LiveSettings
     /// <summary>Whether <c>maxmemory</c> was set to 0, which leaves the bound to the settings.</summary>
     public bool HasMemoryOfSettings { get; set; }
 
+    /// <summary>Whether replies have the elements that Redis 8 and Valkey appended to them.</summary>
+    public bool HasLongReplies { get; set; }
+
     /// <summary>Output that may wait for one connection (<c>client-output-buffer-limit</c>).</summary>
     public OutputLimits OutputLimits
     {

@@ -44,8 +44,8 @@ internal static class SettingTable
         "node.logLevel", "MAREKVS_LOGLEVEL", "info",
         OneOf(
             ("debug", LogLevel.Debug), ("info", LogLevel.Information), ("warning", LogLevel.Warning),
-            ("error", LogLevel.Error)),
-        "The least severe messages that are printed: debug, info, warning or error.");
+            ("error", LogLevel.Error), ("none", LogLevel.None)),
+        "The least severe messages that are printed: debug, info, warning, error or none.");
 
     public static readonly Setting<ListenAddress> RespAddress = new(
         "listen.resp", "MAREKVS_RESP_ADDR", "127.0.0.1:6379", Address,
@@ -205,6 +205,39 @@ internal static class SettingTable
         "diagnostics.slowlogLength", "MAREKVS_SLOWLOG_MAX_LEN", "128", LongNumber(0),
         "Calls that SLOWLOG remembers.");
 
+    public static readonly Setting<long> LargeRequestBytes = new(
+        "diagnostics.largeRequestBytes", "MAREKVS_LARGE_REQUEST_BYTES", "1048576", LongNumber(-1),
+        "COMMANDLOG remembers requests from this size on; -1: none.");
+
+    public static readonly Setting<long> LargeRequestLogLength = new(
+        "diagnostics.largeRequestLogLength", "MAREKVS_LARGE_REQUEST_LOG_LEN", "128", LongNumber(0),
+        "Large requests that COMMANDLOG remembers.");
+
+    public static readonly Setting<long> LargeReplyBytes = new(
+        "diagnostics.largeReplyBytes", "MAREKVS_LARGE_REPLY_BYTES", "1048576", LongNumber(-1),
+        "COMMANDLOG remembers calls with replies from this size on; -1: none.");
+
+    public static readonly Setting<long> LargeReplyLogLength = new(
+        "diagnostics.largeReplyLogLength", "MAREKVS_LARGE_REPLY_LOG_LEN", "128", LongNumber(0),
+        "Calls with large replies that COMMANDLOG remembers.");
+
+    public static readonly Setting<int> LoggedArguments = new(
+        "diagnostics.loggedArguments", "MAREKVS_LOGGED_ARGUMENTS", "32", Number(2, int.MaxValue),
+        "Arguments of a call that SLOWLOG and COMMANDLOG show.");
+
+    public static readonly Setting<long> LoggedArgumentBytes = new(
+        "diagnostics.loggedArgumentBytes", "MAREKVS_LOGGED_ARGUMENT_BYTES", "128", LongNumber(1),
+        "Bytes of an argument that SLOWLOG and COMMANDLOG show.");
+
+    public static readonly Setting<bool> CountsSlotCosts = new(
+        "diagnostics.slotStats", "MAREKVS_SLOT_STATS", "false", TrueOrFalse,
+        "Count time and traffic of each slot, for CLUSTER SLOT-STATS.");
+
+    public static readonly Setting<bool> HasLongReplies = new(
+        "diagnostics.longReplies", "MAREKVS_LONG_REPLIES", "false", TrueOrFalse,
+        "Answer SLOWLOG GET, LATENCY LATEST, CLUSTER SHARDS and INFO commandstats with the elements that Redis 8 and " +
+        "Valkey appended; clients that count elements fail on them.");
+
     public static readonly Setting<long> LongMilliseconds = new(
         "diagnostics.latencyThresholdMs", "MAREKVS_LATENCY_MONITOR_THRESHOLD", "0", LongNumber(0),
         "LATENCY remembers what takes longer; 0: nothing.");
@@ -237,6 +270,8 @@ internal static class SettingTable
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
         MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,
         BusyMilliseconds,
-        SlowMicroseconds, SlowLogLength, LongMilliseconds, CountsDurations, Percentiles,
+        SlowMicroseconds, SlowLogLength, LargeRequestBytes, LargeRequestLogLength, LargeReplyBytes, LargeReplyLogLength,
+        LoggedArguments, LoggedArgumentBytes, CountsSlotCosts, HasLongReplies,
+        LongMilliseconds, CountsDurations, Percentiles,
     ];
 }

@@ -8,7 +8,6 @@ using Marekvs.Host.Builtins;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
@@ -110,6 +109,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             RequirePass = settings.Get(SettingTable.Password),
             AclLogLength = settings.Get(SettingTable.AclLogLength),
             OutputLimits = settings.Get(SettingTable.OutputBytesMax),
+            HasLongReplies = settings.Get(SettingTable.HasLongReplies),
             LogFrom = settings.Get(SettingTable.LogFrom),
         };
         var lifetime = new NodeLifetime();
@@ -143,12 +143,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         server.Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
         scripts.RefusalChanged = server.FollowScripts;
         lifetime.StopRequested.Register(() => scripts.Stop());
-        CallTimes times = server.Clients.CallTimes;
-        times.SlowMicroseconds = settings.Get(SettingTable.SlowMicroseconds);
-        times.Slow.LengthMax = settings.Get(SettingTable.SlowLogLength);
-        times.LongMilliseconds = settings.Get(SettingTable.LongMilliseconds);
-        times.CountsDurations = settings.Get(SettingTable.CountsDurations);
-        times.Percentiles = settings.Get(SettingTable.Percentiles);
+        DiagnosticParameters.Begin(settings, server.Clients.CallTimes, server.Clients.Accounts);
         var blueprint = new NodeBlueprint(settings, logs, server, plugins, metrics)
         {
             Shared = shared,

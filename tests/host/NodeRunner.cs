@@ -40,7 +40,8 @@ internal sealed class NodeRunner : IAsyncDisposable
         _runner.Keyspace.Observer = Clients.Tracking;
         registry.Register(new AclModule(Clients));
         registry.Register(new TransactionModule());
-        registry.Register(new SlowLogModule(Clients.CallTimes));
+        registry.Register(new CommandLogModule(Clients));
+        registry.Register(new HotKeysModule(Clients.Accounts, _runner.Time, hasSlots: true));
         Probe.Clock = _runner.Time;
         Table = registry.ToTable();
         Clients.Users.Open(Table, [], "", []);

@@ -38,6 +38,27 @@ public sealed class AclEnforcementTests
     }
 
     [TestMethod]
+    public async Task BlockedCall_WhoseKeyWasTakenAwayMeanwhile_IsRefused_AndTheNextIsServed()
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection admin = node.Connect();
+        using RedisConnection first = node.Connect();
+        using RedisConnection next = node.Connect();
+        admin.Run("ACL SETUSER u on nopass +@all ~*");
+        first.Run("AUTH u any");
+        first.Send("BLPOP jobs 0");
+        await Eventually.HoldsAsync("one waits", () => node.Server.Clients.BlockedCount == 1);
+        next.Send("BLPOP jobs 0");
+        await Eventually.HoldsAsync("both wait", () => node.Server.Clients.BlockedCount == 2);
+
+        Assert.AreEqual("+OK\r\n", admin.Run("ACL SETUSER u resetkeys %RW"));
+        admin.Run("LPUSH jobs one");
+
+        Assert.AreEqual("-NOPERM No permissions to access a key\r\n", first.ReadReply());
+        Assert.EndsWith("one\r\n", next.ReadReply());
+    }
+
+    [TestMethod]
     [DataRow("+@all ~*", "GET k", "")]
     [DataRow("+get ~*", "GET k", "")]
     [DataRow("+get ~*", "SET k v", "User u has no permissions to run the 'set' command")]

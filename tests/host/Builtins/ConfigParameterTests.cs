@@ -1,4 +1,5 @@
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 using Replies = Marekvs.Testing.Resp;
 
@@ -44,18 +45,52 @@ public sealed class ConfigParameterTests
 
     [TestMethod]
     [TestCategory(RedisServer.Category)]
-    public void EveryParameterOfRedis_IsKnown_AndWrongValuesAreRefusedAlike()
+    public async Task EveryParameterOfRedis_IsKnown_AndWrongValuesAreRefusedAlike()
     {
         using var redis = new RedisServer();
         string[] all = Names(redis.Run("CONFIG GET *"));
         Assert.IsGreaterThan(150, all.Length);
-        CollectionAssert.IsSubsetOf(all, Names(_client.Run("CONFIG GET *")));
+
+        // It has more letters since.
+        await AssertKnownAsync(redis, [.. all.Except(["notify-keyspace-events"])]);
+    }
+
+    [TestMethod]
+    public async Task Appendfsync_ChangesWhenTheJournalIsSynced_AndIsRewritten()
+    {
+        await using TestNode node = await TestNode.StartAsync(
+            ["strings"], ("MAREKVS_SYNC", "no"), ("MAREKVS_CHECKPOINT_SECONDS", "86400"));
+        using RedisConnection client = node.Connect();
+        client.Run("SET a 1");
+        Assert.AreEqual(Replies.Ok, client.Run("CONFIG SET appendfsync everysec"));
+        for (int round = 0; round < 2; round++)
+        {
+            await Eventually.HoldsAsync("it is synced by itself", () => node.Server.Figures.UnsyncedBytes == 0);
+            client.Run("INCR a");
+        }
+
+        Assert.AreEqual(Replies.Ok, client.Run("CONFIG SET appendfsync ALWAYS lua-time-limit 77"));
+        client.Run("INCR a");
+        Assert.IsTrue(node.Server.Keyspace.IsSynced(node.Server.Clients.Sessions[0].Ticket.JournalPosition));
+
+        client.Run("CONFIG REWRITE");
+        await using TestNode again = TestNode.DrawAgain(node);
+        Assert.AreEqual(SyncMode.Always, again.Server.Sync);
+        Assert.AreEqual(77, again.Server.Clients.Scripts.BusyMilliseconds, "set under its second name");
+    }
+
+    private static async Task AssertKnownAsync(RedisServer redis, string[] all)
+    {
+        // Some values are taken, such as a password.
+        await using TestNode node = await TestNode.StartAsync(["strings"]);
+        using RedisConnection client = node.Connect();
+        Assert.AreEqual("", string.Join(' ', all.Except(Names(client.Run("CONFIG GET *")))));
         foreach (string name in all)
         {
             // What this node has in one way only says so.
             foreach (string value in new[] { "abc", "-99999999" })
             {
-                string here = _client.Run($"CONFIG SET {name} {value}");
+                string here = client.Run($"CONFIG SET {name} {value}");
                 if (here.StartsWith('-') && !here.Contains("in no other way", StringComparison.Ordinal) &&
                     !here.Contains("following: ", StringComparison.Ordinal) &&
                     !here.Contains("can't set", StringComparison.Ordinal))

@@ -134,7 +134,7 @@ public sealed class SlowLogTests
         await node.ConverseAsync("PROBE.TAKE 4\r\n");
 
         CollectionAssert.AreEqual(
-            new long[] { 4, 3 }, node.Clients.CallTimes.Slow.Newest(10).Select(entry => entry.Microseconds).ToArray());
+            new long[] { 4, 3 }, node.Clients.CallTimes.Slow.Newest(10).Select(entry => entry.Amount).ToArray());
     }
 
     [TestMethod]
@@ -148,7 +148,7 @@ public sealed class SlowLogTests
         await node.Connect().AskAsync("BAG.PUT k n v", ":1\r\n");
         await blocked.ReceiveAsync(4);
 
-        Assert.IsTrue(node.Clients.CallTimes.Slow.Newest(10).All(entry => entry.Microseconds == 0));
+        Assert.IsTrue(node.Clients.CallTimes.Slow.Newest(10).All(entry => entry.Amount == 0));
         Assert.IsTrue(node.Clients.CallTimes.Slow.Newest(10)
             .Any(entry => entry.Arguments[0].AsSpan().SequenceEqual("PROBE.WAIT"u8)));
     }

@@ -1,0 +1,100 @@
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Modules;
+using static Marekvs.Abstractions.Commands.CommandFlags;
+using static Marekvs.Abstractions.Commands.CommandRows;
+
+namespace Marekvs.Host.Diagnostics;
+
+/// <summary>HOTKEYS: finds the keys that cost the clients of this node most time or traffic.</summary>
+/// <param name="accounts">Where calls are booked.</param>
+/// <param name="time">The clock.</param>
+/// <param name="hasSlots">Whether the node can be one of a cluster.</param>
+internal sealed class HotKeysModule(CallAccounts accounts, TimeProvider time, bool hasSlots) : IModule
+{
+    private const CommandFlags Operator = Admin | NoScript;
+    private const string OnOneNode = "request_policy:special";
+
+    private readonly Lock _lock = new();
+
+    /// <inheritdoc/>
+    public string Name => "hotkeys";
+
+    /// <inheritdoc/>
+    public void Register(IModuleRegistry registry) => registry.AddCommands(
+        "server",
+        Row("HOTKEYS|START", -2, Operator, Start, "8.6.0", "O(1)",
+            "Begins to look for the keys that cost most.", OnOneNode),
+        Row("HOTKEYS|STOP", 2, Operator, Stop, "8.6.0", "O(1)",
+            "Ends the search and keeps what it found.", OnOneNode),
+        Row("HOTKEYS|GET", 2, Operator, Get, "8.6.0", "O(N) where N is the number of keys followed.",
+            "Shows what was found.", "nondeterministic_output", OnOneNode, "response_policy:special"),
+        Row("HOTKEYS|RESET", 2, Operator, Reset, "8.6.0", "O(1)",
+            "Forgets what was found.", OnOneNode),
+        Row("HOTKEYS|HELP", 2, Loading | Stale, Help, "8.6.1", "O(1)",
+            "Explains the subcommands."));
+
+    private static CommandHandler Help { get; } = HelpText.For("HOTKEYS",
+        ("START METRICS <n> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>] [SLOTS <n> <slot> ...]",
+            "Look for the <k> keys (10) that cost most time or traffic, in one call of <ratio>."),
+        ("STOP", "End the search and keep what it found."),
+        ("GET", "Return what was found."),
+        ("RESET", "Forget what a search that has ended found."));
+
+    private Reply Start(in CommandCall call)
+    {
+        lock (_lock)
+        {
+            if (accounts.HotKeys is { IsActive: true })
+            {
+                return Reply.Error("ERR hotkey tracking session already in progress"u8);
+            }
+
+            var options = new HotKeyOptions();
+            if (options.Read(call.Args, hasSlots) is { } mistake)
+            {
+                return Reply.Error($"ERR {mistake}");
+            }
+
+            accounts.HotKeys = new HotKeySearch(
+                options, time, new Random(call.Keyspace.Random.Next()), accounts.Reconsider);
+            return Reply.Ok;
+        }
+    }
+
+    private Reply Stop(in CommandCall call)
+    {
+        if (accounts.HotKeys is not { IsActive: true } search)
+        {
+            return Reply.Nil;
+        }
+
+        search.Stop();
+        return Reply.Ok;
+    }
+
+    private Reply Get(in CommandCall call)
+    {
+        if (accounts.HotKeys is not { } search)
+        {
+            return Reply.Nil;
+        }
+
+        call.Writer.Array(1);
+        search.Report().WriteTo(call.Writer);
+        return Reply.Written;
+    }
+
+    private Reply Reset(in CommandCall call)
+    {
+        lock (_lock)
+        {
+            if (accounts.HotKeys is { IsActive: true })
+            {
+                return Reply.Error("ERR hotkey tracking session in progress, stop tracking first"u8);
+            }
+
+            accounts.HotKeys = null;
+            return Reply.Ok;
+        }
+    }
+}
