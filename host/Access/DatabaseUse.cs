@@ -23,7 +23,7 @@ internal static class DatabaseUse
             "SWAPDB" => Numbers(args, 1, 2),
             "MOVE" => Numbers(args, 2, 2).Append(selected),
             "COPY" => Copied(args).Append(selected),
-            "FLUSHALL" => [selected, -1],
+            "FLUSHALL" or "CLUSTER|FLUSHSLOT" => [selected, -1],
             _ => hasKeys || spec.Has(CommandFlags.WholeKeyspace) || spec.Name == "DBSIZE" ? [selected] : [],
         };
         foreach (int database in named)

@@ -36,7 +36,7 @@ internal sealed class ClusterCommands(ServerContext server)
         }
 
         long count = 0;
-        Walk(call, (ushort)slot, _ => count++);
+        SlotKeys.Visit(call.Keyspace, new SlotSet((int)slot), _ => count++);
         return Reply.Integer(count);
     }
 
@@ -54,7 +54,7 @@ internal sealed class ClusterCommands(ServerContext server)
         }
 
         List<byte[]> names = new(KeysAtFirst);
-        Walk(call, (ushort)slot, name =>
+        SlotKeys.Visit(call.Keyspace, new SlotSet((int)slot), name =>
         {
             if (names.Count < most)
             {
@@ -81,6 +81,8 @@ internal sealed class ClusterCommands(ServerContext server)
         text.Add("cluster_slots_ok", served);
         text.Add("cluster_slots_pfail", 0);
         text.Add("cluster_slots_fail", 0);
+        text.Add("cluster_nodes_pfail", 0);
+        text.Add("cluster_nodes_fail", view.Members.Count(m => m.State == MemberState.Down));
         text.Add("cluster_known_nodes", view.Members.Count(IsKnown));
         text.Add("cluster_size", view.Members.Count(m => m.State == MemberState.Active));
         text.Add("cluster_current_epoch", view.Number);
@@ -177,22 +179,6 @@ internal sealed class ClusterCommands(ServerContext server)
     {
         call.Writer.Verbatim(Encoding.UTF8.GetBytes(text), "txt"u8);
         return Reply.Written;
-    }
-
-    private static void Walk(in CommandCall call, ushort slot, Action<byte[]> visit)
-    {
-        ulong cursor = 0;
-        do
-        {
-            cursor = call.Keyspace.ScanKeys(cursor, long.MaxValue, (name, _) =>
-            {
-                if (KeyAddress.SlotOf(name) == slot)
-                {
-                    visit(name.ToArray());
-                }
-            });
-        }
-        while (cursor != 0);
     }
 
     private bool IsMember(ReadOnlySpan<byte> id)

@@ -18,7 +18,7 @@ internal sealed class ClusterModule(ServerContext server) : IModule
 
     public void Register(IModuleRegistry registry)
     {
-        IEnumerable<CommandSpec> rows = [.. Asking(), .. Rearranging()];
+        IEnumerable<CommandSpec> rows = [.. Asking(), .. OfSlots(), .. Rearranging()];
         registry.AddCommands("cluster", [.. rows.Select(row => row.Guarded(OnlyInCluster))]);
     }
 
@@ -28,13 +28,13 @@ internal sealed class ClusterModule(ServerContext server) : IModule
         var slots = new SlotCommands(server);
         return
         [
-            Row("CLUSTER|INFO", 2, Stale, members.Info, "3.0.0", "O(1)",
+            Row("CLUSTER|INFO", 2, Loading | Stale, members.Info, "3.0.0", "O(1)",
                 "Tells how the cluster is.", Varying),
             Row("CLUSTER|MYID", 2, Stale, members.MyId, "3.0.0", "O(1)",
                 "Tells the id of the node."),
             Row("CLUSTER|MYSHARDID", 2, Stale, members.MyShardId, "7.2.0", "O(1)",
                 "Tells the id of the node's shard.", Varying),
-            Row("CLUSTER|KEYSLOT", 3, Stale, ClusterCommands.KeySlot, "3.0.0",
+            Row("CLUSTER|KEYSLOT", 3, Loading | Stale, ClusterCommands.KeySlot, "3.0.0",
                 "O(N) where N is the number of bytes of the key.",
                 "Tells the slot of a key."),
             Row("CLUSTER|COUNTKEYSINSLOT", 3, Stale | WholeKeyspace, ClusterCommands.CountKeysInSlot, "3.0.0",
@@ -49,7 +49,7 @@ internal sealed class ClusterModule(ServerContext server) : IModule
                 "Tells which slots each node serves first.", Varying),
             Row("CLUSTER|NODES", 2, Stale, members.Nodes, "3.0.0", "O(N) where N is the number of nodes.",
                 "Lists the nodes as this one sees them.", Varying).Guarded(OnlyWhenShown),
-            Row("CLUSTER|LINKS", 2, Stale, members.Links, "7.0.0", "O(N) where N is the number of nodes.",
+            Row("CLUSTER|LINKS", 2, Loading | Stale, members.Links, "7.0.0", "O(N) where N is the number of nodes.",
                 "Lists connections to other nodes.", Varying),
             Row("CLUSTER|REPLICAS", 3, Admin | Stale, members.Replicas, "5.0.0",
                 "O(N) where N is the number of nodes.",
@@ -70,10 +70,37 @@ internal sealed class ClusterModule(ServerContext server) : IModule
         ];
     }
 
+    private CommandSpec[] OfSlots()
+    {
+        const string OfAllKeys = "O(N) where N is the number of keys of the node.";
+        var flushes = new SlotFlushes(server);
+        return
+        [
+            Row("CLUSTERSCAN", -2, ReadOnly | WholeKeyspace, KeySpec.SlotOnly(1, 1), new ClusterScan(server).Scan, "9.1.0",
+                "O(1) for a call, O(N) for all where N is the number of keys.",
+                "Walks through the keys of the whole cluster.", Varying, "request_policy:special",
+                "response_policy:special").InCategories("keyspace"),
+            Row("CLUSTER|SLOT-STATS", -4, Stale | NoMulti | NoScript, new SlotStatistics(server).Show, "8.2.0", OfAllKeys,
+                "Tells keys, time and traffic of the node's slots.", Varying, "request_policy:all_shards"),
+            Row("SFLUSH", -3, Write | WholeKeyspace | Dangerous, flushes.FlushRanges, "8.0.0", OfAllKeys,
+                "Removes the keys of some of the node's slots.").InCategories("keyspace"),
+            Row("CLUSTER|FLUSHSLOT", -3, Write | Admin | WholeKeyspace | NoAsyncLoading, flushes.FlushSlot, "9.0.0",
+                OfAllKeys,
+                "Removes the keys of a slot in every database.").InCategories("keyspace"),
+            Row("CLUSTER|MIGRATION", -4, Rearranges, SlotMigrations.Migration, "8.4.0", "O(1)",
+                "Shows and cancels migrations of slots: none can be started."),
+            Row("CLUSTER|GETSLOTMIGRATIONS", 2, Rearranges, SlotMigrations.List, "9.0.0", "O(1)",
+                "Lists migrations of slots: none can be started."),
+            Row("CLUSTER|CANCELSLOTMIGRATIONS", 2, Rearranges, SlotMigrations.Cancel, "9.0.0", "O(1)",
+                "Cancels migrations of slots: none can be started."),
+        ];
+    }
+
     private static Reply Accept(in CommandCall call) => Reply.Ok;
 
     private static CommandHandler Help() => HelpText.For("CLUSTER",
         ("COUNTKEYSINSLOT <slot>", "Return the number of keys this node has in <slot>."),
+        ("FLUSHSLOT <slot> [ASYNC|SYNC]", "Remove the keys of <slot> in every database, on all nodes."),
         ("GETKEYSINSLOT <slot> <count>", "Return names of keys this node has in <slot>."),
         ("INFO", "Return how the cluster is."),
         ("KEYSLOT <key>", "Return the slot of <key>."),
@@ -84,6 +111,8 @@ internal sealed class ClusterModule(ServerContext server) : IModule
         ("<id> <ip:port@mesh> <flags> <master> <ping> <pong> <epoch> <link> <slot> ...", "(the line)"),
         ("REPLICAS <node-id>", "Return the replicas of a node; none has any."),
         ("SHARDS", "Return which slots each node serves first."),
+        ("SLOT-STATS (SLOTSRANGE <first> <last> | ORDERBY <metric> [LIMIT <count>] [ASC|DESC])",
+            "Return keys, time and traffic of the slots that this node serves first."),
         ("SLOTS", "Return ranges of slots with their nodes."));
 
     private static IEnumerable<CommandSpec> Rearranging()
@@ -94,7 +123,7 @@ internal sealed class ClusterModule(ServerContext server) : IModule
             ("DELSLOTS", -3, "3.0.0"), ("DELSLOTSRANGE", -4, "7.0.0"), ("FAILOVER", -2, "3.0.0"),
             ("FLUSHSLOTS", 2, "3.0.0"), ("FORGET", 3, "3.0.0"), ("MEET", -4, "3.0.0"), ("REPLICATE", 3, "3.0.0"),
             ("RESET", -2, "3.0.0"), ("SAVECONFIG", 2, "3.0.0"), ("SET-CONFIG-EPOCH", 3, "3.0.0"),
-            ("SETSLOT", -4, "3.0.0"),
+            ("SETSLOT", -4, "3.0.0"), ("MIGRATESLOTS", -4, "9.0.0"),
         ];
         return rows.Select(row => Row(
             "CLUSTER|" + row.Name,

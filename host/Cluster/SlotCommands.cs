@@ -26,7 +26,8 @@ internal sealed class SlotCommands(ServerContext server)
             writer.Bulk(range.Owner.Host);
             writer.Integer(range.Owner.RespPort);
             writer.Bulk(range.Owner.Id);
-            writer.Map(0);
+            writer.Map(range.Owner.Zone.Length == 0 ? 0 : 1);
+            WriteZone(writer, range.Owner.Zone);
         }
 
         return Reply.Written;
@@ -39,11 +40,12 @@ internal sealed class SlotCommands(ServerContext server)
         ClusterView view = server.Cluster.View;
         List<ClusterMember> shards = [.. view.Members.Where(m => m.State != MemberState.Left)];
         ILookup<ushort, SlotRange> slots = SlotRanges.ByOwner(view);
+        bool isLong = server.Live.HasLongReplies;
         writer.Array(shards.Count);
         foreach (ClusterMember member in shards)
         {
             List<SlotRange> ranges = [.. slots[member.Origin.Node]];
-            writer.Map(2);
+            writer.Map(isLong ? 3 : 2);
             writer.Bulk("slots"u8);
             writer.Array(2 * ranges.Count);
             foreach (SlotRange range in ranges)
@@ -54,16 +56,21 @@ internal sealed class SlotCommands(ServerContext server)
 
             writer.Bulk("nodes"u8);
             writer.Array(1);
-            WriteNode(writer, member);
+            WriteNode(writer, member, isLong ? member.Zone : "");
+            if (isLong)
+            {
+                writer.Bulk("id"u8);
+                writer.Bulk(member.Id);
+            }
         }
 
         return Reply.Written;
     }
 
-    private static void WriteNode(RespWriter writer, ClusterMember member)
+    private static void WriteNode(RespWriter writer, ClusterMember member, string zone)
     {
         bool isAddress = IPAddress.TryParse(member.Host, out _);
-        writer.Map(isAddress ? 7 : 8);
+        writer.Map((isAddress ? 7 : 8) + (zone.Length == 0 ? 0 : 1));
         writer.Bulk("id"u8);
         writer.Bulk(member.Id);
         writer.Bulk("port"u8);
@@ -89,5 +96,15 @@ internal sealed class SlotCommands(ServerContext server)
             MemberState.Joining => "loading"u8,
             _ => "online"u8,
         });
+        WriteZone(writer, zone);
+    }
+
+    private static void WriteZone(RespWriter writer, string zone)
+    {
+        if (zone.Length > 0)
+        {
+            writer.Bulk("availability-zone"u8);
+            writer.Bulk(zone);
+        }
     }
 }

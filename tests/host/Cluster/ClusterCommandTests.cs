@@ -2,6 +2,7 @@ using System.Globalization;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Testing;
+using static Marekvs.Host.Tests.Cluster.GossipNode;
 
 namespace Marekvs.Host.Tests.Cluster;
 
@@ -168,13 +169,6 @@ public sealed class ClusterCommandTests
         Assert.Contains("has the number 7 already and is older", younger.Run("GET a"));
         Assert.AreEqual("$1\r\n1\r\n", client.Run("GET a"));
     }
-
-    private static Task<TestNode> StartAsync(int number, params (string Name, string Value)[] environment) =>
-        AclNode.StartAsync([
-            ("MAREKVS_CLUSTER", "gossip"), ("MAREKVS_NODE_ID", number.ToString(CultureInfo.InvariantCulture)),
-            ("MAREKVS_GOSSIP_ADDR", "127.0.0.1:0"), ("MAREKVS_MESH_ADDR", "127.0.0.1:0"),
-            ("MAREKVS_CLUSTER_GOSSIP_INTERVAL_MS", "100"), .. environment,
-        ]);
 
     private static int SlotsIn(string line) => line.Split(' ')[8..].Sum(range =>
     {

@@ -1,0 +1,68 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Host.Debugging;
+using Marekvs.Storage.Engine;
+
+namespace Marekvs.Host.Cluster;
+
+/// <summary>Finds the keys of slots. Keys lie in the order of their hashes, so that takes a walk over all.</summary>
+internal static class SlotKeys
+{
+    /// <summary>Keys that one step of a walk looks at, while others wait.</summary>
+    public const int Step = 1000;
+
+    /// <summary>Visits the keys that the call's database has in some slots.</summary>
+    public static void Visit(KeyspaceCall keyspace, SlotSet slots, Action<byte[]> visit)
+    {
+        ulong cursor = 0;
+        do
+        {
+            cursor = keyspace.ScanKeys(cursor, long.MaxValue, (name, _) =>
+            {
+                if (slots.Contains(KeyAddress.SlotOf(name)))
+                {
+                    visit(name.ToArray());
+                }
+            });
+        }
+        while (cursor != 0);
+    }
+
+    /// <summary>Counts the keys of each slot in all databases, step by step, while clients are served.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public static async Task<long[]> CountAsync(Keyspace keyspace)
+    {
+        long[] counts = new long[Limits.Slots];
+        List<ushort> found = [];
+        ulong cursor = 0;
+        ulong next = 0;
+        var step = new CommandSpec(
+            "CLUSTER|SLOT-STATS", 1, CommandFlags.ReadOnly | CommandFlags.WholeKeyspace, KeySpec.None,
+            (in CommandCall call) =>
+            {
+                found.Clear();
+                next = call.Keyspace.ScanKeys(cursor, Step, (name, _) => found.Add(KeyAddress.SlotOf(name)));
+                return Reply.Ok;
+            });
+        foreach (int database in Enumerable.Range(0, keyspace.Databases).Where(d => keyspace.CountKeys(d).Keys > 0))
+        {
+            var calls = new InnerCalls(keyspace) { Database = database };
+            do
+            {
+                await Task.Yield();
+                if (await calls.RunAsync(step, "CLUSTER"u8.ToArray()) is [(byte)'-', ..])
+                {
+                    throw new StorageException("the keys of the store could not be listed");
+                }
+
+                found.ForEach(slot => counts[slot]++);
+                cursor = next;
+            }
+            while (cursor != 0);
+        }
+
+        return counts;
+    }
+}
