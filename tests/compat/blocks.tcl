@@ -8,15 +8,12 @@
 fconfigure $::test_server_fd -translation binary
 
 # Settings of files that a node does not have; its journal is always on.
-set ::settings_of_files {save appendonly appendfsync appendfilename appenddirname rdb-key-save-delay dbfilename}
-
-# A node always checks what RESTORE is given.
-set ::settings_of_dumps {sanitize-dump-payload}
+set ::settings_of_files {appendfilename appenddirname rdb-key-save-delay dbfilename}
 
 # Nothing is evicted: data that does not fit stays on disk.
 set ::settings_of_eviction {maxmemory-policy}
 
-set ::settings_nodes_lack [concat $::settings_of_files $::settings_of_dumps $::settings_of_eviction]
+set ::settings_nodes_lack [concat $::settings_of_files $::settings_of_eviction]
 
 # CONFIG as the tests call it: the settings above are kept here, all else goes to the node. A method of this name stands
 # before commands in the suite's client; in upper case it is a command again.
@@ -116,6 +113,11 @@ proc start_server {options {code {}}} {
     if {$failed} {
         send_data_packet $::test_server_fd err "(between tests) in $::curfile\n$error"
     }
+}
+
+# Such a block deals out slots by hand, which nodes refuse.
+proc start_cluster args {
+    send_data_packet $::test_server_fd ignore "a cluster of Redis"
 }
 
 proc shared_server {} {

@@ -10,9 +10,6 @@ namespace Marekvs.Modules.Tests;
 [TestClass]
 public sealed class CommandCoverageTests
 {
-    // Valkey's.
-    private static readonly string[] Elsewhere = ["SCRIPT|SHOW"];
-
     [TestMethod]
     public void Rows_EachCommand_HasTestClass()
     {
@@ -32,7 +29,7 @@ public sealed class CommandCoverageTests
     public void Rows_PublishedFacts_Agree()
     {
         Dictionary<string, Fact> facts = ReadFacts();
-        foreach (CommandSpec row in Rows().Where(row => !Elsewhere.Contains(row.Name)))
+        foreach (CommandSpec row in Rows())
         {
             string name = row.Name.Replace('|', ' ');
             Assert.IsTrue(facts.TryGetValue(name, out Fact? fact), $"{name} is no Redis command");

@@ -43,7 +43,8 @@ internal sealed class CommandReport
             """
             # Commands
 
-            The commands of Redis 7.4, and those of Redis 8 that are there, with their state on a node of this version.
+            The core commands up to Redis 8.10 and Valkey 9.1, with their state on a node of this version. What only their
+            servers send to each other is left out. "Since" is a version of Valkey where Redis lacks the command.
             `./dev.sh docs` writes this file from what a running node says of itself and from
             `tests/compat/differences.tsv`; a test fails when it is not up to date.
 

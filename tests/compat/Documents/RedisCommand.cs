@@ -5,7 +5,7 @@ namespace Marekvs.Compat.Documents;
 /// <summary>A row of the published commands of Redis, a subcommand with a space in its name.</summary>
 internal sealed record RedisCommand(string Name, string Group, string Since)
 {
-    /// <summary>All of Redis 7.4, and those of Redis 8 that a node has.</summary>
+    /// <summary>All up to Redis 8.10 and Valkey 9.1.</summary>
     public static IReadOnlyList<RedisCommand> ReadAll()
     {
         using Stream stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("redis-commands.tsv")!;
