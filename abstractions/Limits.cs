@@ -84,6 +84,12 @@ public static class Limits
     /// step for every byte that is searched.</summary>
     public const int RepeatedStatesMax = 16 * 1024;
 
+    /// <summary>Seconds for which a stream can remember an idempotent id, as in Redis.</summary>
+    public const int IdempotencySecondsMax = 86_400;
+
+    /// <summary>Idempotent ids that a stream can remember of one producer, as in Redis.</summary>
+    public const int IdempotentIdsMax = 10_000;
+
     /// <summary>Scripts kept for EVALSHA that only EVAL has brought, as in Redis 7.4; beyond, the least used make room.
     /// </summary>
     public const int EvalScriptsMax = 500;

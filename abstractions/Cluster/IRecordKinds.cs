@@ -12,8 +12,8 @@ public interface IRecordKinds
     /// <summary>All of them, by their tags.</summary>
     IReadOnlyList<KnownRecordKind> Known { get; }
 
-    /// <summary>What <see cref="IReplica.RecordFingerprint"/> is once all that the modules brought are in use, and
-    /// nothing else.</summary>
+    /// <summary>What <see cref="IReplica.RecordFingerprint"/> is once all that the modules brought are in use but for
+    /// those that are <see cref="KnownRecordKind.IsLater"/>, and nothing else.</summary>
     ulong FingerprintOfAll { get; }
 
     /// <summary>Takes kinds into use, and remembers it on disk.</summary>
@@ -31,4 +31,8 @@ public interface IRecordKinds
 /// <param name="Name">Its name.</param>
 /// <param name="Hash">Tells kinds of one tag apart that differ in their type, name, order or merge.</param>
 /// <param name="IsInUse">Whether it may be written.</param>
-public readonly record struct KnownRecordKind(byte Tag, string Name, ushort Hash, bool IsInUse);
+public readonly record struct KnownRecordKind(byte Tag, string Name, ushort Hash, bool IsInUse)
+{
+    /// <summary>Whether it came with a later version than the first, whose nodes lack it whatever their modules.</summary>
+    public bool IsLater { get; init; }
+}

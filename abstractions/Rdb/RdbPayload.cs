@@ -10,8 +10,12 @@ namespace Marekvs.Abstractions.Rdb;
 /// </summary>
 public static class RdbPayload
 {
-    /// <summary>The newest version that is read: Redis 8.8's.</summary>
-    private const ushort VersionMax = 14;
+    /// <summary>The newest version that is read: the one after Redis 8.8's. A version only adds value types, and
+    /// unknown ones are refused.</summary>
+    private const ushort VersionMax = 15;
+
+    /// <summary>Valkey 9 counts its versions from here, and has value types of its own from 22 on.</summary>
+    private const ushort ValkeyVersion = 80;
 
     private const int FooterBytes = sizeof(ushort) + sizeof(ulong);
 
@@ -43,8 +47,16 @@ public static class RdbPayload
 
         value = payload[..^FooterBytes];
         ReadOnlySpan<byte> footer = payload[^FooterBytes..];
-        return BinaryPrimitives.ReadUInt16LittleEndian(footer) <= VersionMax
+        return BinaryPrimitives.ReadUInt16LittleEndian(footer) is <= VersionMax or ValkeyVersion
             && BinaryPrimitives.ReadUInt64LittleEndian(footer[sizeof(ushort)..]) ==
                 Crc64.Of(payload[..^sizeof(ulong)]);
     }
+
+    /// <summary>Whether the value type means something else than <see cref="RdbValueType"/> says: Redis and Valkey
+    /// have given the same numbers to different encodings.</summary>
+    /// <param name="payload">What <see cref="TryOpen"/> has accepted.</param>
+    public static bool HasForeignType(ReadOnlySpan<byte> payload) =>
+        BinaryPrimitives.ReadUInt16LittleEndian(payload[^FooterBytes..]) == ValkeyVersion
+            ? payload[0] > RdbValueType.ValkeyHash
+            : payload[0] == RdbValueType.ValkeyHash;
 }

@@ -53,6 +53,9 @@ public static class RdbValueType
     /// <summary>A string that holds a listpack of members; Redis from 7.2 on.</summary>
     public const byte SetListpack = 20;
 
+    /// <summary>A count, and for each field its name, its value and its deadline as 8 bytes; Valkey from 9.0 on.</summary>
+    public const byte ValkeyHash = 22;
+
     /// <summary>Earliest deadline, count, and for each field its time to live after that, field and value; Redis from
     /// 7.4 on.</summary>
     public const byte HashMetadata = 24;
@@ -69,6 +72,12 @@ public static class RdbValueType
 
     /// <summary>A stream whose consumers say when they were last active; Redis from 7.2 on.</summary>
     public const byte Stream3 = 21;
+
+    /// <summary>A stream with what it remembers of its producers; Redis 8.6.</summary>
+    public const byte Stream4 = 26;
+
+    /// <summary>A stream whose groups list the entries that were given back; Redis from 8.8 on.</summary>
+    public const byte Stream5 = 27;
 
     /// <summary>An array: its cursor, and elements with their indexes; Redis from 8.8 on.</summary>
     public const byte Array = 28;

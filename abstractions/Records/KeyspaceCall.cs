@@ -46,6 +46,12 @@ public abstract class KeyspaceCall
     /// <see cref="ArrivedThrough"/> may have grown.</summary>
     public abstract void AwaitArrivals();
 
+    /// <summary>A call that goes on to answer <see cref="Commands.Reply.WaitForKeys"/> also runs again after a while,
+    /// for time alone may bring what it waits for. Of several whiles the shortest counts.</summary>
+    /// <param name="milliseconds">From now; more than 0.</param>
+    public virtual void AwaitTime(long milliseconds) =>
+        throw new InvariantException("only a command whose row names keys waits for them");
+
     /// <summary>
     /// What a call that answers <see cref="Commands.Reply.WaitForKeys"/> wants to find when it runs again, such as where
     /// "from now on" was; null in its first run. It is kept only by an answer to wait.

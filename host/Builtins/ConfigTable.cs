@@ -75,6 +75,12 @@ internal static class ConfigTable
                 () => EventLetters.Format(server.EnabledEvents),
                 (string value, out Action change) => SetEvents(server, value, out change))
             { Kept = SettingTable.Events },
+            Number("stream-idmp-duration", () => live.Idempotency.Seconds, v => live.Idempotency.Seconds = (int)v,
+                1, Abstractions.Limits.IdempotencySecondsMax)
+                with { Kept = SettingTable.IdempotencySeconds },
+            Number("stream-idmp-maxsize", () => live.Idempotency.IdsMax, v => live.Idempotency.IdsMax = (int)v,
+                1, Abstractions.Limits.IdempotentIdsMax)
+                with { Kept = SettingTable.IdempotentIdsMax },
             Number("busy-reply-threshold",
                 () => scripts.BusyMilliseconds, v => scripts.BusyMilliseconds = v, 0, long.MaxValue)
                 with { Kept = SettingTable.BusyMilliseconds, Alias = "lua-time-limit" },

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Modules;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Settings;
@@ -76,6 +77,9 @@ internal sealed class LiveSettings
 
     /// <summary>Called when other messages are to be printed.</summary>
     public Action<LogLevel>? LogFromChanged { get; set; }
+
+    /// <summary>What streams remember of their producers (<c>stream-idmp-*</c>).</summary>
+    public IdempotencyDefaults Idempotency { get; init; } = new();
 
     /// <summary>Keys remembered for client-side caching, 0 for no bound (<c>tracking-table-max-keys</c>).</summary>
     public long TrackedKeysMax { get; set; } = 1_000_000;

@@ -156,6 +156,15 @@ internal static class SettingTable
         "What XREAD sees among several nodes: stable (an entry once no older one can still arrive from a connected " +
         "node, which takes a moment) or fast (what is here; readers miss entries when several nodes write).");
 
+    public static readonly Setting<int> IdempotencySeconds = new(
+        "streams.idempotencySeconds", "MAREKVS_STREAM_IDMP_DURATION", "100",
+        Number(1, Abstractions.Limits.IdempotencySecondsMax),
+        "How long a stream remembers the idempotent ids of XADD IDMP and IDMPAUTO, unless XCFGSET says otherwise.");
+
+    public static readonly Setting<int> IdempotentIdsMax = new(
+        "streams.idempotentIdsMax", "MAREKVS_STREAM_IDMP_MAXSIZE", "100", Number(1, Abstractions.Limits.IdempotentIdsMax),
+        "How many of them it remembers of each producer.");
+
     public static readonly Setting<SyncMode> Sync = new(
         "journal.sync", "MAREKVS_SYNC", "interval",
         OneOf(("interval", SyncMode.Interval), ("always", SyncMode.Always), ("no", SyncMode.No)),
@@ -266,6 +275,7 @@ internal static class SettingTable
         KeepAliveSeconds, SocketThreads,
         Users, AclFile, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
         RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable,
+        IdempotencySeconds, IdempotentIdsMax,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
         MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,

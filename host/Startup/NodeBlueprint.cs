@@ -87,6 +87,12 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             BusyMilliseconds = settings.Get(SettingTable.BusyMilliseconds),
         };
         services.AddSingleton(scripts);
+        var idempotency = new IdempotencyDefaults
+        {
+            Seconds = settings.Get(SettingTable.IdempotencySeconds),
+            IdsMax = settings.Get(SettingTable.IdempotentIdsMax),
+        };
+        services.AddSingleton(idempotency);
         var nested = new NestedCommands();
         services.AddSingleton<INestedCommands>(nested);
         var lookups = new PeerLookups();
@@ -105,6 +111,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             ProtoMaxBulkLength = settings.Get(SettingTable.BulkBytesMax),
             QueryBufferLimit = settings.Get(SettingTable.QueryBufferMax),
             TrackedKeysMax = settings.Get(SettingTable.TrackedKeysMax),
+            Idempotency = idempotency,
             ProtectedMode = settings.Get(SettingTable.ProtectedMode),
             RequirePass = settings.Get(SettingTable.Password),
             AclLogLength = settings.Get(SettingTable.AclLogLength),

@@ -63,6 +63,9 @@ internal static class HashDump
             case RdbValueType.HashZipmap:
                 ReadZipmap(reader.ReadString(), key);
                 break;
+            case RdbValueType.ValkeyHash:
+                ReadFieldsOfValkey(ref reader, key);
+                break;
             case RdbValueType.HashMetadata:
                 ReadFieldsWithDeadlines(ref reader, key);
                 break;
@@ -148,6 +151,20 @@ internal static class HashDump
                 : throw DeadlineOutOfRange();
             ReadOnlySpan<byte> field = reader.ReadString();
             Add(key, field, reader.ReadString(), deadline);
+        }
+    }
+
+    /// <summary>Valkey allows deadlines beyond ours, which lies in the year 4199.</summary>
+    private static void ReadFieldsOfValkey(ref RdbReader reader, Key key)
+    {
+        const int FieldBytesMin = 2 + sizeof(long);
+        const long None = -1;
+        for (int left = reader.ReadCount(FieldBytesMin); left > 0; left--)
+        {
+            ReadOnlySpan<byte> field = reader.ReadString();
+            ReadOnlySpan<byte> value = reader.ReadString();
+            long deadline = Math.Min(reader.ReadInt64(), FieldDeadline.Max);
+            Add(key, field, value, deadline == None ? Cell.NoDeadline : CheckedDeadline(deadline));
         }
     }
 

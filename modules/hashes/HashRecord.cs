@@ -30,6 +30,7 @@ internal static class HashRecord
             RdbValueType.HashZipmap,
             RdbValueType.HashZiplist,
             RdbValueType.HashListpack,
+            RdbValueType.ValkeyHash,
             RdbValueType.HashMetadata,
             RdbValueType.HashListpackMetadata),
     };

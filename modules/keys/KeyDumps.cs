@@ -56,7 +56,7 @@ internal static class KeyDumps
         }
 
         bool existed = key.Delete();
-        if (!TryRead(call, payload, key))
+        if (RdbPayload.HasForeignType(call.Args[3]) || !TryRead(call, payload, key))
         {
             // What was deleted and written is taken back, as of any call that answers an error.
             return Reply.Error("ERR Bad data format"u8);

@@ -3,9 +3,13 @@ using Marekvs.Abstractions.Commands;
 namespace Marekvs.Modules.Streams;
 
 /// <summary>What XADD is asked for:
-/// <c>[NOMKSTREAM] [trimming] id field value [field value ...]</c>.</summary>
+/// <c>[NOMKSTREAM] [IDMP producer idempotent-id | IDMPAUTO producer] [trimming] id field value [field value ...]</c>.</summary>
 internal struct AddOptions
 {
+    // Which arguments these are; 0 for none.
+    private int _producer;
+    private int _idempotentId;
+
     internal bool NoMakeStream { get; private set; }
 
     internal TrimOptions Trim { get; private set; }
@@ -16,6 +20,14 @@ internal struct AddOptions
     /// <summary>The argument that is the first field.</summary>
     internal int FirstField { get; private set; }
 
+    /// <summary>Whether an XADD looks at receipts or groups before it writes.</summary>
+    internal static bool LooksFirst(CommandArgs args) => !args[2].SequenceEqual("*"u8) &&
+        TryParse(args, out AddOptions options, out _) && (options._producer != 0 || options.Trim.ConcernsGroups);
+
+    /// <summary>The name of the entry's receipt; null when no producer is named.</summary>
+    internal readonly byte[]? ReceiptName(CommandArgs args) => _producer == 0 ? null : StreamRecords.ReceiptName(
+        args[_producer], _idempotentId != 0 ? args[_idempotentId] : EntryFields.Digest(args, FirstField));
+
     internal static bool TryParse(CommandArgs args, out AddOptions options, out Reply error)
     {
         options = default;
@@ -23,7 +35,7 @@ internal struct AddOptions
         int i = 2;
         for (; i < args.Count && !args[i].SequenceEqual("*"u8); i++)
         {
-            if (trim.TryTake(args, ref i, out error))
+            if (trim.TryTake(args, ref i, out error) || (!error.IsError && options.TryTakeProducer(args, ref i, out error)))
             {
                 continue;
             }
@@ -48,6 +60,12 @@ internal struct AddOptions
             return false;
         }
 
+        if (options._producer != 0 && id.HasMilliseconds)
+        {
+            error = Reply.Error("ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs"u8);
+            return false;
+        }
+
         if (!trim.TryComplete(isTrim: false, out error))
         {
             return false;
@@ -60,6 +78,26 @@ internal struct AddOptions
         error = fields < 2 || fields % 2 == 1 ? Reply.Error("ERR wrong number of arguments for 'xadd' command"u8)
             : id.IsZero ? Reply.Error("ERR The ID specified in XADD must be greater than 0-0"u8)
             : default;
+        return !error.IsError;
+    }
+
+    /// <returns>False when the option is another, or wrong.</returns>
+    private bool TryTakeProducer(CommandArgs args, scoped ref int i, out Reply error)
+    {
+        error = default;
+        bool hasId = i + 2 < args.Count && args[i].Is("IDMP"u8);
+        if (!hasId && !(i + 1 < args.Count && args[i].Is("IDMPAUTO"u8)))
+        {
+            return false;
+        }
+
+        error = _producer != 0 ? Reply.Error("ERR syntax error, IDMP/IDMPAUTO specified multiple times"u8)
+            : args[i + 1].IsEmpty
+                ? Reply.Error($"ERR syntax error, {(hasId ? "IDMP" : "IDMPAUTO")} requires a non-empty producer ID")
+            : hasId && args[i + 2].IsEmpty ? Reply.Error("ERR syntax error, IDMP requires a non-empty idempotent ID"u8)
+            : default;
+        _producer = ++i;
+        _idempotentId = hasId ? ++i : 0;
         return !error.IsError;
     }
 }

@@ -43,7 +43,7 @@ internal static class ClaimCommands
             List<byte[]> names = group.PendingWith(stream.Key, id);
             if (names.Count == 0 && options.Forces)
             {
-                names = NamesOf(stream, group, id);
+                names = group.PendingNamesOf(stream.Key, id);
             }
 
             foreach (byte[] name in names)
@@ -106,7 +106,8 @@ internal static class ClaimCommands
         return Reply.Written;
     }
 
-    private static bool TryOpen(
+    /// <summary>Opens the stream and the group that the first two arguments name.</summary>
+    internal static bool TryOpen(
         scoped in CommandCall call, out StreamKey stream, out StreamGroup? group, out Reply error)
     {
         group = null;
@@ -151,19 +152,6 @@ internal static class ClaimCommands
         return true;
     }
 
-    /// <summary>The names pending records of the entries with an id would have.</summary>
-    private static List<byte[]> NamesOf(StreamKey stream, StreamGroup group, StreamId id)
-    {
-        List<byte[]> names = [];
-        EntryWalk walk = EntryWalk.At(stream.Key, id);
-        while (walk.MoveNext())
-        {
-            names.Add(StreamRecords.PendingName(group.Prefix, id, walk.Origin));
-        }
-
-        return names;
-    }
-
     private static bool TryClaim(
         in CommandCall call,
         StreamKey stream,
@@ -173,7 +161,7 @@ internal static class ClaimCommands
         in ClaimOptions options)
     {
         bool isPending = stream.Key.TryGet(StreamRecords.Pending, name, out ElementValue value);
-        bool isIdle = !isPending || PendingEntry.Decode(value.Payload).Idle(call.Now) >= minIdle;
+        bool isIdle = !isPending || PendingEntry.Decode(value.Payload).IsIdleFor(minIdle, call.Now);
         bool exists = stream.TryGet(StreamRecords.PendingOrigin(name), StreamRecords.PendingId(name), out _);
 
         // What was removed from the stream is no longer pending either, however short it has been.
@@ -209,10 +197,8 @@ internal static class ClaimCommands
         }
 
         // An entry that is forced to be pending counts as delivered once before.
-        ulong before = stream.Key.TryGet(StreamRecords.Pending, name, out ElementValue value)
-            ? PendingEntry.Decode(value.Payload).Deliveries
-            : 1;
-        ulong after = deliveries is { } set ? (ulong)set : justId ? before : before + 1;
+        PendingEntry before = PendingEntry.Find(stream.Key, name) ?? new PendingEntry(call.Now, 1);
+        ulong after = deliveries is { } set ? (ulong)set : justId ? before.Deliveries : before.NextDeliveries;
         stream.Key.Put(
             StreamRecords.Pending, name, new PendingEntry(deliveredAt, after).ToPayload(consumer.Name));
         return true;
@@ -249,7 +235,7 @@ internal static class ClaimCommands
             }
 
             bool exists = stream.TryGet(StreamRecords.PendingOrigin(walk.Element), id, out _);
-            if (!exists || PendingEntry.Decode(walk.Value.Payload).Idle(call.Now) >= minIdle)
+            if (!exists || PendingEntry.Decode(walk.Value.Payload).IsIdleFor(minIdle, call.Now))
             {
                 found.Add(walk.Element.ToArray());
             }

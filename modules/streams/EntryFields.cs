@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
@@ -7,6 +9,8 @@ namespace Marekvs.Modules.Streams;
 /// <summary>The fields and values of an entry: <c>count varint, then that many { length varint, bytes }</c>.</summary>
 internal static class EntryFields
 {
+    private const int DigestBytes = 16;
+
     [ThreadStatic]
     private static RecordWriter? _packed;
 
@@ -28,6 +32,24 @@ internal static class EntryFields
         return writer.Written;
     }
 
+    /// <summary>The idempotent id that stands for the content of an entry: the sum of the hashes of its pairs, so that
+    /// their order does not count and their repetition does. It is stored, and must not change.</summary>
+    internal static byte[] Digest(CommandArgs args, int first)
+    {
+        Span<byte> pair = stackalloc byte[2 * DigestBytes];
+        UInt128 sum = 0;
+        for (int i = first; i < args.Count; i += 2)
+        {
+            XxHash128.Hash(args[i], pair);
+            XxHash128.Hash(args[i + 1], pair[DigestBytes..]);
+            sum = unchecked(sum + XxHash128.HashToUInt128(pair));
+        }
+
+        byte[] digest = new byte[DigestBytes];
+        BinaryPrimitives.WriteUInt128BigEndian(digest, sum);
+        return digest;
+    }
+
     /// <summary>Whether bytes are fields and values, and nothing else.</summary>
     internal static bool AreFields(ReadOnlySpan<byte> payload)
     {
@@ -41,10 +63,10 @@ internal static class EntryFields
         return count % 2 == 0 && reader.Remaining == 0;
     }
 
-    /// <summary>Answers with an entry: its id and its fields.</summary>
-    internal static void Answer(RespWriter writer, StreamId id, ReadOnlySpan<byte> payload)
+    /// <summary>Answers with an entry: its id and its fields, and room for further parts.</summary>
+    internal static void Answer(RespWriter writer, StreamId id, ReadOnlySpan<byte> payload, int furtherParts = 0)
     {
-        writer.Array(2);
+        writer.Array(2 + furtherParts);
         Answer(writer, id);
         var reader = new RecordReader(payload);
         int count = reader.ReadLength();

@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
-using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Streams;
 
@@ -23,7 +22,7 @@ internal static class GroupReads
             return error;
         }
 
-        var answer = new StreamAnswers(call.Writer);
+        var answer = new StreamAnswers(call.Writer, options);
         for (int i = 0; i < options.Streams; i++)
         {
             StreamKey.TryOpen(call, call.Args[options.FirstKey + i], out StreamKey stream);
@@ -36,7 +35,7 @@ internal static class GroupReads
             }
             else
             {
-                Repeat(call, stream, group, consumer, after, options.Count, answer.Begin(stream.Key.Name));
+                Repeat(call, stream, group, consumer, after, answer);
             }
         }
 
@@ -66,7 +65,7 @@ internal static class GroupReads
         return !error.IsError;
     }
 
-    /// <summary>Gives a consumer what is new to its group.</summary>
+    /// <summary>Gives a consumer what it may claim, and then what is new to its group.</summary>
     private static void Deliver(
         in CommandCall call,
         StreamKey stream,
@@ -75,13 +74,17 @@ internal static class GroupReads
         in ReadOptions options,
         StreamAnswers answer)
     {
-        RespWriter writer = answer.Begin(stream.Key.Name);
-        int mark = writer.Length;
+        answer.Begin(stream.Key.Name);
+        if (options.MinIdle is { } minIdle && answer.Room > 0)
+        {
+            IdleEntries.Claim(call, stream, group, consumer, minIdle, answer);
+        }
+
         List<(uint Origin, StreamId Id)> given = [];
         EntryWalk walk = EntryWalk.New(stream.Key, group);
         StreamHead head = stream.Head;
         StreamLag? lag = null;
-        while (given.Count < options.Count && walk.MoveNext())
+        while (answer.Room > 0 && walk.MoveNext())
         {
             bool isComplete = stream.Key.HasAllUpTo(walk.Dot);
             bool isNew = !group.Progress.Has(walk.Origin, walk.Id);
@@ -92,7 +95,11 @@ internal static class GroupReads
 
             if (isNew && (call.Keyspace.IsAlone || !group.IsAcknowledged(stream.Key, walk.Origin, walk.Id)))
             {
-                EntryFields.Answer(writer, walk.Id, walk.Payload);
+                if (!answer.TryAdd(walk.Id, walk.Payload, options.MinIdle is null ? null : (0, 0)))
+                {
+                    break;
+                }
+
                 given.Add((walk.Origin, walk.Id));
                 if (!group.TryCount(head, walk.Id))
                 {
@@ -103,7 +110,7 @@ internal static class GroupReads
             group.Progress.Pass(walk.Origin, walk.Id, isComplete);
         }
 
-        consumer.MarkSeen(stream.Key, call.Now, isActive: given.Count > 0);
+        consumer.MarkSeen(stream.Key, call.Now, isActive: answer.End() > 0);
         byte[] pending = new PendingEntry(call.Now, 1).ToPayload(consumer.Name);
         foreach ((uint origin, StreamId id) in options.NoAcknowledge ? [] : given)
         {
@@ -111,14 +118,6 @@ internal static class GroupReads
         }
 
         group.Progress.Save(stream.Key);
-        if (given.Count == 0)
-        {
-            answer.TakeBack();
-        }
-        else
-        {
-            writer.ArraySince(mark, given.Count);
-        }
     }
 
     /// <summary>Gives a consumer again what is pending with it. Entries that were removed meanwhile have no fields.</summary>
@@ -128,38 +127,29 @@ internal static class GroupReads
         StreamGroup group,
         StreamConsumer consumer,
         StreamId after,
-        long count,
-        RespWriter writer)
+        StreamAnswers answer)
     {
+        answer.Begin(stream.Key.Name);
         List<(StreamId Id, uint Origin)> pending = after == StreamId.Max
             ? []
-            : consumer.Pending(stream.Key, after.Next, StreamId.Max, count);
-        writer.Array(pending.Count);
-        List<(byte[] Name, byte[] Payload)> repeated = [];
+            : consumer.Pending(stream.Key, after.Next, StreamId.Max, answer.Room);
         foreach ((StreamId id, uint origin) in pending)
         {
-            if (!stream.TryGet(origin, id, out ElementValue entry))
+            bool exists = stream.TryGet(origin, id, out ElementValue entry);
+            if (!answer.TryAdd(id, entry.Payload))
             {
-                writer.Array(2);
-                EntryFields.Answer(writer, id);
-                writer.NilArray();
-                continue;
+                break;
             }
 
-            EntryFields.Answer(writer, id, entry.Payload);
             byte[] name = StreamRecords.PendingName(group.Prefix, id, origin);
-            if (stream.Key.TryGet(StreamRecords.Pending, name, out ElementValue value))
+            if (exists && PendingEntry.Find(stream.Key, name) is { } before)
             {
-                PendingEntry before = PendingEntry.Decode(value.Payload);
-                repeated.Add((name, new PendingEntry(call.Now, before.Deliveries + 1).ToPayload(consumer.Name)));
+                stream.Key.Put(
+                    StreamRecords.Pending, name, new PendingEntry(call.Now, before.NextDeliveries).ToPayload(consumer.Name));
             }
         }
 
-        foreach ((byte[] name, byte[] payload) in repeated)
-        {
-            stream.Key.Put(StreamRecords.Pending, name, payload);
-        }
-
-        consumer.MarkSeen(stream.Key, call.Now, isActive: pending.Count > 0);
+        // An empty list says that nothing more is pending, which a full answer cannot tell.
+        consumer.MarkSeen(stream.Key, call.Now, isActive: answer.End(evenIfEmpty: !answer.IsFull) > 0);
     }
 }

@@ -19,30 +19,15 @@ internal static class PendingCommands
             return Reply.Integer(0);
         }
 
-        var ids = new StreamId[call.Args.Count - 3];
-        for (int i = 0; i < ids.Length; i++)
+        if (StreamId.ParseAll(call.Args, 3, call.Args.Count - 3) is not { } ids)
         {
-            if (!StreamId.TryParse(call.Args[i + 3], 0, out ids[i]))
-            {
-                return StreamErrors.InvalidId;
-            }
+            return StreamErrors.InvalidId;
         }
 
         long acknowledged = 0;
         foreach (StreamId id in ids)
         {
-            List<byte[]> pending = group.PendingWith(stream.Key, id);
-            foreach (byte[] name in pending)
-            {
-                // A claim elsewhere that has not heard of it comes too late.
-                stream.Key.RemoveFinally(StreamRecords.Pending, name);
-                if (!call.Keyspace.IsAlone)
-                {
-                    group.Vouch(stream.Key, StreamRecords.PendingOrigin(name), call.Keyspace.Origin);
-                }
-            }
-
-            acknowledged += pending.Count > 0 ? 1 : 0;
+            acknowledged += group.Acknowledge(call.Keyspace, stream.Key, id) ? 1 : 0;
         }
 
         return Reply.Integer(acknowledged);
@@ -149,7 +134,7 @@ internal static class PendingCommands
         RespWriter list, long now, ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload, long minIdle)
     {
         PendingEntry pending = PendingEntry.Decode(payload);
-        if (pending.Idle(now) < minIdle)
+        if (!pending.IsIdleFor(minIdle, now))
         {
             return false;
         }
@@ -157,7 +142,7 @@ internal static class PendingCommands
         list.Array(4);
         EntryFields.Answer(list, StreamRecords.PendingId(name));
         list.Bulk(PendingEntry.ConsumerIn(payload));
-        list.Integer(pending.Idle(now));
+        list.Integer(pending.IsReleased ? -1 : pending.Idle(now));
         list.Integer((long)pending.Deliveries);
         return true;
     }

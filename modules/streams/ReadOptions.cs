@@ -4,8 +4,8 @@ using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Streams;
 
-/// <summary>What XREAD and XREADGROUP are asked for: <c>[GROUP group consumer] [COUNT count] [BLOCK milliseconds]
-/// [NOACK] STREAMS key [key ...] id [id ...]</c>.</summary>
+/// <summary>What XREAD and XREADGROUP are asked for: <c>[GROUP group consumer] [COUNT count] [MAXCOUNT count]
+/// [MAXSIZE bytes] [BLOCK milliseconds] [CLAIM milliseconds] [NOACK] STREAMS key [key ...] id [id ...]</c>.</summary>
 internal struct ReadOptions
 {
     private const int NoBlock = -1;
@@ -15,6 +15,15 @@ internal struct ReadOptions
 
     /// <summary>Entries of each stream at most.</summary>
     internal long Count { get; private set; }
+
+    /// <summary>Entries of all streams together at most.</summary>
+    internal long? TotalMax { get; private set; }
+
+    /// <summary>Bytes of the answer at most.</summary>
+    internal long? BytesMax { get; private set; }
+
+    /// <summary>For how many milliseconds a pending entry must have been idle to be claimed; null when none is.</summary>
+    internal long? MinIdle { get; private set; }
 
     /// <summary>Milliseconds to wait, 0 for ever.</summary>
     internal long Timeout { get; private set; }
@@ -84,6 +93,8 @@ internal struct ReadOptions
         int rest = args.Count - options.FirstKey;
         error = rest % 2 == 1 ? Unbalanced(readsGroup)
             : readsGroup && options.Group == 0 ? Reply.Error("ERR Missing GROUP option for XREADGROUP"u8)
+            : options.Count != long.MaxValue && options.TotalMax < options.Count
+                ? Reply.Error("ERR MAXCOUNT must be greater than or equal to COUNT"u8)
             : default;
         options.Streams = rest / 2;
         return !error.IsError;
@@ -104,6 +115,23 @@ internal struct ReadOptions
             bool isNumber = RedisNumber.TryParseInt64(args[++i], out long count);
             Count = count <= 0 ? long.MaxValue : count;
             error = isNumber ? default : Reply.Error(RespErrors.NotInteger);
+        }
+        else if (more > 0 && word.Is("MAXCOUNT"u8))
+        {
+            TotalMax = ReadBound(args[++i], "MAXCOUNT", out error);
+        }
+        else if (more > 0 && word.Is("MAXSIZE"u8))
+        {
+            BytesMax = ReadBound(args[++i], "MAXSIZE", out error);
+        }
+        else if (more > 0 && word.Is("CLAIM"u8))
+        {
+            bool isNumber = RedisNumber.TryParseInt64(args[++i], out long minIdle);
+            MinIdle = minIdle;
+            error = !readsGroup ? OnlyGroups("CLAIM")
+                : !isNumber ? Reply.Error("ERR min-idle-time is not an integer or out of range"u8)
+                : minIdle < 0 ? Reply.Error("ERR min-idle-time must be a positive integer"u8)
+                : default;
         }
         else if (more > 0 && word.Is("STREAMS"u8))
         {
@@ -136,6 +164,14 @@ internal struct ReadOptions
             : timeout < 0 ? Reply.Error("ERR timeout is negative"u8)
             : default;
         return !error.IsError;
+    }
+
+    private static long ReadBound(ReadOnlySpan<byte> text, string option, out Reply error)
+    {
+        error = !RedisNumber.TryParseInt64(text, out long bound) ? Reply.Error(RespErrors.NotInteger)
+            : bound < 1 ? Reply.Error($"ERR {option} must be a positive integer")
+            : default;
+        return bound;
     }
 
     private static Reply OnlyGroups(string option) => Reply.Error(

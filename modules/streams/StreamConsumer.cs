@@ -13,6 +13,7 @@ internal sealed class StreamConsumer
     /// <summary>It was never given anything.</summary>
     internal const long NeverActive = -1;
 
+    private readonly byte[] _groupPrefix;
     private readonly byte[] _recordName;
     private readonly byte[] _indexPrefix;
 
@@ -27,6 +28,7 @@ internal sealed class StreamConsumer
     private StreamConsumer(StreamGroup group, ReadOnlySpan<byte> name)
     {
         Name = name.ToArray();
+        _groupPrefix = group.Prefix;
         _recordName = StreamRecords.ConsumerName(group.Prefix, name);
         _indexPrefix = StreamRecords.IndexPrefix(group.Prefix, name);
     }
@@ -78,8 +80,9 @@ internal sealed class StreamConsumer
         key.Put(StreamRecords.Consumer, _recordName, payload.Written, new PutOptions(ifChanged: true));
     }
 
-    internal long PendingCount(Key key) =>
-        StreamRecords.CountWith(key, StreamRecords.PendingByConsumer.Kind, _indexPrefix);
+    internal long PendingCount(Key key) => Name.Length == 0
+        ? Pending(key, StreamId.Zero, StreamId.Max, int.MaxValue).Count
+        : StreamRecords.CountWith(key, StreamRecords.PendingByConsumer.Kind, _indexPrefix);
 
     /// <summary>The ids and origins of what is pending with the consumer, in order.</summary>
     /// <param name="key">The stream.</param>
@@ -99,7 +102,11 @@ internal sealed class StreamConsumer
                 break;
             }
 
-            pending.Add((id, StreamRecords.PendingOrigin(walk.Element)));
+            // In the index, released entries lie with the consumer whose name is empty.
+            if (Name.Length > 0 || PendingEntry.FindIndexed(key, _groupPrefix, walk.Element) is { IsReleased: false })
+            {
+                pending.Add((id, StreamRecords.PendingOrigin(walk.Element)));
+            }
         }
 
         return pending;

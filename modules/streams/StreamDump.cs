@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
@@ -7,13 +6,16 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Modules.Streams;
 
 /// <summary>
-/// Writes a stream in the RDB format that Redis 7.0 brought.
+/// Writes a stream in the RDB format that Redis 7.0 brought; one with producers or released entries in that of Redis 8.8,
+/// which adds what stands in brackets.
 /// <code>
 /// nodes, nodes x { string: id of the first entry as 16 bytes | string: listpack }
 /// length | last id | first id | largest deleted id | entries added
 /// groups, groups x { name | last id | entries read
 ///                    pending, pending x { id as 16 bytes | delivered i64 | deliveries }
-///                    consumers, consumers x { name | seen i64 | pending, pending x { id as 16 bytes } } }
+///                    consumers, consumers x { name | seen i64 | [active i64] | pending, pending x { id as 16 bytes } }
+///                    [released, released x { id as 16 bytes }] }
+/// [producers: see ReceiptDump]
 ///
 /// listpack  entries | deleted | fields | field ... | 0                        of the first entry
 ///           then each entry: flags | ms - first | seq - first | fields | field | value | ... | parts so far
@@ -29,14 +31,25 @@ internal static class StreamDump
     /// <summary>Bytes from which on a new node is begun; Redis's <c>stream-node-max-bytes</c>.</summary>
     private const int NodeBytesMax = 4096;
 
+    private const ushort VersionOfReleases = 14;
+
     internal static void Write(Key key, RdbWriter writer)
     {
-        writer.BeginValue(RdbValueType.Stream2);
+        List<StreamGroup> groups = StreamGroup.AllIn(key);
+        ProducerWindow? window = ProducerWindow.Find(key);
+        bool isExtended = window is not null;
+        foreach (StreamGroup group in groups)
+        {
+            isExtended = isExtended || group.Released(key).Count > 0;
+        }
+
+        writer.BeginValue(
+            isExtended ? RdbValueType.Stream5 : RdbValueType.Stream2, isExtended ? VersionOfReleases : writer.Version);
         List<(StreamId First, byte[] Listpack)> nodes = Pack(key, out long length, out StreamId first, out StreamId last);
         writer.WriteLength((ulong)nodes.Count);
         foreach ((StreamId id, byte[] listpack) in nodes)
         {
-            writer.WriteString(Bytes(id));
+            writer.WriteString(id.ToBytes());
             writer.WriteString(listpack);
         }
 
@@ -48,11 +61,15 @@ internal static class StreamDump
         WriteId(writer, first);
         WriteId(writer, head.DeletedId);
         writer.WriteLength((ulong)(head.Removed + length));
-        List<byte[]> groups = StreamGroup.NamesIn(key);
         writer.WriteLength((ulong)groups.Count);
-        foreach (byte[] name in groups)
+        foreach (StreamGroup group in groups)
         {
-            WriteGroup(writer, key, StreamGroup.Find(key, name)!);
+            WriteGroup(writer, key, group, isExtended);
+        }
+
+        if (isExtended)
+        {
+            ReceiptDump.Write(key, window ?? ProducerWindow.Unused, writer);
         }
     }
 
@@ -128,7 +145,7 @@ internal static class StreamDump
         return listpack.Complete().ToArray();
     }
 
-    private static void WriteGroup(RdbWriter writer, Key key, StreamGroup group)
+    private static void WriteGroup(RdbWriter writer, Key key, StreamGroup group, bool isExtended)
     {
         writer.WriteString(group.Name);
         WriteId(writer, group.LastId);
@@ -138,8 +155,8 @@ internal static class StreamDump
         while (walk.MoveNext() && group.IsPending(walk))
         {
             PendingEntry pending = PendingEntry.Decode(walk.Value.Payload);
-            writer.WriteBytes(Bytes(StreamRecords.PendingId(walk.Element)));
-            writer.WriteInt64(pending.DeliveredAt);
+            writer.WriteBytes(StreamRecords.PendingId(walk.Element).ToBytes());
+            writer.WriteInt64(pending.ShownTime);
             writer.WriteLength(pending.Deliveries);
         }
 
@@ -149,10 +166,22 @@ internal static class StreamDump
         {
             writer.WriteString(consumer.Name);
             writer.WriteInt64(consumer.SeenAt);
+            if (isExtended)
+            {
+                writer.WriteInt64(consumer.ActiveAt);
+            }
+
             List<(StreamId Id, uint Origin)> pending =
                 consumer.Pending(key, StreamId.Zero, StreamId.Max, int.MaxValue);
             writer.WriteLength((ulong)pending.Count);
-            pending.ForEach(entry => writer.WriteBytes(Bytes(entry.Id)));
+            pending.ForEach(entry => writer.WriteBytes(entry.Id.ToBytes()));
+        }
+
+        if (isExtended)
+        {
+            List<StreamId> released = group.Released(key);
+            writer.WriteLength((ulong)released.Count);
+            released.ForEach(id => writer.WriteBytes(id.ToBytes()));
         }
     }
 
@@ -176,16 +205,9 @@ internal static class StreamDump
     private static void Add(ListpackWriter listpack, long number) =>
         listpack.Add(RedisNumber.Format(number, stackalloc byte[20]));
 
-    private static void WriteId(RdbWriter writer, StreamId id)
+    internal static void WriteId(RdbWriter writer, StreamId id)
     {
         writer.WriteLength(id.Milliseconds);
         writer.WriteLength(id.Sequence);
-    }
-
-    private static byte[] Bytes(StreamId id)
-    {
-        byte[] bytes = new byte[StreamRecords.IdBytes];
-        BinaryPrimitives.WriteUInt128BigEndian(bytes, id.Value);
-        return bytes;
     }
 }

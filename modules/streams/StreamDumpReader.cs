@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
@@ -44,6 +43,11 @@ internal static class StreamDumpReader
         {
             ReadGroup(valueType, ref reader, key, new StreamLag((long)length, (long)added, oldest, last, deleted));
         }
+
+        if (valueType >= RdbValueType.Stream4)
+        {
+            ReceiptDump.Read(ref reader, key);
+        }
     }
 
     private static void ReadNode(
@@ -55,7 +59,7 @@ internal static class StreamDumpReader
         ref long found)
     {
         Check(firstId.Length == StreamRecords.IdBytes, "a node of a stream is named by no id");
-        var first = new StreamId(BinaryPrimitives.ReadUInt128BigEndian(firstId));
+        var first = StreamId.FromBytes(firstId);
         var parts = new ListpackReader(listpack);
         long left = ReadNumber(ref parts);
         left += ReadNumber(ref parts);
@@ -111,13 +115,21 @@ internal static class StreamDumpReader
         {
             StreamId id = ReadRawId(ref reader);
             Check(
-                pending.TryAdd(id, new PendingEntry(reader.ReadInt64(), reader.ReadLength())),
+                pending.TryAdd(id, new PendingEntry(Math.Max(0, reader.ReadInt64()), reader.ReadLength())),
                 "an entry is pending twice");
         }
 
         for (ulong consumers = ReadCount(ref reader, 10); consumers > 0; consumers--)
         {
             ReadConsumer(valueType, ref reader, key, group, pending);
+        }
+
+        ulong released = valueType >= RdbValueType.Stream5 ? ReadCount(ref reader, StreamRecords.IdBytes) : 0;
+        for (; released > 0; released--)
+        {
+            StreamId id = ReadRawId(ref reader);
+            Check(pending.Remove(id, out PendingEntry entry), "a released entry is not pending, or has a consumer");
+            PendingEntry.Release(key, StreamRecords.PendingName(group.Prefix, id, RestoredOrigin), entry.Deliveries);
         }
 
         Check(pending.Count == 0, "an entry is pending with no consumer");
@@ -166,17 +178,17 @@ internal static class StreamDumpReader
         return number;
     }
 
-    private static ulong ReadCount(ref RdbReader reader, int bytesEach)
+    internal static ulong ReadCount(ref RdbReader reader, int bytesEach)
     {
         ulong count = reader.ReadLength();
         Check(count <= (ulong)(reader.Remaining / bytesEach), "a count is out of range");
         return count;
     }
 
-    private static StreamId ReadId(ref RdbReader reader) => new(reader.ReadLength(), reader.ReadLength());
+    internal static StreamId ReadId(ref RdbReader reader) => new(reader.ReadLength(), reader.ReadLength());
 
     private static StreamId ReadRawId(ref RdbReader reader) =>
-        new(BinaryPrimitives.ReadUInt128BigEndian(reader.ReadBytes(StreamRecords.IdBytes)));
+        StreamId.FromBytes(reader.ReadBytes(StreamRecords.IdBytes));
 
     private static void Check(bool holds, string otherwise)
     {

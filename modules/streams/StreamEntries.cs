@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
@@ -10,7 +11,7 @@ internal static class StreamEntries
     private static Reply TooSmall =>
         Reply.Error("ERR The ID specified in XADD is equal or smaller than the target stream top item"u8);
 
-    internal static Reply Add(in CommandCall call)
+    internal static Reply Add(in CommandCall call, IdempotencyDefaults defaults)
     {
         if (!AddOptions.TryParse(call.Args, out AddOptions options, out Reply error))
         {
@@ -27,6 +28,15 @@ internal static class StreamEntries
             return Reply.Nil;
         }
 
+        var receipts = new Receipts(stream.Key, defaults);
+        byte[]? receipt = options.ReceiptName(call.Args);
+        if (receipt is not null && receipts.Find(receipt) is { } first)
+        {
+            receipts.CountDuplicate();
+            EntryFields.Answer(call.Writer, first);
+            return Reply.Written;
+        }
+
         StreamId last = stream.LastId;
         if (last == StreamId.Max)
         {
@@ -39,6 +49,11 @@ internal static class StreamEntries
         }
 
         stream.Append(id, EntryFields.From(call.Args, options.FirstField));
+        if (receipt is not null)
+        {
+            receipts.Add(receipt, id);
+        }
+
         call.Keyspace.Notify(KeyspaceEvents.Stream, "xadd", stream.Key.Name);
         NotifyTrim(call, stream, stream.Trim(options.Trim));
         EntryFields.Answer(call.Writer, id);
@@ -61,13 +76,9 @@ internal static class StreamEntries
             return Reply.Integer(0);
         }
 
-        var ids = new StreamId[call.Args.Count - 2];
-        for (int i = 0; i < ids.Length; i++)
+        if (StreamId.ParseAll(call.Args, 2, call.Args.Count - 2) is not { } ids)
         {
-            if (!StreamId.TryParse(call.Args[i + 2], 0, out ids[i]))
-            {
-                return StreamErrors.InvalidId;
-            }
+            return StreamErrors.InvalidId;
         }
 
         long removed = stream.Remove(ids);
@@ -81,17 +92,7 @@ internal static class StreamEntries
 
     internal static Reply Trim(in CommandCall call)
     {
-        var trim = default(TrimOptions);
-        Reply error;
-        for (int i = 2; i < call.Args.Count; i++)
-        {
-            if (!trim.TryTake(call.Args, ref i, out error))
-            {
-                return error.IsError ? error : Reply.SyntaxError;
-            }
-        }
-
-        if (!trim.TryComplete(isTrim: true, out error))
+        if (!TrimOptions.TryParse(call.Args, out TrimOptions trim, out Reply error))
         {
             return error;
         }

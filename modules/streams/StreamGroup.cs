@@ -59,6 +59,22 @@ internal sealed class StreamGroup
         return names;
     }
 
+    /// <summary>All groups of a stream, in the order of their names.</summary>
+    internal static List<StreamGroup> AllIn(Key key)
+    {
+        List<StreamGroup> groups = [];
+        foreach (byte[] name in NamesIn(key))
+        {
+            // None is found while its record is on disk only; the call runs again then.
+            if (Find(key, name) is { } group)
+            {
+                groups.Add(group);
+            }
+        }
+
+        return groups;
+    }
+
     /// <summary>Whether an entry was acknowledged since the group was made. Who hears of that may not have heard yet that
     /// it was given.</summary>
     internal bool IsAcknowledged(Key key, uint origin, StreamId id)
@@ -103,7 +119,7 @@ internal sealed class StreamGroup
     /// <summary>Writes what was given of an origin's entries once more, if another node wrote it: whoever hears of what
     /// this node writes because the group read so far is to know that it did, even if that node is never heard of.
     /// </summary>
-    internal void Vouch(Key key, uint origin, Origin self)
+    private void Vouch(Key key, uint origin, Origin self)
     {
         Progress.Vouch(origin, self);
         Progress.Save(key);
@@ -112,12 +128,11 @@ internal sealed class StreamGroup
     /// <summary>Lets no group of a stream have read more than was ever added, once that is set to less.</summary>
     internal static void LowerCounts(Key key, long added)
     {
-        foreach (byte[] name in NamesIn(key))
+        foreach (StreamGroup group in AllIn(key))
         {
-            StreamGroup group = Find(key, name)!;
             if (group.EntriesRead > added && !group.Progress.TrySetRead(key, added))
             {
-                Set(key, name, group.LastId, added);
+                Set(key, group.Name, group.LastId, added);
             }
         }
     }
@@ -168,18 +183,59 @@ internal sealed class StreamGroup
         return names;
     }
 
-    private void RemoveAll(Key key, RecordKind kind)
+    /// <summary>Ends that an entry is pending.</summary>
+    /// <returns>False when it was not.</returns>
+    internal bool Acknowledge(KeyspaceCall call, Key key, StreamId id)
     {
-        List<byte[]> names = [];
-        ElementCursor walk = key.Scan(kind, Prefix);
-        while (walk.MoveNext() && walk.Element.StartsWith(Prefix))
+        List<byte[]> pending = PendingWith(key, id);
+        foreach (byte[] name in pending)
         {
-            names.Add(walk.Element.ToArray());
+            // A claim elsewhere that has not heard of it comes too late.
+            key.RemoveFinally(StreamRecords.Pending, name);
+            if (!call.IsAlone)
+            {
+                Vouch(key, StreamRecords.PendingOrigin(name), call.Origin);
+            }
         }
 
-        foreach (byte[] name in names)
-        {
-            key.Remove(kind, name);
-        }
+        return pending.Count > 0;
     }
+
+    /// <summary>Whether an entry is yet to be given to the group, or to be acknowledged. One that came late from
+    /// another node is, whatever was given after its id.</summary>
+    internal bool Needs(Key key, uint origin, StreamId id) =>
+        (id > Progress.ReachedOf(origin) && !Progress.Has(origin, id)) ||
+        key.TryGet(StreamRecords.Pending, StreamRecords.PendingName(Prefix, id, origin), out _);
+
+    /// <summary>The names pending records of the entries with an id would have.</summary>
+    internal List<byte[]> PendingNamesOf(Key key, StreamId id)
+    {
+        List<byte[]> names = [];
+        EntryWalk walk = EntryWalk.At(key, id);
+        while (walk.MoveNext())
+        {
+            names.Add(StreamRecords.PendingName(Prefix, id, walk.Origin));
+        }
+
+        return names;
+    }
+
+    /// <summary>The ids of what is pending with no consumer, in the order it was released in.</summary>
+    internal List<StreamId> Released(Key key)
+    {
+        List<(long Order, StreamId Id)> released = [];
+        byte[] nameless = StreamRecords.IndexPrefix(Prefix, default);
+        ElementCursor walk = key.Scan(StreamRecords.PendingByConsumer.Kind, nameless);
+        while (walk.MoveNext() && walk.Element.StartsWith(nameless))
+        {
+            if (PendingEntry.FindIndexed(key, Prefix, walk.Element) is { IsReleased: true } entry)
+            {
+                released.Add((entry.DeliveredAt, StreamRecords.PendingId(walk.Element)));
+            }
+        }
+
+        return [.. released.Order().Select(entry => entry.Id)];
+    }
+
+    private void RemoveAll(Key key, RecordKind kind) => StreamRecords.RemoveWith(key, kind, Prefix);
 }

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Buffers.Text;
+using Marekvs.Abstractions.Commands;
 
 namespace Marekvs.Modules.Streams;
 
@@ -40,6 +42,33 @@ internal readonly record struct StreamId(UInt128 Value) : IComparable<StreamId>
             (dash < 0 || TryParseNumber(text[(dash + 1)..], out sequence));
         id = new StreamId(milliseconds, sequence);
         return isId;
+    }
+
+    /// <summary>Reads arguments that follow one another.</summary>
+    /// <returns>Null when one is no id.</returns>
+    internal static StreamId[]? ParseAll(CommandArgs args, int first, int count)
+    {
+        var ids = new StreamId[count];
+        for (int i = 0; i < count; i++)
+        {
+            if (!TryParse(args[first + i], 0, out ids[i]))
+            {
+                return null;
+            }
+        }
+
+        return ids;
+    }
+
+    /// <summary>Reads 16 bytes, big-endian.</summary>
+    internal static StreamId FromBytes(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadUInt128BigEndian(bytes));
+
+    /// <summary>The id as 16 bytes, big-endian.</summary>
+    internal byte[] ToBytes()
+    {
+        byte[] bytes = new byte[StreamRecords.IdBytes];
+        BinaryPrimitives.WriteUInt128BigEndian(bytes, Value);
+        return bytes;
     }
 
     /// <summary>Reads a number of 64 bits; zeros may lead it.</summary>

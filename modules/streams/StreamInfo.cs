@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
@@ -9,7 +10,7 @@ internal static class StreamInfo
 {
     private const long FullCount = 10;
 
-    internal static Reply Stream(in CommandCall call)
+    internal static Reply Stream(in CommandCall call, IdempotencyDefaults defaults)
     {
         if (!TryOpen(call, out StreamKey stream, out Reply error) ||
             !TryParse(call.Args, out bool isFull, out long count, out error))
@@ -20,7 +21,7 @@ internal static class StreamInfo
         RespWriter writer = call.Writer;
         long length = stream.Length;
         StreamHead head = stream.Head;
-        writer.Map(isFull ? 9 : 10);
+        writer.Map(isFull ? 15 : 16);
         Write(writer, "length", length);
 
         // Of the tree Redis would have: a node for every hundred entries.
@@ -31,6 +32,7 @@ internal static class StreamInfo
         Write(writer, "max-deleted-entry-id", head.DeletedId);
         Write(writer, "entries-added", stream.EntriesAdded);
         Write(writer, "recorded-first-entry-id", stream.OldestId);
+        WriteProducers(writer, new Receipts(stream.Key, defaults));
         if (isFull)
         {
             writer.Bulk("entries");
@@ -56,15 +58,14 @@ internal static class StreamInfo
         }
 
         RespWriter writer = call.Writer;
-        List<byte[]> names = StreamGroup.NamesIn(stream.Key);
-        writer.Array(names.Count);
+        List<StreamGroup> groups = StreamGroup.AllIn(stream.Key);
+        writer.Array(groups.Count);
         var lag = StreamLag.Of(stream);
-        foreach (byte[] name in names)
+        foreach (StreamGroup group in groups)
         {
-            StreamGroup group = StreamGroup.Find(stream.Key, name)!;
             writer.Map(6);
             writer.Bulk("name");
-            writer.Bulk(name);
+            writer.Bulk(group.Name);
             Write(writer, "consumers", group.ConsumerCount(stream.Key));
             Write(writer, "pending", group.PendingCount(stream.Key));
             WriteProgress(writer, group, lag);
@@ -104,13 +105,8 @@ internal static class StreamInfo
         return Reply.Written;
     }
 
-    private static bool TryOpen(scoped in CommandCall call, out StreamKey stream, out Reply error)
-    {
-        error = !StreamKey.TryOpen(call, call.Args[2], out stream) ? Reply.WrongType
-            : !stream.Exists ? Reply.Error(RespErrors.NoSuchKey)
-            : default;
-        return !error.IsError;
-    }
+    private static bool TryOpen(scoped in CommandCall call, out StreamKey stream, out Reply error) =>
+        StreamKey.TryOpenExisting(call, call.Args[2], out stream, out error);
 
     private static bool TryParse(CommandArgs args, out bool isFull, out long count, out Reply error)
     {
@@ -144,19 +140,31 @@ internal static class StreamInfo
         return true;
     }
 
+    private static void WriteProducers(RespWriter writer, Receipts receipts)
+    {
+        ProducerWindow window = receipts.Window;
+        (long producers, long kept) = receipts.Count();
+        Write(writer, "idmp-duration", window.Seconds);
+        Write(writer, "idmp-maxsize", window.IdsMax);
+        Write(writer, "pids-tracked", producers);
+        Write(writer, "iids-tracked", kept);
+        Write(writer, "iids-added", window.Added);
+        Write(writer, "iids-duplicates", window.Duplicates);
+    }
+
     private static void WriteGroupsInFull(RespWriter writer, StreamKey stream, long count)
     {
-        List<byte[]> names = StreamGroup.NamesIn(stream.Key);
-        writer.Array(names.Count);
+        List<StreamGroup> groups = StreamGroup.AllIn(stream.Key);
+        writer.Array(groups.Count);
         var lag = StreamLag.Of(stream);
-        foreach (byte[] name in names)
+        foreach (StreamGroup group in groups)
         {
-            StreamGroup group = StreamGroup.Find(stream.Key, name)!;
-            writer.Map(7);
+            writer.Map(8);
             writer.Bulk("name");
-            writer.Bulk(name);
+            writer.Bulk(group.Name);
             WriteProgress(writer, group, lag);
             Write(writer, "pel-count", group.PendingCount(stream.Key));
+            Write(writer, "nacked-count", group.Released(stream.Key).Count);
             writer.Bulk("pending");
             WritePending(writer, stream, group, count);
             writer.Bulk("consumers");
@@ -196,7 +204,7 @@ internal static class StreamInfo
             writer.Array(4);
             EntryFields.Answer(writer, StreamRecords.PendingId(walk.Element));
             writer.Bulk(PendingEntry.ConsumerIn(payload));
-            writer.Integer(pending.DeliveredAt);
+            writer.Integer(pending.ShownTime);
             writer.Integer((long)pending.Deliveries);
         }
     }

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Streams;
 
@@ -51,6 +52,16 @@ internal readonly ref struct StreamKey
         bool isFit = call.TryOpen(name, StreamRecords.Type, out Key key);
         stream = new StreamKey(call, key);
         return isFit;
+    }
+
+    /// <summary>Opens a key that must be a stream.</summary>
+    internal static bool TryOpenExisting(
+        scoped in CommandCall call, ReadOnlySpan<byte> name, out StreamKey stream, out Reply error)
+    {
+        error = !TryOpen(call, name, out stream) ? Reply.WrongType
+            : !stream.Exists ? Reply.Error(RespErrors.NoSuchKey)
+            : default;
+        return !error.IsError;
     }
 
     /// <summary>The largest id that was given or set, as the head says or the newest entry.</summary>
@@ -109,7 +120,7 @@ internal readonly ref struct StreamKey
         long removed = 0;
         foreach (StreamId id in ids)
         {
-            var found = Take(EntryWalk.At(Key, id), int.MaxValue);
+            var found = Take(EntryWalk.At(Key, id));
             removed += RemoveAll(found);
             deleted = found.Count > 0 && id > deleted ? id : deleted;
         }
@@ -138,9 +149,30 @@ internal readonly ref struct StreamKey
             return 0;
         }
 
+        var references = new EntryReferences(_call.Keyspace, Key, trim.Policy);
+        EntryWalk walk = EntryWalk.Forward(Key, StreamId.Zero, references.LastRemovable);
+        List<(uint Origin, StreamId Id)> going = [];
+        while (going.Count < count && walk.MoveNext() && (trim.Strategy != TrimStrategy.MinId || walk.Id < trim.MinId))
+        {
+            if (!references.Hold(walk.Origin, walk.Id))
+            {
+                going.Add((walk.Origin, walk.Id));
+            }
+        }
+
+        if (going.Count == 0)
+        {
+            return 0;
+        }
+
+        foreach ((_, StreamId id) in going)
+        {
+            references.Drop(id);
+        }
+
         StreamHead head = Head;
         StreamId last = LastId;
-        long removed = RemoveAll(Take(EntryWalk.Forward(Key, StreamId.Zero, StreamId.Max), count));
+        long removed = RemoveAll(going);
         SetHead(head with { LastId = last, Removed = head.Removed + removed });
         return removed;
     }
@@ -170,10 +202,10 @@ internal readonly ref struct StreamKey
         return count;
     }
 
-    private static List<(uint Origin, StreamId Id)> Take(EntryWalk walk, long atMost)
+    private static List<(uint Origin, StreamId Id)> Take(EntryWalk walk)
     {
         List<(uint, StreamId)> taken = [];
-        while (taken.Count < atMost && walk.MoveNext())
+        while (walk.MoveNext())
         {
             taken.Add((walk.Origin, walk.Id));
         }

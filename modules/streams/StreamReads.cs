@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Streams;
 
@@ -23,7 +22,7 @@ internal static class StreamReads
         bool isMissing = false;
         var before = call.Keyspace.WaitState as ReadPlace[];
         var places = new ReadPlace[options.Streams];
-        var answer = new StreamAnswers(call.Writer);
+        var answer = new StreamAnswers(call.Writer, options);
         for (int i = 0; i < places.Length; i++)
         {
             if (!StreamKey.TryOpen(call, call.Args[options.FirstKey + i], out StreamKey stream))
@@ -39,8 +38,8 @@ internal static class StreamReads
             }
 
             places[i] = place;
-            long shown = place.IsFound || !mayWait ? Answer(answer, stream, place.After, limit, options.Count) : 0;
-            isMissing |= shown < options.Count && (!place.IsFound || place.IsBehind(limit));
+            long shown = place.IsFound || !mayWait ? Answer(answer, stream, place.After, limit) : 0;
+            isMissing |= shown < options.Count && !answer.IsFull && (!place.IsFound || place.IsBehind(limit));
             isHeldBack |= limit < StreamId.Max && stream.NewestId > place.After;
         }
 
@@ -60,14 +59,16 @@ internal static class StreamReads
 
     /// <summary>Writes the entries behind an id, if there are any.</summary>
     /// <returns>How many there are.</returns>
-    private static long Answer(
-        StreamAnswers answer, StreamKey stream, StreamId after, StreamId limit, long atMost)
+    private static long Answer(StreamAnswers answer, StreamKey stream, StreamId after, StreamId limit)
     {
+        answer.Begin(stream.Key.Name);
         EntryWalk walk = EntryWalk.Forward(stream.Key, after.Next, limit);
-        return after != StreamId.Max && walk.MoveNext()
-            ? StreamRanges.Answer(
-                answer.Begin(stream.Key.Name), EntryWalk.Forward(stream.Key, after.Next, limit), atMost)
-            : 0;
+        while (after != StreamId.Max && answer.Room > 0 && walk.MoveNext())
+        {
+            answer.TryAdd(walk.Id, walk.Payload);
+        }
+
+        return answer.End();
     }
 
     /// <summary>The last id of a stream that may be shown: entries of other nodes with smaller ones may still be on
@@ -91,58 +92,5 @@ internal static class StreamReads
         return beyond.MoveNext() && beyond.Id.Milliseconds <= (ulong)call.Keyspace.NewestMilliseconds
             ? limit
             : StreamId.Max;
-    }
-}
-
-/// <summary>The answer of XREAD and XREADGROUP: for each stream that has something its name and its entries; nothing at
-/// all when none has.</summary>
-/// <param name="writer">Receives it.</param>
-internal sealed class StreamAnswers(RespWriter writer)
-{
-    private readonly int _mark = writer.Length;
-    private int _last;
-
-    /// <summary>Streams begun.</summary>
-    internal int Count { get; private set; }
-
-    /// <summary>Begins the part of one stream.</summary>
-    /// <returns>Receives the array of its entries.</returns>
-    internal RespWriter Begin(ReadOnlySpan<byte> key)
-    {
-        Count++;
-        _last = writer.Length;
-        if (writer.ProtocolVersion < 3)
-        {
-            writer.Array(2);
-        }
-
-        writer.Bulk(key);
-        return writer;
-    }
-
-    /// <summary>The stream begun last has nothing.</summary>
-    internal void TakeBack()
-    {
-        Count--;
-        writer.RollBackTo(_last);
-    }
-
-    internal Reply Complete()
-    {
-        if (Count == 0)
-        {
-            return Reply.NilArray;
-        }
-
-        if (writer.ProtocolVersion < 3)
-        {
-            writer.ArraySince(_mark, Count);
-        }
-        else
-        {
-            writer.MapSince(_mark, Count);
-        }
-
-        return Reply.Written;
     }
 }

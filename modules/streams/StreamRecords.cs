@@ -15,6 +15,9 @@ namespace Marekvs.Modules.Streams;
 /// tag 'n', length u32 | group | consumer               consumer: seen i64 | active i64 (-1: never)
 /// tag 'p', length u32 | group | id | origin u32        pending: delivered i64 | deliveries varint | consumer
 /// tag 'P', length u32 | group | length u32 | consumer | id | origin u32      index of 'p' by consumer
+/// tag 'w', no name                    how much is remembered of producers                      (ProducerWindow)
+/// tag 'r', length u32 | producer | idempotent id       receipt: the id of its entry; has a deadline of its own
+/// tag 'R', length u32 | producer | id | idempotent id  index of 'r' by age
 /// id          milliseconds u64 | sequence u64
 /// generation  stamp u64 | origin u32                       the write that made the group, or set where it reads
 /// </code>
@@ -73,12 +76,27 @@ internal static class StreamRecords
             name.Length == PrefixBytes(name) + PendingTailBytes && PendingEntry.Decode(payload) is var _,
     };
 
+    internal static readonly RecordKind Window = new((byte)'w', "stream producer window", ProducerWindow.Merge)
+    {
+        Test = static (name, payload) => name.IsEmpty && ProducerWindow.Decode(payload).IsValid,
+    };
+
+    internal static readonly RecordIndex ReceiptsByAge =
+        new((byte)'R', "stream receipts by age", WriteReceiptIndex, isRanked: true);
+
+    internal static readonly RecordKind Receipt = new((byte)'r', "stream receipt", merge: null, ReceiptsByAge)
+    {
+        Test = static (name, payload) => name.Length >= PrefixBytes(name) && payload.Length == IdBytes,
+    };
+
     internal static readonly KeyType Type = new(
-        "stream", order: 6, isSingle: false, static _ => "stream", Head, Entry, Group, Cursor, Consumer, Pending)
+        "stream", order: 6, isSingle: false, static _ => "stream",
+        Head, Entry, Group, Cursor, Consumer, Pending, Window, Receipt)
     {
         Events = KeyspaceEvents.Stream,
         Rdb = new RdbForm(
-            StreamDump.Write, StreamDumpReader.Read, RdbValueType.Stream, RdbValueType.Stream2, RdbValueType.Stream3),
+            StreamDump.Write, StreamDumpReader.Read, RdbValueType.Stream, RdbValueType.Stream2, RdbValueType.Stream3,
+            RdbValueType.Stream4, RdbValueType.Stream5),
     };
 
     /// <summary>Writes the name of an entry.</summary>
@@ -133,6 +151,22 @@ internal static class StreamRecords
     internal static byte[] IndexPrefix(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> consumer) =>
         Join(prefix, Sized(consumer));
 
+    /// <summary>What the names of a producer's receipts begin with, in the index too.</summary>
+    internal static byte[] ProducerPrefix(ReadOnlySpan<byte> producer) => Sized(producer);
+
+    internal static byte[] ReceiptName(ReadOnlySpan<byte> producer, ReadOnlySpan<byte> idempotentId) =>
+        Join(Sized(producer), idempotentId);
+
+    internal static ReadOnlySpan<byte> ProducerIn(ReadOnlySpan<byte> receiptName) =>
+        receiptName[LengthBytes..(int)PrefixBytes(receiptName)];
+
+    internal static ReadOnlySpan<byte> IdempotentIdIn(ReadOnlySpan<byte> receiptName) =>
+        receiptName[(int)PrefixBytes(receiptName)..];
+
+    /// <summary>The name of the receipt that an entry of the index stands for.</summary>
+    internal static byte[] ReceiptOf(ReadOnlySpan<byte> indexName) =>
+        ReceiptName(ProducerIn(indexName), indexName[((int)PrefixBytes(indexName) + IdBytes)..]);
+
     /// <summary>The smallest name that is larger than all with a prefix.</summary>
     internal static byte[] After(ReadOnlySpan<byte> prefix)
     {
@@ -148,7 +182,17 @@ internal static class StreamRecords
     internal static long CountWith(Key key, RecordKind kind, ReadOnlySpan<byte> prefix) =>
         key.RankOf(kind, After(prefix)) - key.RankOf(kind, prefix);
 
-    /// <summary>Bytes of the group in front of a name that belongs to it; more than any name has when there is none.</summary>
+    /// <summary>Removes the elements of a kind whose names begin with a prefix.</summary>
+    internal static void RemoveWith(Key key, RecordKind kind, ReadOnlySpan<byte> prefix)
+    {
+        ElementCursor walk = key.Scan(kind, prefix);
+        while (walk.MoveNext() && walk.Element.StartsWith(prefix))
+        {
+            key.RemoveAt(kind, walk);
+        }
+    }
+
+    /// <summary>Bytes of the group or producer in front of a name; more than any name has when there is none.</summary>
     private static long PrefixBytes(ReadOnlySpan<byte> name) => name.Length < LengthBytes
         ? long.MaxValue - PendingTailBytes
         : LengthBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(name);
@@ -160,6 +204,13 @@ internal static class StreamRecords
         BinaryPrimitives.WriteInt32BigEndian(entry.Reserve(LengthBytes), consumer.Length);
         entry.WriteBytes(consumer);
         entry.WriteBytes(name[^PendingTailBytes..]);
+    }
+
+    private static void WriteReceiptIndex(ReadOnlySpan<byte> name, in ElementValue value, RecordWriter entry)
+    {
+        entry.WriteBytes(name[..(int)PrefixBytes(name)]);
+        entry.WriteBytes(value.Payload);
+        entry.WriteBytes(IdempotentIdIn(name));
     }
 
     private static void WritePendingTail(Span<byte> tail, StreamId id, uint origin)

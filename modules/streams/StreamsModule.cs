@@ -10,7 +10,8 @@ using static Marekvs.Abstractions.Commands.KeyUse;
 namespace Marekvs.Modules.Streams;
 
 /// <summary>The stream commands.</summary>
-public sealed class StreamsModule : IModule
+/// <param name="idempotency">What streams remember of their producers at first.</param>
+public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
 {
     private const string Group = "stream";
 
@@ -22,6 +23,12 @@ public sealed class StreamsModule : IModule
     private static readonly KeySpec Changes = KeySpec.One.Used(RW | Update);
     private static readonly KeySpec Deletes = KeySpec.One.Used(RW | KeyUse.Delete);
     private static readonly KeySpec Streams = KeySpec.Found(ReadOptions.TryFindKeys);
+
+    /// <summary>The module with Redis's defaults.</summary>
+    public StreamsModule()
+        : this(new IdempotencyDefaults())
+    {
+    }
 
     /// <inheritdoc/>
     public string Name => "streams";
@@ -35,19 +42,32 @@ public sealed class StreamsModule : IModule
             Group,
             Row("XACK", -4, Write | Fast, Changes, PendingCommands.Acknowledge, "5.0.0", EachId,
                 "Says that a consumer is done with entries."),
-            Row("XADD", -5, Write | DenyOom | Fast, Changes, StreamEntries.Add, "5.0.0",
+            Row("XACKDEL", -6, Write | Fast, KeySpec.One.Used(RW | Update | KeyUse.Delete),
+                DeleteCommands.AcknowledgeAndDelete, "8.2.0", EachId,
+                "Says that a consumer is done with entries, and removes them.").Routed(),
+            Row("XADD", -5, Write | DenyOom | Fast, Changes, (in call) => StreamEntries.Add(call, idempotency), "5.0.0",
                 "O(1) to add, O(N) to trim N entries.",
-                "Adds an entry to a stream; creates it when absent.", AnyOutput),
+                "Adds an entry to a stream; creates it when absent.", AnyOutput)
+                .Routed(CommandRouting.When(AddOptions.LooksFirst)),
             Row("XAUTOCLAIM", -6, Write | Fast, Deletes, ClaimCommands.ClaimIdle, "6.2.0",
                 "O(1) for a small COUNT.",
                 "Gives a consumer what is pending with others for too long.", AnyOutput).Routed(),
+            Row("XCFGSET", -2, Write | Fast, Changes, (in call) => ProducerCommands.Configure(call, idempotency), "8.6.0",
+                "O(N) where N is the number of idempotent ids forgotten.",
+                "Sets how many idempotent ids a stream remembers, and for how long.").Routed(),
             Row("XCLAIM", -6, Write | Fast, Changes, ClaimCommands.Claim, "5.0.0",
                 "O(log N) for each id, where N is the number of pending entries.",
                 "Gives a consumer entries that are pending with others.", AnyOutput).Routed(),
             Row("XDEL", -3, Write | Fast, Deletes, StreamEntries.Delete, "5.0.0", EachId,
                 "Removes entries and tells how many there were."),
+            Row("XDELEX", -5, Write | Fast, Deletes, DeleteCommands.Delete, "8.2.0", EachId,
+                "Removes entries with regard to the groups that need them.").Routed(),
+            Row("XIDMPRECORD", 5, Write | DenyOom | Fast, Changes, (in call) => ProducerCommands.Record(call, idempotency),
+                "8.6.2", "O(1)", "Gives an entry its idempotent id, as append-only files of Redis do.").Routed(),
             Row("XLEN", 2, ReadOnly | Fast, KeySpec.One.Used(RO), StreamEntries.Length, "5.0.0", "O(1)",
                 "Returns the number of entries."),
+            Row("XNACK", -7, Write | Fast, Changes, ReleaseCommand.Release, "8.8.0", EachId,
+                "Gives pending entries back to their group, for any consumer to claim at once.").Routed(),
             Row("XPENDING", -3, ReadOnly, KeySpec.One, PendingCommands.Pending, "5.0.0",
                 "O(N) where N is the number of entries returned.",
                 "Tells which entries a group was given and has not acknowledged.", AnyOutput),
@@ -64,7 +84,7 @@ public sealed class StreamsModule : IModule
                 "Sets the last id of a stream."),
             Row("XTRIM", -4, Write, Deletes, StreamEntries.Trim, "5.0.0",
                 "O(N) where N is the number of entries removed.",
-                "Removes the oldest entries.", AnyOutput));
+                "Removes the oldest entries.", AnyOutput).Routed(CommandRouting.When(TrimOptions.LooksFirst)));
         RegisterGroups(registry);
         RegisterInfo(registry);
     }
@@ -92,7 +112,7 @@ public sealed class StreamsModule : IModule
         Row("XGROUP|SETID", -5, Write, Second.Used(RW | Update), GroupCommands.SetId, "5.0.0", "O(1)",
             "Sets what a consumer group has read up to.").Routed());
 
-    private static void RegisterInfo(IModuleRegistry registry) => registry.AddCommands(
+    private void RegisterInfo(IModuleRegistry registry) => registry.AddCommands(
         Group,
         Row("XINFO|CONSUMERS", 4, ReadOnly, Second, StreamInfo.Consumers, "5.0.0", "O(1) for each consumer.",
             "Tells of the consumers of a group.", AnyOutput),
@@ -103,5 +123,6 @@ public sealed class StreamsModule : IModule
             ("GROUPS <key>", "Show the stream consumer groups."),
             ("STREAM <key> [FULL [COUNT <count>]", "Show information about the stream.")), "5.0.0", "O(1)",
             "Explains the subcommands."),
-        Row("XINFO|STREAM", -3, ReadOnly, Second, StreamInfo.Stream, "5.0.0", "O(1)", "Tells of a stream."));
+        Row("XINFO|STREAM", -3, ReadOnly, Second, (in call) => StreamInfo.Stream(call, idempotency), "5.0.0", "O(1)",
+            "Tells of a stream."));
 }

@@ -17,7 +17,7 @@ internal enum TrimStrategy
 }
 
 /// <summary>The trimming options of XADD and XTRIM:
-/// <c>MAXLEN|MINID [=|~] threshold [LIMIT count]</c>.</summary>
+/// <c>MAXLEN|MINID [=|~] threshold [LIMIT count] [KEEPREF|DELREF|ACKED]</c>.</summary>
 internal struct TrimOptions
 {
     /// <summary>Redis's <c>stream-node-max-entries</c>: what an approximate trim removes at a time.</summary>
@@ -26,6 +26,12 @@ internal struct TrimOptions
     private const long ApproximateLimit = 100 * NodeEntriesMax;
 
     private bool _hasLimit;
+    private ReferencePolicy? _policy;
+
+    internal readonly ReferencePolicy Policy => _policy ?? ReferencePolicy.Keep;
+
+    /// <summary>Whether what is removed depends on the groups, or changes them.</summary>
+    internal readonly bool ConcernsGroups => Strategy != TrimStrategy.None && Policy != ReferencePolicy.Keep;
 
     internal TrimStrategy Strategy { get; private set; }
 
@@ -39,7 +45,7 @@ internal struct TrimOptions
     internal long Limit { get; private set; }
 
     /// <summary>How many of the entries that should go may go: an approximate trim removes whole nodes, of which the newest
-    /// need not be full.</summary>
+    /// need not be full, unless it has to look at each entry anyway.</summary>
     /// <param name="excess">The entries that should go.</param>
     /// <param name="length">All entries.</param>
     internal readonly long Allowed(long excess, long length)
@@ -50,7 +56,26 @@ internal struct TrimOptions
         }
 
         long allowed = Limit > 0 ? Math.Min(excess, Limit) : excess;
-        return allowed == length ? allowed : allowed - (allowed % NodeEntriesMax);
+        return allowed == length || ConcernsGroups ? allowed : allowed - (allowed % NodeEntriesMax);
+    }
+
+    /// <summary>Whether an XTRIM has to run where the groups are served.</summary>
+    internal static bool LooksFirst(CommandArgs args) => TryParse(args, out TrimOptions trim, out _) && trim.ConcernsGroups;
+
+    /// <summary>Reads the arguments of XTRIM.</summary>
+    internal static bool TryParse(CommandArgs args, out TrimOptions trim, out Reply error)
+    {
+        trim = default;
+        for (int i = 2; i < args.Count; i++)
+        {
+            if (!trim.TryTake(args, ref i, out error))
+            {
+                error = error.IsError ? error : Reply.SyntaxError;
+                return false;
+            }
+        }
+
+        return trim.TryComplete(isTrim: true, out error);
     }
 
     /// <summary>Takes one option, if it is one.</summary>
@@ -61,6 +86,12 @@ internal struct TrimOptions
     internal bool TryTake(CommandArgs args, scoped ref int index, out Reply error)
     {
         error = default;
+        if (_policy is null && EntryReferences.PolicyIn(args[index]) is { } policy)
+        {
+            _policy = policy;
+            return true;
+        }
+
         bool hasMore = index + 1 < args.Count;
         if (hasMore && args[index].Is("MAXLEN"u8))
         {

@@ -42,8 +42,18 @@ public sealed class KindsInUseTests
         Assert.IsNull(again.RefusalOf(Later));
         Assert.IsNotNull(again.RefusalOf(ThirdParty));
         Assert.AreEqual(kinds.Fingerprint, again.Fingerprint);
-        again.Use([ThirdParty]);
-        Assert.AreEqual(again.FingerprintOfAll, again.Fingerprint);
+    }
+
+    [TestMethod]
+    public void Hash_OfTheFirstVersionWithTheSameModules_LeavesLaterKindsOut()
+    {
+        using var directory = new TemporaryDirectory();
+        KindsInUse kinds = Open(directory, isNew: true);
+        kinds.Use([.. kinds.Known.Where(kind => !kind.IsLater).Select(kind => kind.Tag)]);
+
+        Assert.AreEqual(kinds.FingerprintOfAll, kinds.Fingerprint);
+        Assert.IsNull(kinds.RefusalOf(ThirdParty));
+        Assert.IsNotNull(kinds.RefusalOf(Later));
     }
 
     private static KindsInUse Open(TemporaryDirectory directory, bool isNew)

@@ -20,6 +20,7 @@ public sealed class SimulationTests
     private const int SlowestShown = 8;
     private const int FamilySeeds = 10;
     private const int StreamSeeds = 50;
+    private const int ProducerSeeds = 60;
     private const int UsualSeeds = 100;
 
     /// <summary>What seeds may stand for, by the name that <see cref="KindVariable"/> gives it.</summary>
@@ -29,6 +30,7 @@ public sealed class SimulationTests
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["streams"] = SimulationOptions.StreamsAlone,
+        ["producers"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Producers },
         ["alone"] = SimulationOptions.StartingAlone,
         ["scripts"] = SimulationOptions.WithScripts,
     };
@@ -46,6 +48,9 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");
+
+    [TestMethod]
+    public void Producers_ManySeeds_LeaveTheSameEverywhere() => RunMany((1, ProducerSeeds), "producers");
 
     [TestMethod]
     public void Cluster_WhereNodesStartAlone_ForgetsNothingTooEarly() => RunMany(

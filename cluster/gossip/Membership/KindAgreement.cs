@@ -47,7 +47,8 @@ internal static class KindAgreement
         // Nodes of the first version use all that they know. Who comes to them with the same modules does so too.
         if (Others(map).Any(m => m.Kinds is null && m.Fingerprint == kinds.FingerprintOfAll))
         {
-            kinds.Use([.. held.Select(kind => kind.Tag).Where(tag => tag >= IRecordKinds.FirstTagOfModules)]);
+            kinds.Use(
+                [.. held.Where(kind => kind is { Tag: >= IRecordKinds.FirstTagOfModules, IsLater: false }).Select(kind => kind.Tag)]);
             held = [.. kinds.Known.Where(kind => !kind.IsInUse)];
         }
 

@@ -335,6 +335,7 @@ internal sealed class CallRunner(
     {
         var queues = new List<WaitQueue>();
         work.FindQueues(data, call, ticket.KeyIndexes, queues);
+        ticket.RunAgainAfter(time, call.AwaitedMilliseconds);
         ticket.Block(waits.Counts, queues, time, wait, call.WaitState);
         if (call.AwaitsArrivals)
         {

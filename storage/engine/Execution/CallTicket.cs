@@ -39,6 +39,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     private readonly List<WaitQueue> _turns = [];
     private ManualResetValueTaskSourceCore<bool> _source = new() { RunContinuationsAsynchronously = true };
     private WaitClock? _clock;
+    private ITimer? _reminder;
     private int _state;
     private CallCounts? _blockedIn;
     private KeyType? _awaitedType;
@@ -286,6 +287,15 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         }
     }
 
+    /// <summary>Lets a call that is about to block run again after a while; <see cref="long.MaxValue"/> is never.</summary>
+    internal void RunAgainAfter(TimeProvider time, long milliseconds)
+    {
+        _reminder?.Dispose();
+        _reminder = milliseconds == long.MaxValue ? null : time.CreateTimer(
+            static ticket => ((CallTicket)ticket!).RunAgain(), this,
+            TimeSpan.FromMilliseconds(Math.Min(milliseconds, int.MaxValue)), Timeout.InfiniteTimeSpan);
+    }
+
     /// <summary>Ends a call that was revoked; its shards are entered.</summary>
     internal ExecuteOutcome EndRevoked()
     {
@@ -324,6 +334,8 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         {
             _clock?.Dispose();
             _clock = null;
+            _reminder?.Dispose();
+            _reminder = null;
             _blockedIn.AddWaiting(-1);
             _blockedIn = null;
             EndTurns();

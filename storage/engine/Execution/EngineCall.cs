@@ -119,6 +119,9 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Whether a call that waits also waits for what connected nodes wrote.</summary>
     public bool AwaitsArrivals { get; private set; }
 
+    /// <summary>After how long a call that waits runs again in any case; <see cref="long.MaxValue"/> for never.</summary>
+    public long AwaitedMilliseconds { get; private set; }
+
     public override object? WaitState { get; set; }
 
     public override int Databases => _data.Databases.Count;
@@ -240,6 +243,7 @@ internal sealed class EngineCall : KeyspaceCall
         _ticket = ticket;
         WaitState = ticket?.WaitState;
         AwaitsArrivals = false;
+        AwaitedMilliseconds = long.MaxValue;
         _absentUsed = 0;
         _resting.Clear();
         _madeAnew.Clear();
@@ -276,6 +280,8 @@ internal sealed class EngineCall : KeyspaceCall
     }
 
     public override void AwaitArrivals() => AwaitsArrivals = true;
+
+    public override void AwaitTime(long milliseconds) => AwaitedMilliseconds = Math.Min(AwaitedMilliseconds, milliseconds);
 
     public override bool TryRun(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, out Reply reply)

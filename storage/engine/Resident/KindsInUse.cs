@@ -63,7 +63,7 @@ internal sealed class KindsInUse : IRecordKinds
 
     public IReadOnlyList<KnownRecordKind> Known => Volatile.Read(ref _known);
 
-    public ulong FingerprintOfAll => _types.Fingerprint;
+    public ulong FingerprintOfAll => _types.FingerprintOf(tag => !IsLater(tag));
 
     /// <summary>Why a kind must not be written, as an error; null when it may be.</summary>
     public byte[]? RefusalOf(byte tag) => Volatile.Read(ref _refusals[tag]);
@@ -101,6 +101,8 @@ internal sealed class KindsInUse : IRecordKinds
     private IEnumerable<KnownRecordKind> All =>
         _types.Kinds.Prepend(new KnownRecordKind(NumberedTag, NumberedName, Hash: 0, IsInUse: false));
 
+    private static bool IsLater(byte tag) => tag < ThirdParties && !FirstTags.Contains(tag);
+
     /// <returns>False when there is no such file, or it is damaged.</returns>
     private bool TryRead(string path)
     {
@@ -133,7 +135,7 @@ internal sealed class KindsInUse : IRecordKinds
         ulong fingerprint = _types.FingerprintOf(_used.ContainsKey);
         Volatile.Write(ref _fingerprint, _used.ContainsKey(NumberedTag) ? ~fingerprint : fingerprint);
         Volatile.Write(
-            ref _known, [.. All.Select(kind => kind with { IsInUse = _used.ContainsKey(kind.Tag) })]);
+            ref _known, [.. All.Select(kind => kind with { IsInUse = _used.ContainsKey(kind.Tag), IsLater = IsLater(kind.Tag) })]);
     }
 
     private bool TrySave(SortedDictionary<byte, string> used)

@@ -13,6 +13,7 @@ internal static class Writer
         "ZREM z:{k} x", "RPUSH l:{k} v{n} w", "LPUSH l:{k} v{n}", "LSET l:{k} 0 changed{n}", "LINSERT l:{k} BEFORE w i{n}",
         "LREM l:{k} 1 w", "LPOP l:{k}", "XADD x:{k} * f v{n}", "XGROUP CREATE x:{k} g 0 MKSTREAM",
         "XREADGROUP GROUP g c{k} COUNT 2 STREAMS x:{k} >", "XAUTOCLAIM x:{k} g d 0 0", "XTRIM x:{k} MAXLEN 5",
+        "XADD x:{k} IDMP p e{n} * f v",
         "XACK x:{k} g 1-1", "PFADD p:{k} e{n} e", "PFMERGE p:{k} p:0", "DEL s:{k} h:{k}", "DEL z:{k} l:{k} x:{k}",
         "PEXPIRE t:{k} 100000", "PERSIST t:{k}", "RENAME s:{k} s:0", "COPY z:{k} z:0 REPLACE", "MSET s:{k} 1 s:0 2",
     ];

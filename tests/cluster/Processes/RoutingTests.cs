@@ -233,6 +233,18 @@ public sealed class RoutingTests
 
     [TestMethod]
     [Timeout(120_000)]
+    public void XAddIdempotent_RacedOnAllNodes_AddsOnce()
+    {
+        for (int round = 0; round < 5; round++)
+        {
+            string message = Text(round);
+            var ids = OnAllNodes(6, (client, _) => client.Call("XADD", "orders", "IDMP", "shop", message, "*", "f", "v").Text);
+            Assert.MatchesRegex(@"^\d+-\d+$", ids.Distinct().Single());
+        }
+    }
+
+    [TestMethod]
+    [Timeout(120_000)]
     public void XGroupCreate_RacedOnAllNodes_SucceedsOnce_AndReadersKnowTheGroupAtOnce()
     {
         for (int round = 0; round < 5; round++)

@@ -1,4 +1,5 @@
 using Marekvs.Cluster.Tests.Histories;
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Processes;
@@ -8,6 +9,8 @@ namespace Marekvs.Cluster.Tests.Processes;
 [DoNotParallelize]
 public sealed class UpgradeTests
 {
+    private const string AddOnce = "XADD jobs IDMP p a * f v";
+
     [TestMethod]
     [Timeout(600_000)]
     public async Task Nodes_ReplacedOneByOne_UnderLoad_LoseNothing()
@@ -26,10 +29,33 @@ public sealed class UpgradeTests
             Assert.AreEqual(0, await node.StopAsync());
             await node.UpgradeAsync();
             await cluster.WaitForMembersAsync(3);
+            if (node == cluster.Nodes[0])
+            {
+                await UseStreamsBesideEarlierNodesAsync(cluster, node);
+            }
         }
 
         await run.StopAsync();
         Assert.IsEmpty(run.History.Where(o => o.Outcome == Outcome.Failed));
         await run.CheckAsync(cluster.Nodes, TimeProvider.System.GetTimestamp());
+        await cluster.WaitAsync("receipts may be written", node => char.IsDigit(Call(node, AddOnce).Text[0]));
+        Assert.HasCount(1, Call(cluster.Nodes[2], "XCLAIM jobs g b 999999 1").Items);
+    }
+
+    private static async Task UseStreamsBesideEarlierNodesAsync(ProcessCluster cluster, NodeProcess upgraded)
+    {
+        Call(upgraded, "XADD jobs 1 f v");
+        Call(upgraded, "XGROUP CREATE jobs g 0 MKSTREAM");
+        await cluster.WaitAsync("the group is everywhere", node => Call(node, "XINFO GROUPS jobs").Items.Count == 1);
+        Assert.AreEqual(1, Call(upgraded, "XNACK jobs g FAIL IDS 1 1 FORCE").Integer);
+        await cluster.WaitAsync("the entry is idle", node => Call(node, "XPENDING jobs g IDLE 999999 - + 9").Items.Count == 1);
+        Assert.Contains("records", Call(upgraded, AddOnce).Text);
+        Assert.AreEqual(1, Call(upgraded, "XLEN jobs").Integer);
+    }
+
+    private static RespReply Call(NodeProcess node, string line)
+    {
+        using RespClient client = node.Connect();
+        return client.Call(line.Split(' '));
     }
 }

@@ -91,12 +91,33 @@ public sealed class RestoreTests : CommandTests
     }
 
     [TestMethod]
+    public void Restore_HashOfValkey9_IsToldFromRedisByItsVersion()
+    {
+        byte[] payload = Convert.FromHexString("16020161c00100409452a30300000162c002ffffffffffffffff5000d7c8efad4b632bce");
+        Assert.AreEqual(Resp.Ok, Restore("h", "0", Encoding.Latin1.GetString(payload)));
+        Expect(Resp.Bulks("1", "2"), "HMGET h a b");
+        Expect(Resp.Array(Resp.Integer(4_000_000_000_000), Resp.Integer(-1)), "HPEXPIRETIME h FIELDS 2 a b");
+        payload[^10] = 12;
+        Assert.AreEqual(Resp.Error("ERR Bad data format"), Restore("other", "0", Checked(payload)));
+    }
+
+    [TestMethod]
+    public void Restore_StreamOfRedis86_HasItsReceipts()
+    {
+        byte[] empty = [26, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+        byte[] groups = [1, 1, (byte)'g', 0, 0, 0, 0, 0];
+        byte[] producers = [9, 5, 1, 1, (byte)'p', 1, 1, (byte)'a', 0x81, 0, 0, 2, 0, 0, 0, 0, 0, 7, 1, 0];
+        Assert.AreEqual(Resp.Ok, Restore("s", "0", Sealed([.. empty, .. groups, .. producers])));
+        Expect(Resp.Bulk($"{1L << 41}-7"), "XADD s IDMP p a * f v");
+    }
+
+    [TestMethod]
     public void Restore_OtherVersion_IsReadUpToTheNewestKnown()
     {
         byte[] payload = Encoding.Latin1.GetBytes(Sealed([0, 1, (byte)'v']));
-        payload[3] = 14;
-        Assert.AreEqual(Resp.Ok, Restore("a", "0", Checked(payload)));
         payload[3] = 15;
+        Assert.AreEqual(Resp.Ok, Restore("a", "0", Checked(payload)));
+        payload[3] = 16;
         Assert.AreEqual(
             Resp.Error("ERR DUMP payload version or checksum are wrong"), Restore("b", "0", Checked(payload)));
     }

@@ -9,7 +9,7 @@ namespace Marekvs.Modules.Tests.Streams;
 /// <list type="bullet">
 /// <item>Idle times, which follow two clocks: taken for equal.</item>
 /// <item>How XREAD words that keys and ids do not pair up, which changed in Redis 7.2.</item>
-/// <item>The tree figures of XINFO STREAM, which are Redis's inner structure.</item>
+/// <item>The tree figures of XINFO STREAM, which are Redis's inner structure, and those of producers, which 7.0 lacks.</item>
 /// <item>What a group has read and has yet to read, which 7.0 loses count of when entries go: taken for equal.</item>
 /// <item>XSETID to an id before one that was deleted, which is refused since Redis 7.2: left out.</item>
 /// <item>A reader or claimer that is new becomes a consumer at once, as in Redis 7.2 and later; so the consumers whose
@@ -120,9 +120,16 @@ public sealed partial class StreamDifferentialTests
         "XREAD" or "XREADGROUP" when reply.StartsWith("-ERR Unbalanced", StringComparison.Ordinal) => "-ERR Unbalanced",
         "XPENDING" when command[1] == "{0}" && reply[0] == '-' => "-NOGROUP",
         "XPENDING" => IdleTime().Replace(reply, "$1:idle"),
-        "XINFO" => GroupCount().Replace(TreeFigure().Replace(reply, "$1:n"), "$1n"),
+        "XINFO" => GroupCount().Replace(TreeFigure().Replace(WithoutProducers(reply), "$1:n"), "$1n"),
         _ => reply,
     };
+
+    private static string WithoutProducers(string reply) => ProducerFigure().IsMatch(reply)
+        ? (reply[0] == '%' ? "%10" : "*20") + ProducerFigure().Replace(reply[3..], "")
+        : reply;
+
+    [GeneratedRegex(@"\$\d+\r\n(?:idmp|pids|iids)-\w+\r\n:\d+\r\n", RegexOptions.CultureInvariant)]
+    private static partial Regex ProducerFigure();
 
     // An id, a consumer, then the idle time.
     [GeneratedRegex(@"(\*4\r\n\$\d+\r\n\d+-\d+\r\n\$\d+\r\n[a-z]*\r\n):\d+", RegexOptions.CultureInvariant)]

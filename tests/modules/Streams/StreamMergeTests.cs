@@ -3,7 +3,7 @@ using Marekvs.Modules.Streams;
 
 namespace Marekvs.Modules.Tests.Streams;
 
-/// <summary>The laws of the two payloads of streams that are joined, and their bytes.</summary>
+/// <summary>The laws of the payloads of streams that are joined, and their bytes.</summary>
 [TestClass]
 public sealed class StreamMergeTests
 {
@@ -21,6 +21,40 @@ public sealed class StreamMergeTests
         var random = new Random(7);
         byte[][] cursors = [.. Enumerable.Range(0, 60).Select(_ => Cursor(random))];
         CheckLaws(cursors, StreamCursor.Merge);
+    }
+
+    [TestMethod]
+    public void Window_AnyTwo_JoinInAnyOrder()
+    {
+        var random = new Random(9);
+        byte[][] windows =
+        [
+            .. Enumerable.Range(0, 40).Select(_ => new ProducerWindow(
+                (ulong)random.Next(3), random.Next(1, 3), random.Next(1, 3), random.Next(4), random.Next(4)).ToPayload()),
+        ];
+        CheckLaws(windows, ProducerWindow.Merge);
+    }
+
+    [TestMethod]
+    public void Window_CountedWhileSetElsewhere_KeepsBoth() => Assert.AreEqual(
+        new ProducerWindow(7, 5, 6, 9, 8),
+        ProducerWindow.Decode(Join(
+            ProducerWindow.Merge, new ProducerWindow(0, 100, 100, 9, 8).ToPayload(), new ProducerWindow(7, 5, 6, 1, 1).ToPayload())));
+
+    [TestMethod]
+    public void ProducersAndReleases_Known_HaveTheirBytes()
+    {
+        Assert.AreEqual(
+            "0100000000000000" + "02000000" + "03000000" + "0400000000000000" + "0500000000000000",
+            Convert.ToHexString(new ProducerWindow(1, 2, 3, 4, 5).ToPayload()));
+        byte[] receipt = StreamRecords.ReceiptName("p"u8, "ab"u8);
+        Assert.AreEqual("00000001" + "70" + "6162", Convert.ToHexString(receipt));
+        var index = new RecordWriter();
+        StreamRecords.ReceiptsByAge.WriteEntry(receipt, new(new StreamId(2, 3).ToBytes(), false, default, 0, default), index);
+        Assert.AreEqual("00000001" + "70" + "0000000000000002" + "0000000000000003" + "6162", Convert.ToHexString(index.Written));
+        Assert.AreEqual("07000000000000C0" + "05", Convert.ToHexString(PendingEntry.Released(new Stamp(7), 5).ToPayload([])));
+        Assert.AreEqual(
+            "DB3451F8CDBD11E09E1BE6F04A3C6F40", Convert.ToHexString(EntryFields.Digest(new("fv"u8, [new(0, 1), new(1, 1)]), 0)));
     }
 
     [TestMethod]

@@ -183,6 +183,27 @@ public sealed class ScenarioTests
             Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c1 STREAMS s >"], A = ["XACK s g 1-1"],
             B = ["XCLAIM s g c2 0 1-1"], After = [("XPENDING s g - + 10", "")],
         },
+        new("acknowledging wins over releasing")
+        {
+            Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c1 STREAMS s >"], A = ["XACK s g 1-1"],
+            B = ["XNACK s g FAIL IDS 1 1-1"], After = [("XPENDING s g - + 10", "")],
+        },
+        new("deleting references wins over claiming")
+        {
+            Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c1 STREAMS s >"],
+            A = ["XDELEX s DELREF IDS 1 1-1"], B = ["XREADGROUP GROUP g c2 CLAIM 0 STREAMS s >"],
+            After = [("XPENDING s g - + 10", ""), ("XLEN s", "0")],
+        },
+        new("an entry that comes late is not trimmed as acknowledged")
+        {
+            Before = ["XGROUP CREATE s g 0 MKSTREAM"], A = ["XADD s 2-1 f a", "XREADGROUP GROUP g c NOACK STREAMS s >"],
+            B = ["XADD s 1-1 f b"], Then = ["XTRIM s MAXLEN 0 ACKED", "XDELEX s ACKED IDS 1 1-1"], After = [("XLEN s", "1")],
+        },
+        new("receipts of both sides hold")
+        {
+            Before = ["XGROUP CREATE s g 0 MKSTREAM", "XCFGSET s IDMP-DURATION 86400"], A = ["XADD s IDMP p a * f a"],
+            B = ["XADD s IDMP p b * f b"], Then = ["XADD s IDMP p a * f a", "XADD s IDMP p b * f b"], After = [("XLEN s", "2")],
+        },
         new("acknowledging wins over delivering again")
         {
             Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0"], A = ["XREADGROUP GROUP g c1 STREAMS s >", "XACK s g 1-1"],

@@ -96,6 +96,18 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "ARDELRANGE K 2 9", "ARSET K 1 U", "COPY K L REPLACE", "PEXPIRE K T"),
     ];
 
+    /// <summary>Streams whose producers repeat themselves, and whose consumers give entries back.</summary>
+    public static IReadOnlyList<Family> Producers() =>
+    [
+        new MixedFamily(
+            "orders", "XADD K IDMP p U * f v", "XADD K IDMP p U * f v", "XADD K IDMPAUTO p * f v", "XADD K IDMP q a * f U",
+            "XCFGSET K IDMP-DURATION 1", "XCFGSET K IDMP-MAXSIZE 2", "XTRIM K MAXLEN 3", "DEL K"),
+        new MixedFamily(
+            "retries", "XADD K 1 f U", "XADD K ACKED MAXLEN 2 * f U", "XGROUP CREATE K g 0 MKSTREAM",
+            "XREADGROUP GROUP g c CLAIM T STREAMS K >", "XNACK K g FAIL IDS 1 1 FORCE", "XACKDEL K g ACKED IDS 1 1",
+            "XTRIM K MAXLEN 2 DELREF", "DEL K"),
+    ];
+
     /// <summary>Few keys, which are often deleted.</summary>
     public static IReadOnlyList<Family> Few() =>
     [

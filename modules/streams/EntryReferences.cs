@@ -1,0 +1,94 @@
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Modules.Streams;
+
+/// <summary>What the removal of an entry has to do with consumer groups.</summary>
+internal enum ReferencePolicy
+{
+    /// <summary>KEEPREF: nothing; it stays pending where it is.</summary>
+    Keep,
+
+    /// <summary>DELREF: it is no longer pending in any.</summary>
+    Delete,
+
+    /// <summary>ACKED: it goes only when all have read and acknowledged it.</summary>
+    Acknowledged,
+}
+
+/// <summary>The groups of a stream, as far as a policy makes them matter to who removes entries.</summary>
+internal readonly ref struct EntryReferences
+{
+    private readonly KeyspaceCall _call;
+    private readonly Key _key;
+    private readonly StreamGroup[] _waitedFor = [];
+    private readonly StreamGroup[] _cleared = [];
+
+    internal EntryReferences(KeyspaceCall call, Key key, ReferencePolicy policy)
+    {
+        _call = call;
+        _key = key;
+        if (policy == ReferencePolicy.Acknowledged)
+        {
+            _waitedFor = [.. StreamGroup.AllIn(key)];
+        }
+        else if (policy == ReferencePolicy.Delete)
+        {
+            _cleared = [.. StreamGroup.AllIn(key)];
+        }
+    }
+
+    /// <summary>Every entry beyond this id has to stay.</summary>
+    internal StreamId LastRemovable => _waitedFor.Length == 0 ? StreamId.Max : _waitedFor.Min(group => group.LastId);
+
+    /// <summary>The policy that a word names, if any.</summary>
+    internal static ReferencePolicy? PolicyIn(ReadOnlySpan<byte> word) =>
+        word.Is("KEEPREF"u8) ? ReferencePolicy.Keep
+            : word.Is("DELREF"u8) ? ReferencePolicy.Delete
+            : word.Is("ACKED"u8) ? ReferencePolicy.Acknowledged
+            : null;
+
+    /// <summary>Whether an entry has to stay.</summary>
+    internal bool Hold(uint origin, StreamId id)
+    {
+        foreach (StreamGroup group in _waitedFor)
+        {
+            if (group.Needs(_key, origin, id))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether a group is not done with an id, be there an entry of it or not.</summary>
+    internal bool Hold(StreamId id)
+    {
+        if (_waitedFor.Length == 0)
+        {
+            return false;
+        }
+
+        bool isHeld = id > LastRemovable;
+        foreach (StreamGroup group in _waitedFor)
+        {
+            isHeld = isHeld || group.PendingWith(_key, id).Count > 0;
+        }
+
+        for (EntryWalk walk = EntryWalk.At(_key, id); !isHeld && walk.MoveNext();)
+        {
+            isHeld = Hold(walk.Origin, id);
+        }
+
+        return isHeld;
+    }
+
+    /// <summary>An entry goes.</summary>
+    internal void Drop(StreamId id)
+    {
+        foreach (StreamGroup group in _cleared)
+        {
+            group.Acknowledge(_call, _key, id);
+        }
+    }
+}
