@@ -11,9 +11,6 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// else out of the shard for a second. What changes meanwhile is written again, later in the same batch.
 /// </para>
 /// </summary>
-/// <remarks>Most of a large collection is written ahead, some thousand elements at a time: written as one, a million
-/// new elements would keep everybody else out of their shard for most of a second. What changes meanwhile is written
-/// again, later in the same batch.</remarks>
 internal sealed class CollectionWriter(WriteBatch batch)
 {
     /// <summary>Leaves that are written as one.</summary>
@@ -141,7 +138,7 @@ internal sealed class CollectionWriter(WriteBatch batch)
     {
         foreach (ElementTree.Position at in elements.Tree.TakeDirty(leavesMax))
         {
-            bool isEmpty = !at.IsPacked && at.Item.State.IsEmpty;
+            bool isEmpty = at.IsEmpty;
             at.Marks = isEmpty ? at.Marks & ~ElementMarks.Stored : at.Marks | ElementMarks.Stored;
             WriteKey(entry, at.SuffixBytes);
             if (isEmpty)

@@ -1,6 +1,3 @@
-using System.Buffers;
-using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
@@ -9,8 +6,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 
 /// <summary>
 /// Tells the store what a resident collection has no longer. Queues lose many elements at their ends: all that lies
-/// before the first element of a kind that is left, or behind the last, goes as one range. The rest goes one by one, in
-/// order, which spares the store a random walk.
+/// before the first element of a kind that is left, or behind the last, goes as one range. The rest goes one by one.
 /// </summary>
 /// <remarks>Elements that a queue lost at one end go to the store as one range from 512 on: each popped element would
 /// cost the store a row of its own. There are few ranges, because every later read looks at each of them. A collection
@@ -24,92 +20,76 @@ internal sealed class ElementRemovals(WriteBatch batch, RecordWriter key, KeyEnt
     /// <summary>A removed range is something every later read of the store has to look at.</summary>
     private const int RangeAtLeast = 512;
 
-    private readonly RemovedKind[] _kinds =
-        [.. removed.Kinds.Select(kind => KindOf(entry.Elements!.Tree, kind.Tag, kind.Suffixes))];
+    private readonly List<(byte[] From, byte[] To)> _ends =
+        removed.Count < RangeAtLeast ? [] : EndsOf(entry.Elements!.Tree, removed.Tags);
 
     public void Write()
     {
-        foreach (RemovedKind kind in _kinds)
+        int[] counts = new int[_ends.Count + 1];
+        foreach (ReadOnlyMemory<byte> suffix in removed.All)
         {
-            WriteSingle(WriteEnds(kind));
+            counts[EndWith(suffix.Span)]++;
+        }
+
+        int left = removed.Count;
+        for (int i = _ends.Count - 1; i >= 0; i--)
+        {
+            if (counts[i] < RangeAtLeast)
+            {
+                _ends.RemoveAt(i);
+                continue;
+            }
+
+            batch.DeleteRange(KeyOf(_ends[i].From).ToArray(), KeyOf(_ends[i].To));
+            left -= counts[i];
+        }
+
+        foreach (ReadOnlyMemory<byte> suffix in left > 0 ? removed.All : [])
+        {
+            if (EndWith(suffix.Span) == _ends.Count)
+            {
+                batch.Delete(KeyOf(suffix.Span));
+            }
         }
     }
 
-    private static RemovedKind KindOf(ElementTree left, byte tag, List<byte[]> suffixes)
+    /// <summary>The ranges before and behind what is left of some kinds.</summary>
+    private static List<(byte[] From, byte[] To)> EndsOf(ElementTree left, ReadOnlySpan<byte> tags)
     {
-        ElementTree.Position first = left.FirstOf(tag);
-        return first.IsValid && first.Suffix[0] == tag
-            ? new RemovedKind(tag, suffixes, first.Suffix, left.LastOf(tag).Suffix)
-            : new RemovedKind(tag, suffixes, First: null, Last: null);
+        List<(byte[] From, byte[] To)> ends = [];
+        foreach (byte tag in tags)
+        {
+            byte[] from = [tag];
+            if (left.FirstOf(tag) is { IsValid: true } first && first.Tag == tag)
+            {
+                ends.Add((from, first.Suffix));
+
+                // The last one itself stays, so the range begins with what follows it at once.
+                from = [.. left.LastOf(tag).SuffixBytes, 0];
+            }
+
+            ends.Add((from, [(byte)(tag + 1)]));
+        }
+
+        return ends;
     }
 
-    /// <returns>What does not lie at the ends of the kind.</returns>
-    private List<byte[]> WriteEnds(RemovedKind kind)
+    /// <summary>In which of the ranges a suffix lies; their number when in none.</summary>
+    private int EndWith(ReadOnlySpan<byte> suffix)
     {
-        byte[] low = [kind.Tag];
-        byte[] high = [(byte)(kind.Tag + 1)];
-        if (kind.First is null || kind.Last is null)
+        int end = 0;
+        while (end < _ends.Count &&
+            (suffix.SequenceCompareTo(_ends[end].To) >= 0 || suffix.SequenceCompareTo(_ends[end].From) < 0))
         {
-            return WriteRange(low, high, kind.Suffixes);
+            end++;
         }
 
-        // The last one itself stays, so the range begins with what follows it at once.
-        List<byte[]> others = WriteRange(low, kind.First, kind.Suffixes);
-        return WriteRange([.. kind.Last, 0], high, others);
+        return end;
     }
 
-    /// <returns>What does not lie in the range; all, when it holds little.</returns>
-    private List<byte[]> WriteRange(byte[] from, byte[] to, List<byte[]> removed)
+    private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> suffix)
     {
-        if (removed.Count < RangeAtLeast || removed.Count(IsWithin) < RangeAtLeast)
-        {
-            return removed;
-        }
-
-        WriteKey(from);
-        byte[] first = key.ToArray();
-        WriteKey(to);
-        batch.DeleteRange(first, key.Written);
-        return removed.FindAll(suffix => !IsWithin(suffix));
-
-        bool IsWithin(byte[] suffix) =>
-            suffix.AsSpan().SequenceCompareTo(from) >= 0 && suffix.AsSpan().SequenceCompareTo(to) < 0;
+        StorageKeys.WriteRecord(key, entry.Partition, entry.Name, suffix[0], suffix[1..]);
+        return key.Written;
     }
-
-    private void WriteSingle(List<byte[]> removed)
-    {
-        ulong[] heads = ArrayPool<ulong>.Shared.Rent(removed.Count);
-        Span<byte[]> suffixes = CollectionsMarshal.AsSpan(removed);
-        for (int i = 0; i < suffixes.Length; i++)
-        {
-            heads[i] = HeadOf(suffixes[i]);
-        }
-
-        heads.AsSpan(0, suffixes.Length).Sort(suffixes);
-        ArrayPool<ulong>.Shared.Return(heads);
-        foreach (byte[] suffix in suffixes)
-        {
-            WriteKey(suffix);
-            batch.Delete(key.Written);
-        }
-    }
-
-    private void WriteKey(byte[] suffix) =>
-        StorageKeys.WriteRecord(key, entry.Partition, entry.Name, suffix[0], suffix.AsSpan(1));
-
-    private static ulong HeadOf(byte[] suffix)
-    {
-        if (suffix.Length >= sizeof(ulong))
-        {
-            return BinaryPrimitives.ReadUInt64BigEndian(suffix);
-        }
-
-        Span<byte> padded = stackalloc byte[sizeof(ulong)];
-        padded.Clear();
-        suffix.CopyTo(padded);
-        return BinaryPrimitives.ReadUInt64BigEndian(padded);
-    }
-
-    /// <summary>What a kind lost, and the elements at the ends of what is left of it.</summary>
-    private readonly record struct RemovedKind(byte Tag, List<byte[]> Suffixes, byte[]? First, byte[]? Last);
 }

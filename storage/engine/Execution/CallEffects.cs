@@ -20,6 +20,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     private readonly KeyTypeCatalog _types = data.Types;
     private readonly RecordDigests _digests = new(data.Types);
     private readonly RecordWriter _saved = new();
+
+    /// <summary>The suffixes of changed elements, each with the payload that was overwritten, if one was.</summary>
+    private readonly RecordWriter _savedElements = new();
     private readonly List<(CounterSlot Slot, Stamp Version)> _savedSlots = [];
     private readonly RecordWriter _indexWas = new(64);
     private readonly RecordWriter _indexIs = new(64);
@@ -49,7 +52,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     /// <summary>Asked before a call takes much; nobody is while it is not given.</summary>
     public HeapRoom? Room
     {
-        set => _undo.Room = Body.Room = value;
+        set => _undo.Room = _savedElements.Room = Body.Room = value;
     }
 
     /// <summary>Why a record of some kind must not be written yet, as an error; null when it may be.</summary>
@@ -119,57 +122,28 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     /// <summary>Replaces one element of a collection.</summary>
     public void SetElement(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
-        entry.Elements ??= new Collection();
-        SetElement(entry, suffix, entry.Elements.Tree.Find(suffix), state);
+        ElementTree.Position at = entry.Elements?.Tree.Find(suffix) ?? default;
+        SetElement(entry, suffix, at, at.IsValid ? at.State : default, state);
     }
 
     /// <summary>Replaces one element of a collection.</summary>
     /// <param name="entry">The key.</param>
     /// <param name="suffix">The element's suffix.</param>
-    /// <param name="at">Where the element was found.</param>
+    /// <param name="at">Where the element was found, or was not.</param>
+    /// <param name="was">What was there; not a reference into the collection.</param>
     /// <param name="state">What it is to be.</param>
     public void SetElement(
-        KeyEntry entry, ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state)
+        KeyEntry entry, ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState was, in RecordState state)
     {
-        Collection elements = entry.Elements ??= new Collection();
-        byte[] kept = at.IsValid ? at.Suffix : suffix.ToArray();
-        RecordState was = at.IsValid ? at.State : default;
-        RememberElement(entry, kept, was, elements.Knows(at, suffix), state);
-        elements.Set(kept, at, state);
-        Derive(entry, kept, was, state);
-    }
-
-    /// <summary>Gives an element another value in the place of the old one, if that is long enough: then nothing is to
-    /// be collected, and no old memory refers to new.</summary>
-    /// <param name="entry">The key, whose collection is resident.</param>
-    /// <param name="at">The element; nobody reads its old value any more, and no index is made of it.</param>
-    /// <param name="payload">The value.</param>
-    /// <param name="state">What it is to be otherwise.</param>
-    /// <returns>False when it has to be replaced.</returns>
-    public bool TryOverwriteElement(
-        KeyEntry entry, ElementTree.Position at, ReadOnlySpan<byte> payload, RecordState state)
-    {
-        if (at.IsPacked)
+        if (entry.Elements is not { } elements)
         {
-            return false;
+            elements = entry.Elements = new Collection();
+            at = elements.Tree.Find(suffix);
         }
 
-        RecordState was = at.Item.State;
-        if (!Fits(was, payload))
-        {
-            return false;
-        }
-
-        byte[] suffix = at.Suffix;
-        (state.Payload, state.Length) = (was.Payload, payload.Length);
-        ref UndoStep step = ref RememberElement(entry, suffix, was, wasKnown: true, state);
-        step.Kind = UndoKind.OverwrittenElement;
-        step.SavedAt = _saved.Length;
-        _saved.WriteBytes(was.Visible);
-        payload.CopyTo(state.Payload);
-        entry.Elements!.Set(suffix, at, state);
-        DeriveDeadline(entry, suffix, was, state);
-        return true;
+        RememberElement(entry, suffix, was, elements.Knows(at, suffix), state);
+        elements.Set(suffix, at, state);
+        Derive(entry, suffix, was, state);
     }
 
     /// <summary>Writes a record into the place of the one of a packed element, if it is as long: then nothing is
@@ -180,7 +154,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     /// <param name="head">The record, with an empty payload.</param>
     /// <param name="payload">The payload.</param>
     /// <returns>False when it has to be replaced.</returns>
-    public bool TryOverwritePacked(
+    public bool TryOverwriteElement(
         KeyEntry entry,
         ReadOnlySpan<byte> suffix,
         ElementTree.Position at,
@@ -189,18 +163,18 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     {
         // Before anything changes: there may be no memory for a step.
         _undo.Prepare();
-        int savedAt = _saved.Length;
+        int savedAt = _savedElements.Length;
         RecordState was = at.ReadHead(out ReadOnlySpan<byte> old);
-        _saved.WriteBytes(suffix);
-        _saved.WriteBytes(old);
+        _savedElements.WriteBytes(suffix);
+        _savedElements.WriteBytes(old);
         int length = old.Length;
         if (!at.TryOverwrite(head, payload))
         {
-            _saved.Truncate(savedAt);
+            _savedElements.Truncate(savedAt);
             return false;
         }
 
-        ref UndoStep step = ref Remember(entry, UndoKind.OverwrittenPacked);
+        ref UndoStep step = ref Remember(entry, UndoKind.OverwrittenElement);
         (step.SavedAt, step.SuffixLength, step.WasKnown) = (savedAt, suffix.Length, true);
         step.State = was;
         step.Change = _digests.ChangeOf(entry, suffix, was, head);
@@ -215,9 +189,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
     /// <summary>Adds an element that nobody can have added before.</summary>
     /// <param name="entry">The key.</param>
-    /// <param name="suffix">The element's suffix, kept.</param>
+    /// <param name="suffix">The element's suffix.</param>
     /// <param name="state">What it is to be.</param>
-    public void AddElement(KeyEntry entry, byte[] suffix, in RecordState state)
+    public void AddElement(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
         entry.Elements ??= new Collection();
         RememberElement(entry, suffix, default, wasKnown: true, state);
@@ -363,21 +337,16 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
                     Toggle(entry, step.Change);
                     break;
                 case UndoKind.Element when !step.WasKnown:
-                    entry.Elements!.Forget(step.Suffix!);
+                    entry.Elements!.Forget(SuffixOf(step));
                     ToggleElement(entry, step.Change);
                     break;
                 case UndoKind.OverwrittenElement:
-                    _saved.Written.Slice(step.SavedAt, step.State.Length).CopyTo(step.State.Payload);
-                    goto case UndoKind.Element;
-                case UndoKind.OverwrittenPacked:
-                    ReadOnlySpan<byte> saved = _saved.Written[step.SavedAt..];
-                    step.Suffix = saved[..step.SuffixLength].ToArray();
                     step.State.Payload = step.State.IsCounter
                         ? null
-                        : saved.Slice(step.SuffixLength, step.State.Length).ToArray();
+                        : _savedElements.Written.Slice(step.SavedAt + step.SuffixLength, step.State.Length).ToArray();
                     goto case UndoKind.Element;
                 case UndoKind.Element:
-                    entry.Elements!.Set(step.Suffix!, step.State);
+                    entry.Elements!.Set(SuffixOf(step), step.State);
                     ToggleElement(entry, step.Change);
                     break;
                 case UndoKind.Register:
@@ -451,6 +420,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         }
 
         _saved.Clear();
+        _savedElements.Clear();
         Tombstones.Clear();
         Touched.Clear();
         Body.Clear();
@@ -471,20 +441,32 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         state is { Cell: null, Payload: { } room } && payload.Length <= room.Length &&
         room.Length <= Math.Min(OverwriteBytesMax, (payload.Length * 2) + 32) && !payload.Overlaps(room);
 
-    private ref UndoStep RememberElement(
-        KeyEntry entry, byte[] suffix, in RecordState was, bool wasKnown, in RecordState state)
+    private void RememberElement(
+        KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, bool wasKnown, in RecordState state)
     {
-        ref UndoStep step = ref Remember(entry, UndoKind.Element);
-        step.Suffix = suffix;
-        step.WasKnown = wasKnown;
-        step.State = was;
+        ref UndoStep step = ref RememberElement(entry, suffix, was, wasKnown);
         step.Change = _digests.ChangeOf(entry, suffix, was, state);
         ToggleElement(entry, step.Change);
         Mark(entry, state, suffix);
+    }
+
+    private ref UndoStep RememberElement(KeyEntry entry, scoped ReadOnlySpan<byte> suffix, in RecordState was, bool wasKnown)
+    {
+        int savedAt = _savedElements.Length;
+        _savedElements.WriteBytes(suffix);
+        ref UndoStep step = ref Remember(entry, UndoKind.Element);
+        (step.SavedAt, step.SuffixLength, step.WasKnown) = (savedAt, suffix.Length, wasKnown);
+        if (!was.IsEmpty)
+        {
+            step.State = was;
+        }
+
         return ref step;
     }
 
-    private void Derive(KeyEntry entry, byte[] suffix, in RecordState was, in RecordState state)
+    private ReadOnlySpan<byte> SuffixOf(in UndoStep step) => _savedElements.Written.Slice(step.SavedAt, step.SuffixLength);
+
+    private void Derive(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
     {
         DeriveDeadline(entry, suffix, was, state);
         if (_types.KindOf(suffix[0]) is { Index: not null } kind)
@@ -494,7 +476,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     }
 
     /// <summary>Keeps the list of deadlines in step with an element.</summary>
-    private void DeriveDeadline(KeyEntry entry, byte[] suffix, in RecordState was, in RecordState state)
+    private void DeriveDeadline(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
     {
         long before = was.IsVisible ? was.Deadline : Cell.NoDeadline;
         long after = state.IsVisible ? state.Deadline : Cell.NoDeadline;
@@ -516,7 +498,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
     /// <summary>Keeps an index in step with an element.</summary>
     private void DeriveIndex(
-        KeyEntry entry, byte[] suffix, RecordKind kind, in RecordState was, in RecordState state)
+        KeyEntry entry, ReadOnlySpan<byte> suffix, RecordKind kind, in RecordState was, in RecordState state)
     {
         WriteIndexEntry(_indexWas, kind, suffix, was);
         WriteIndexEntry(_indexIs, kind, suffix, state);
@@ -532,11 +514,12 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
         if (_indexIs.Length > 0)
         {
-            AddDerived(entry, _indexIs.ToArray());
+            AddDerived(entry, _indexIs.Written);
         }
     }
 
-    private static void WriteIndexEntry(RecordWriter writer, RecordKind kind, byte[] suffix, in RecordState state)
+    private static void WriteIndexEntry(
+        RecordWriter writer, RecordKind kind, ReadOnlySpan<byte> suffix, in RecordState state)
     {
         writer.Clear();
         if (state.IsVisible)
@@ -546,16 +529,13 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         }
     }
 
-    private void AddDerived(KeyEntry entry, byte[] suffix)
+    private void AddDerived(KeyEntry entry, ReadOnlySpan<byte> suffix)
     {
         Collection elements = entry.Elements!;
         ElementTree.Position at = elements.Tree.Find(suffix);
-        ref UndoStep step = ref Remember(entry, UndoKind.Element);
-        step.Suffix = suffix;
-        step.WasKnown = elements.Knows(at, suffix);
 
         // It is there already when what it is derived from is on disk, and was taken for absent.
-        step.State = at.IsValid ? at.State : default;
+        RememberElement(entry, suffix, at.IsValid ? at.State : default, elements.Knows(at, suffix));
         elements.Set(suffix, at, RecordState.Derived);
     }
 
@@ -566,15 +546,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         if (!elements.Knows(at, suffix))
         {
             // It is in the store, since what it is derived from was there.
-            at = elements.Load(suffix.ToArray(), RecordState.Derived);
+            at = elements.Load(suffix, RecordState.Derived);
         }
 
-        byte[] kept = at.IsValid ? at.Suffix : suffix.ToArray();
-        ref UndoStep step = ref Remember(entry, UndoKind.Element);
-        step.Suffix = kept;
-        step.WasKnown = true;
-        step.State = RecordState.Derived;
-        elements.Set(kept, at, default);
+        RememberElement(entry, suffix, RecordState.Derived, wasKnown: true);
+        elements.Set(suffix, at, default);
     }
 
     private void Mark(KeyEntry entry, in RecordState state, ReadOnlySpan<byte> suffix)

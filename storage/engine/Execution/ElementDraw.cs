@@ -101,15 +101,14 @@ internal static class ElementDraw
         found = default;
         for (ElementTree.Position at = elements.Tree.Seek(low); at.IsValid; at = at.Next())
         {
-            ref ElementItem item = ref at.Item;
-            if (at.Suffix.AsSpan().SequenceCompareTo(high) >= 0)
+            if (at.SuffixBytes.SequenceCompareTo(high) >= 0)
             {
                 break;
             }
 
-            if (call.IsSeen(item.State) && seen++ == index)
+            if (call.IsSeen(at) && seen++ == index)
             {
-                found = new StoredElement(at.Suffix, item.State);
+                found = new StoredElement(at.Suffix, at.State);
                 return index;
             }
         }

@@ -27,11 +27,6 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     public bool TryGet(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {
         value = default;
-        if (entry.Elements is null)
-        {
-            return false;
-        }
-
         ElementTree.Position at = Find(entry, Suffix(kind, element));
         if (!at.IsValid || !call.IsSeen(at))
         {
@@ -64,16 +59,17 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         ReadOnlySpan<byte> suffix = Suffix(kind, element);
         if (options.IsNew)
         {
-            PutNew(entry, kind, element, suffix.ToArray(), payload, options.Deadline);
+            PutNew(entry, kind, element, suffix, payload, options.Deadline);
             return true;
         }
 
-        if (TryOverwrite(entry, kind, element, suffix, payload, options))
+        ElementTree.Position at = Find(entry, suffix);
+        if (TryOverwrite(entry, kind, element, at, payload, options))
         {
             return false;
         }
 
-        RecordState old = GetForWrite(entry, kind, element, suffix, out ElementTree.Position at);
+        RecordState old = GetForWrite(entry, kind, element, suffix, ref at);
         long deadline = options.KeepDeadline ? old.Deadline : options.Deadline;
         if (options.IfChanged && deltas.IsUnchanged(entry, kind, old, payload, deadline))
         {
@@ -86,12 +82,6 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         if (deltas.IsPlain(old, options))
         {
             deltas.PutPlain(entry, kind, element, payload, deadline);
-            if (at.IsValid && kind is { Merge: null, Index: null } && !AreValuesRead && !entry.Elements!.IsPaged &&
-                effects.TryOverwriteElement(entry, at, payload, deltas.Plain([], deadline)))
-            {
-                return added;
-            }
-
             byte[] stored = kind.Merge is null || old.IsEmpty
                 ? payload.ToArray()
                 : CallDeltas.Merge(kind, old.Visible, payload);
@@ -102,21 +92,22 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             state = deltas.Put(entry, kind, element, old, payload, options.State, deadline);
         }
 
-        effects.SetElement(entry, suffix, at, state);
+        effects.SetElement(entry, suffix, at, old, state);
         return added;
     }
 
     public void Increment(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {
         ReadOnlySpan<byte> suffix = Suffix(kind, element);
-        RecordState old = GetForWrite(entry, kind, element, suffix, out ElementTree.Position at);
+        ElementTree.Position at = Find(entry, suffix);
+        RecordState old = GetForWrite(entry, kind, element, suffix, ref at);
         deltas.RenewStamp(old);
         RecordState counted = deltas.Increment(entry, kind, element, old, amount);
         bool isOverwritten = old.IsCounter && counted.IsCounter && at.IsPacked && kind.Index is null &&
-            effects.TryOverwritePacked(entry, suffix, at, counted, default);
+            effects.TryOverwriteElement(entry, suffix, at, counted, default);
         if (!isOverwritten)
         {
-            effects.SetElement(entry, suffix, at, counted);
+            effects.SetElement(entry, suffix, at, old, counted);
         }
     }
 
@@ -134,6 +125,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             entry,
             suffix,
             at,
+            old,
             isFinal ? deltas.RemoveFinally(entry, kind, element, old) : deltas.Remove(entry, kind, element, old));
         if (!call.IsSeen(old))
         {
@@ -157,7 +149,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         }
 
         RecordState removed = deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), old);
-        effects.SetElement(entry, suffix, at, removed);
+        effects.SetElement(entry, suffix, at, old, removed);
         ClearIfEmptied(entry);
         walk.Resume(suffix);
     }
@@ -173,7 +165,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             return false;
         }
 
-        effects.SetElement(entry, suffix, at, deltas.Amend(entry, kind, element, old, payload));
+        effects.SetElement(entry, suffix, at, old, deltas.Amend(entry, kind, element, old, payload));
         return true;
     }
 
@@ -183,9 +175,9 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         var hidden = new List<StoredElement>();
         for (ElementTree.Position at = entry.Elements!.Tree.First(); at.IsValid; at = at.Next())
         {
-            if (!at.IsPacked && at.Item.State.IsHiding)
+            if (at.IsHiding)
             {
-                hidden.Add(new StoredElement(at.Suffix, at.Item.State));
+                hidden.Add(new StoredElement(at.Suffix, at.State));
             }
         }
 
@@ -210,7 +202,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             return false;
         }
 
-        effects.SetElement(entry, suffix, at, deltas.Expire(entry, kind.Tag, element, old, deadline));
+        effects.SetElement(entry, suffix, at, old, deltas.Expire(entry, kind.Tag, element, old, deadline));
         return true;
     }
 
@@ -346,7 +338,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         for (int i = 0; i < DrawsMax && count > 0; i++)
         {
             ElementCursor drawn = ScanAt(entry, kind, random.NextInt64(count));
-            if (drawn is RecordCursor record && record.Step() && call.IsSeen(record.State))
+            if (drawn is RecordCursor record && record.Step() && record.IsSeen)
             {
                 return record;
             }
@@ -387,25 +379,17 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return _cursors.Open(elements, tag, first, reverse);
     }
 
-    /// <summary>The way of a value that takes the place of one about as long in a small collection: nothing is
-    /// allocated.</summary>
+    /// <summary>The way of a value that takes the place of one about as long: nothing is allocated.</summary>
     private bool TryOverwrite(
         KeyEntry entry,
         RecordKind kind,
         ReadOnlySpan<byte> element,
-        ReadOnlySpan<byte> suffix,
+        ElementTree.Position at,
         ReadOnlySpan<byte> payload,
         in PutOptions options)
     {
-        if (AreValuesRead || kind is not { Merge: null, Index: null } ||
-            (options.Deadline != Cell.NoDeadline && !options.KeepDeadline) ||
-            entry.Elements is not { Tree: { IsPacked: true } tree })
-        {
-            return false;
-        }
-
-        ElementTree.Position at = tree.Find(suffix);
-        if (!at.IsValid)
+        if (at is not { IsValid: true, IsPacked: true } || AreValuesRead || kind is not { Merge: null, Index: null } ||
+            (options.Deadline != Cell.NoDeadline && !options.KeepDeadline))
         {
             return false;
         }
@@ -419,7 +403,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
 
         deltas.RenewStamp(old);
         RecordState head = deltas.Plain([], Cell.NoDeadline);
-        if (!effects.TryOverwritePacked(entry, suffix, at, head, payload))
+        if (!effects.TryOverwriteElement(entry, at.SuffixBytes, at, head, payload))
         {
             return false;
         }
@@ -433,7 +417,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         KeyEntry entry,
         RecordKind kind,
         ReadOnlySpan<byte> element,
-        byte[] suffix,
+        ReadOnlySpan<byte> suffix,
         ReadOnlySpan<byte> payload,
         long deadline)
     {
@@ -506,7 +490,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
 
     private RecordState Get(KeyEntry entry, ReadOnlySpan<byte> suffix, out ElementTree.Position at)
     {
-        at = entry.Elements is null ? default : Find(entry, suffix);
+        at = Find(entry, suffix);
         return at.IsValid ? at.State : default;
     }
 
@@ -517,23 +501,27 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         RecordKind kind,
         ReadOnlySpan<byte> element,
         ReadOnlySpan<byte> suffix,
-        out ElementTree.Position at)
+        ref ElementTree.Position at)
     {
-        RecordState old = Get(entry, suffix, out at);
+        RecordState old = at.IsValid ? at.State : default;
         if (!old.IsVisible || call.IsSeen(old))
         {
             return old;
         }
 
         RecordState removed = deltas.Remove(entry, kind, element, old);
-        effects.SetElement(entry, suffix, at, removed);
+        effects.SetElement(entry, suffix, at, old, removed);
         at = entry.Elements!.Tree.Find(suffix);
         return removed;
     }
 
     private ElementTree.Position Find(KeyEntry entry, ReadOnlySpan<byte> suffix)
     {
-        Collection elements = entry.Elements!;
+        if (entry.Elements is not { } elements)
+        {
+            return default;
+        }
+
         ElementTree.Position at = elements.Tree.Find(suffix);
         if (!at.IsValid)
         {

@@ -898,7 +898,7 @@ internal sealed class EngineCall : KeyspaceCall
     public bool IsSeen(in RecordState state) => state.IsVisible && !_moment.IsPast(state.Deadline);
 
     /// <summary>Whether readers see an element.</summary>
-    public bool IsSeen(ElementTree.Position at) => at.IsPacked || IsSeen(at.Item.State);
+    public bool IsSeen(ElementTree.Position at) => at.IsPacked || IsSeen(at.Unpacked);
 
     /// <summary>The part of a paged collection that tells what the store has next from a bound on, or before it in
     /// reverse; noted as missing when the call does not have it.</summary>

@@ -88,7 +88,7 @@ internal sealed class PagedCursor : RecordCursor
         }
 
         bool hasRow = _reverse ? _row >= 0 : _row < _page!.Rows.Length;
-        bool hasResident = _resident.IsValid && _resident.Suffix[0] == _tag;
+        bool hasResident = _resident.IsValid && _resident.Tag == _tag;
         if (!hasRow && !hasResident)
         {
             return false;
@@ -96,7 +96,7 @@ internal sealed class PagedCursor : RecordCursor
 
         int order = !hasRow ? -1
             : !hasResident ? 1
-            : _resident.Suffix.AsSpan().SequenceCompareTo(_page!.Rows[_row].Suffix) * (_reverse ? -1 : 1);
+            : _resident.SuffixBytes.SequenceCompareTo(_page!.Rows[_row].Suffix) * (_reverse ? -1 : 1);
         if (order <= 0)
         {
             TakeResident();
@@ -118,7 +118,7 @@ internal sealed class PagedCursor : RecordCursor
     private void TakeResident()
     {
         _suffix = _resident.Suffix;
-        _state = _resident.Item.State;
+        _state = _resident.State;
         _resident = _reverse ? _resident.Previous() : _resident.Next();
     }
 
@@ -140,8 +140,8 @@ internal sealed class PagedCursor : RecordCursor
             return false;
         }
 
-        if (_resident.IsValid && _resident.Suffix[0] == _tag &&
-            (_resident.Suffix.AsSpan().SequenceCompareTo(_reach) < 0) != _reverse)
+        if (_resident.IsValid && _resident.Tag == _tag &&
+            (_resident.SuffixBytes.SequenceCompareTo(_reach) < 0) != _reverse)
         {
             return true;
         }

@@ -14,7 +14,10 @@ internal abstract class RecordCursor(EngineCall call, RecordKind? kind) : Elemen
     protected EngineCall Call => call;
 
     /// <summary>Whether readers see the current record.</summary>
-    protected virtual bool IsSeen => call.IsSeen(State);
+    public virtual bool IsSeen => call.IsSeen(State);
+
+    /// <summary>Whether it counts, within its own deadline or not.</summary>
+    protected virtual bool IsVisible => State.IsVisible;
 
     /// <summary>The elements' kind.</summary>
     protected RecordKind? Kind { get; set; } = kind;
@@ -54,7 +57,7 @@ internal abstract class RecordCursor(EngineCall call, RecordKind? kind) : Elemen
     {
         while (Step())
         {
-            if (State.IsVisible)
+            if (IsVisible)
             {
                 return true;
             }

@@ -28,7 +28,7 @@ internal sealed class TreeCursor(EngineCall call) : RecordCursor(call, kind: nul
         {
             if (!_current.IsPacked)
             {
-                return ref _current.Item.State;
+                return ref _current.Unpacked;
             }
 
             _unpacked = _current.State;
@@ -36,7 +36,9 @@ internal sealed class TreeCursor(EngineCall call) : RecordCursor(call, kind: nul
         }
     }
 
-    protected override bool IsSeen => Call.IsSeen(_current);
+    public override bool IsSeen => Call.IsSeen(_current);
+
+    protected override bool IsVisible => _current.IsVisible;
 
     /// <summary>Begins a walk.</summary>
     /// <param name="elements">What to walk through.</param>

@@ -10,7 +10,6 @@ internal enum UndoKind : byte
     Slot,
     Element,
     OverwrittenElement,
-    OverwrittenPacked,
     Register,
     Emptied,
 }
@@ -25,7 +24,6 @@ internal struct UndoStep
     public int SuffixLength;
     public bool WasKnown;
     public RecordState State;
-    public byte[]? Suffix;
     public CollectionContent? Content;
 }
 
@@ -38,7 +36,7 @@ internal sealed class UndoSteps
     private const int BlocksKept = 4;
 
     /// <summary>About what the steps of a block cost, with the elements that they add.</summary>
-    private const int BlockBytes = BlockSteps * 512;
+    private const int BlockBytes = BlockSteps * 256;
 
     private readonly List<UndoStep[]> _blocks = [new UndoStep[BlockSteps]];
 

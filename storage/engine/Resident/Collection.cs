@@ -18,7 +18,7 @@ internal sealed class Collection
     private const int TrimStep = 256;
 
     /// <summary>What the elements take at least that a step of <see cref="Trim"/> looks at.</summary>
-    public const int TrimBytesAtLeast = TrimStep * ElementTree.ElementCost;
+    public const int TrimBytesAtLeast = TrimStep * ElementTree.ElementBytesMin;
 
     /// <summary>Elements from which on emptying removes a range of the store.</summary>
     private const int RangeAtLeast = 64;
@@ -206,15 +206,15 @@ internal sealed class Collection
 
     /// <summary>Puts a record in place, an empty one taking the element out. The way of every change and of its
     /// undoing.</summary>
-    /// <param name="suffix">The element's suffix, kept.</param>
+    /// <param name="suffix">The element's suffix.</param>
     /// <param name="state">The record.</param>
-    public void Set(byte[] suffix, in RecordState state) => Set(suffix, Tree.Find(suffix), state);
+    public void Set(ReadOnlySpan<byte> suffix, in RecordState state) => Set(suffix, Tree.Find(suffix), state);
 
     /// <summary>Puts a record in place.</summary>
-    /// <param name="suffix">The element's suffix, kept.</param>
-    /// <param name="at">Where the element was found.</param>
+    /// <param name="suffix">The element's suffix.</param>
+    /// <param name="at">Where the element was found, or was not.</param>
     /// <param name="state">The record; not a reference into the collection.</param>
-    public void Set(byte[] suffix, ElementTree.Position at, in RecordState state)
+    public void Set(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state)
     {
         if (at.IsValid)
         {
@@ -222,14 +222,15 @@ internal sealed class Collection
         }
         else if (!state.IsEmpty || (IsPaged && !IsSurelyAbsent(suffix)))
         {
-            Add(suffix, state, isStored: IsPaged && !IsSurelyAbsent(suffix));
+            Add(suffix, at, state, isStored: IsPaged && !IsSurelyAbsent(suffix), isQueued: false);
         }
     }
 
-    /// <summary>Adds an element that neither memory nor the store can have.</summary>
-    /// <param name="suffix">Its suffix, kept.</param>
+    /// <summary>Adds an element that neither memory nor the store can have, such as that of a list or a stream.</summary>
+    /// <param name="suffix">Its suffix.</param>
     /// <param name="state">The record.</param>
-    public void Add(byte[] suffix, in RecordState state) => Add(suffix, state, isStored: false);
+    public void Add(ReadOnlySpan<byte> suffix, in RecordState state) =>
+        Add(suffix, Tree.Find(suffix), state, isStored: false, isQueued: true);
 
     /// <summary>Where a walk over a kind from one of its ends may begin: nothing visible lies before.</summary>
     public byte[] EndOf(byte tag, bool reverse) =>
@@ -262,7 +263,7 @@ internal sealed class Collection
 
     /// <summary>Takes back a change of an element that a paged collection knew nothing of: knows nothing again.
     /// </summary>
-    public void Forget(byte[] suffix)
+    public void Forget(ReadOnlySpan<byte> suffix)
     {
         Set(suffix, default);
         _ends = null;
@@ -272,7 +273,7 @@ internal sealed class Collection
     /// <summary>Puts in what the store has; in a paged collection that may be nothing, for which an empty record
     /// stands.</summary>
     /// <returns>Where it is.</returns>
-    public ElementTree.Position Load(byte[] suffix, in RecordState state)
+    public ElementTree.Position Load(ReadOnlySpan<byte> suffix, in RecordState state)
     {
         ElementTree.Position at = Tree.Add(
             suffix, state, ElementMarks.Used | (state.IsEmpty ? ElementMarks.None : ElementMarks.Stored));
@@ -375,20 +376,21 @@ internal sealed class Collection
         ElementTree.Position at = Tree.Seek(_hand);
         for (int i = 0; i < TrimStep && at.IsValid; i++, at = at.Next())
         {
-            ref ElementItem item = ref at.Item;
-            if (item.IsUsed)
+            bool isDirty = at.Has(ElementMarks.Dirty);
+            bool isWritten = at.Has(ElementMarks.Written);
+            if (at.Has(ElementMarks.Used))
             {
-                item.Marks &= ~ElementMarks.Used;
-                leads |= isClean || !item.IsDirty;
+                at.Marks &= ~ElementMarks.Used;
+                leads |= isClean || !isDirty;
             }
-            else if ((isClean || !item.IsDirty) && (isUrgent || !isScanned || !item.IsWritten) &&
-                _pins?.Has(at.Suffix) != true && !item.State.IsHiding)
+            else if ((isClean || !isDirty) && (isUrgent || !isScanned || !isWritten) && !at.IsHiding &&
+                at.Suffix is var suffix && _pins?.Has(suffix) != true)
             {
-                hasDroppedWritten |= item.IsWritten;
-                trimmed.Add(at.Suffix);
-                if (!item.State.IsEmpty || item.IsDirty)
+                hasDroppedWritten |= isWritten;
+                trimmed.Add(suffix);
+                if (!at.IsEmpty || isDirty)
                 {
-                    _ends?.LetGo(at.Suffix);
+                    _ends?.LetGo(suffix);
                 }
             }
         }
@@ -417,12 +419,12 @@ internal sealed class Collection
         var changed = new List<StoredElement>();
         ElementTree.Position at = reverse ? Tree.SeekBefore(high) : Tree.Seek(low);
         byte[] end = reverse ? low : high;
-        while (at.IsValid && atMost > 0 && (at.Suffix.AsSpan().SequenceCompareTo(end) < 0) != reverse)
+        while (at.IsValid && atMost > 0 && (at.SuffixBytes.SequenceCompareTo(end) < 0) != reverse)
         {
-            if (at.Item.IsDirty || (isFlushing && at.Item.IsWritten))
+            if (at.Has(ElementMarks.Dirty) || (isFlushing && at.Has(ElementMarks.Written)))
             {
-                changed.Add(new StoredElement(at.Suffix, at.Item.State));
-                atMost -= at.Item.State.IsVisible ? 1 : 0;
+                changed.Add(new StoredElement(at.Suffix, at.State));
+                atMost -= at.IsVisible ? 1 : 0;
             }
 
             at = reverse ? at.Previous() : at.Next();
@@ -487,13 +489,10 @@ internal sealed class Collection
         IsRegisterDirty = true;
     }
 
-    private void Add(byte[] suffix, in RecordState state, bool isStored)
+    private void Add(ReadOnlySpan<byte> suffix, ElementTree.Position missed, in RecordState state, bool isStored, bool isQueued)
     {
-        Tree.Add(
-            suffix,
-            state,
-            ElementMarks.Dirty | ElementMarks.Written | ElementMarks.Used |
-                (isStored ? ElementMarks.Stored : ElementMarks.None));
+        ElementMarks stored = isStored ? ElementMarks.Stored : ElementMarks.None;
+        Tree.Add(missed, suffix, state, stored | ElementMarks.Dirty | ElementMarks.Written | ElementMarks.Used, isQueued);
         HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
         AddToFilter(suffix);
         if (state.IsVisible)
@@ -505,7 +504,7 @@ internal sealed class Collection
         NoticeDeadline(suffix, state);
     }
 
-    private void Replace(byte[] suffix, ElementTree.Position at, in RecordState state)
+    private void Replace(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state)
     {
         _ends?.Include(suffix, state);
         HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
@@ -532,7 +531,7 @@ internal sealed class Collection
         NoticeDeadline(suffix, state);
     }
 
-    private void TakeOut(byte[] suffix, ElementTree.Position at, bool isStored)
+    private void TakeOut(ReadOnlySpan<byte> suffix, ElementTree.Position at, bool isStored)
     {
         Tree.Remove(at);
         if (isStored)
@@ -547,13 +546,13 @@ internal sealed class Collection
         }
     }
 
-    private void Count(byte[] suffix, int change)
+    private void Count(ReadOnlySpan<byte> suffix, int change)
     {
         _visible.Add(suffix[0], change);
         _runs?.Shift(suffix, change);
     }
 
-    private void NoticeDeadline(byte[] suffix, in RecordState state)
+    private void NoticeDeadline(ReadOnlySpan<byte> suffix, in RecordState state)
     {
         if (suffix[0] == StorageKeys.ElementDeadlineTag)
         {
@@ -562,7 +561,7 @@ internal sealed class Collection
     }
 
     /// <summary>Keeps <see cref="NextDeadline"/> right when a derived record of a deadline comes or goes.</summary>
-    private void ShiftNextDeadline(byte[] derived, in RecordState state)
+    private void ShiftNextDeadline(ReadOnlySpan<byte> derived, in RecordState state)
     {
         long deadline = StorageKeys.DeadlineIn(derived);
         if (!state.IsEmpty)
@@ -572,13 +571,13 @@ internal sealed class Collection
         else if (deadline == NextDeadline && (!IsPaged || CountOf(StorageKeys.ElementDeadlineTag) == 0))
         {
             ElementTree.Position first = Tree.Seek([StorageKeys.ElementDeadlineTag]);
-            while (first.IsValid && first.State.IsEmpty)
+            while (first.IsValid && first.IsEmpty)
             {
                 first = first.Next();
             }
 
-            NextDeadline = first.IsValid && first.Suffix[0] == StorageKeys.ElementDeadlineTag
-                ? StorageKeys.DeadlineIn(first.Suffix)
+            NextDeadline = first.IsValid && first.Tag == StorageKeys.ElementDeadlineTag
+                ? StorageKeys.DeadlineIn(first.SuffixBytes)
                 : Cell.NoDeadline;
         }
     }
@@ -595,12 +594,12 @@ internal sealed class Collection
         IsPaged = true;
         Tree.Unpack();
         Runs.Divide(Tree, rules);
-        foreach (byte[] suffix in _removed?.All ?? [])
+        foreach (ReadOnlyMemory<byte> suffix in _removed?.All ?? [])
         {
-            ElementTree.Position at = Tree.Find(suffix);
+            ElementTree.Position at = Tree.Find(suffix.Span);
             if (!at.IsValid)
             {
-                at = Tree.Add(suffix, default, ElementMarks.None);
+                at = Tree.Add(at, suffix.Span, default, ElementMarks.None);
             }
 
             at.Marks |= ElementMarks.Stored | ElementMarks.Written;
@@ -611,16 +610,16 @@ internal sealed class Collection
         _stored = new StoredKeyFilter(Math.Max(FilterRoomAtLeast, 4 * Tree.Count)) { IsComplete = true };
         for (ElementTree.Position at = Tree.First(); at.IsValid; at = at.Next())
         {
-            AddToFilter(at.Suffix);
+            AddToFilter(at.SuffixBytes);
         }
     }
 
     /// <summary>Remembers what the store has yet to be told is gone.</summary>
-    private void Remove(IEnumerable<byte[]> suffixes)
+    private void Remove(IEnumerable<ReadOnlyMemory<byte>> suffixes)
     {
-        foreach (byte[] suffix in suffixes)
+        foreach (ReadOnlyMemory<byte> suffix in suffixes)
         {
-            (_removed ??= new RemovedElements()).Add(suffix);
+            (_removed ??= new RemovedElements()).Add(suffix.Span);
         }
     }
 

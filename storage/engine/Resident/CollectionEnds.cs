@@ -49,7 +49,7 @@ internal sealed class CollectionEnds
     }
 
     /// <summary>An element is set, which may lie beyond an end.</summary>
-    public void Include(byte[] suffix, in RecordState state)
+    public void Include(ReadOnlySpan<byte> suffix, in RecordState state)
     {
         if (_ends.Count > 0 && state.IsVisible)
         {
@@ -76,12 +76,12 @@ internal sealed class CollectionEnds
         }
     }
 
-    private void Include(byte[] suffix, bool reverse)
+    private void Include(ReadOnlySpan<byte> suffix, bool reverse)
     {
         if (_ends.TryGetValue((suffix[0], reverse), out byte[]? end) &&
-            suffix.AsSpan().SequenceCompareTo(end) * (reverse ? -1 : 1) < 0)
+            suffix.SequenceCompareTo(end) * (reverse ? -1 : 1) < 0)
         {
-            _ends[(suffix[0], reverse)] = suffix;
+            _ends[(suffix[0], reverse)] = suffix.ToArray();
         }
     }
 }

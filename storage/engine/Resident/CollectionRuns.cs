@@ -95,7 +95,7 @@ internal sealed class CollectionRuns
     public void Forget() => _stored = StoredRuns.None;
 
     /// <summary>An element became visible or invisible.</summary>
-    public void Shift(byte[] suffix, int change)
+    public void Shift(ReadOnlySpan<byte> suffix, int change)
     {
         if (_kinds.Length > 0)
         {

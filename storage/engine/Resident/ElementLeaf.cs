@@ -1,133 +1,222 @@
+using System.Numerics;
+
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>What is known of an element besides its record.</summary>
-[Flags]
-internal enum ElementMarks : byte
-{
-    None = 0,
-
-    /// <summary>Changed since the last checkpoint took it.</summary>
-    Dirty = 1,
-
-    /// <summary>The store has it.</summary>
-    Stored = 2,
-
-    /// <summary>Changed since it came into memory: what was read from the store before may differ from it.</summary>
-    Written = 4,
-
-    /// <summary>Used since the hand that trims passed.</summary>
-    Used = 8,
-}
-
-/// <summary>One element of a collection: its record, and what the store knows of it.</summary>
-internal struct ElementItem
-{
-    public byte[] Suffix;
-
-    public RecordState State;
-
-    public ElementMarks Marks;
-
-    public readonly bool IsDirty => Has(ElementMarks.Dirty);
-
-    public readonly bool IsStored => Has(ElementMarks.Stored);
-
-    public readonly bool IsWritten => Has(ElementMarks.Written);
-
-    public readonly bool IsUsed => Has(ElementMarks.Used);
-
-    /// <summary>What it takes of memory.</summary>
-    public readonly int Cost => ElementTree.ElementCost + Suffix.Length + State.Cost;
-
-    private readonly bool Has(ElementMarks mark) => (Marks & mark) != 0;
-}
-
-/// <summary>Neighbouring elements, with the leaves before and after.</summary>
+/// <summary>
+/// Neighbouring elements, with the leaves before and after. They lie in one block as <see cref="PackedElements"/> has
+/// them, but in the order in which they came; the leaf knows the place of each. What is too large or too rich for a block
+/// lies aside, as objects.
+/// </summary>
+/// <remarks>A block is only added to, and when it is full what is still in use moves into a new one. So whoever reads an
+/// old value is not disturbed, and the garbage collector sees two objects for some dozen elements.</remarks>
 internal sealed class ElementLeaf : ElementNode
 {
-    private const int LeastCapacity = 4;
+    /// <summary>What a leaf takes without its elements, its entry in the node above included.</summary>
+    private const int ObjectCost = 560;
 
-    private readonly List<ElementLeaf> _dirty;
-    private ElementItem[] _items = new ElementItem[LeastCapacity];
-    private SlotOrder _order;
+    /// <summary>What an element that lies aside takes besides its suffix and its record.</summary>
+    private const int AsideCost = 88;
+
+    /// <summary>Places from here on stand for those aside; no block is as long.</summary>
+    private const int FirstAside = ushort.MaxValue + 1 - Fanout;
+
+    /// <summary>A smaller block is not replaced for being mostly empty.</summary>
+    private const int ShrinkFrom = 512;
+
+    private readonly LeafRow _row;
+    private PerElement<ushort> _places;
+    private PerElement<ElementMarks> _marks;
+
+    // Null while the leaf is folded and nobody reads it.
+    private byte[]? _block;
+    private byte[]? _folded;
+
+    // Where the block is added to, and how much before that is in use.
+    private int _end = PackedElements.First;
+    private int _used;
+
+    private Aside[] _aside = [];
+    private ulong _asideInUse;
     private bool _isDirty;
+    private bool _grewAtEnd;
 
     /// <summary>Makes an empty leaf.</summary>
-    /// <param name="dirty">The leaves of the tree that hold changes.</param>
-    public ElementLeaf(List<ElementLeaf> dirty)
-        : base(LeastCapacity, first: 0)
+    /// <param name="row">The leaves of the tree.</param>
+    /// <param name="room">Bytes of elements to expect.</param>
+    public ElementLeaf(LeafRow row, int room)
+        : base(first: 0)
     {
-        _dirty = dirty;
-        _order.Reset();
+        _row = row;
+        row.Bytes += ObjectCost;
+        Hold(new byte[PackedElements.First + room], folded: null);
     }
 
     public ElementLeaf? Previous { get; private set; }
 
     public ElementLeaf? Next { get; private set; }
 
-    public override byte[] SuffixAt(int at) => ItemAt(at).Suffix;
+    /// <summary>The elements that do not lie aside.</summary>
+    public byte[] Block => _block ?? Unfold();
 
-    public ref ElementItem ItemAt(int at) => ref _items[_order[at]];
+    /// <summary>What the elements would take as one packed block; null when some cannot be packed.</summary>
+    public int? PackedBytes => _asideInUse == 0 ? PackedElements.First + _used : null;
 
-    public void MarkDirty(int at)
+    /// <summary>The first suffix, for which nothing is unfolded.</summary>
+    public ReadOnlySpan<byte> FirstSuffix =>
+        _folded is null ? SuffixAt(0) : PackedElements.SuffixAt(_folded, PackedElements.First);
+
+    public override ReadOnlySpan<byte> SuffixAt(int at) =>
+        IsPacked(at) ? PackedElements.SuffixAt(Block, _places[at]) : AsideAt(at).Suffix;
+
+    /// <summary>Whether an element lies in the block.</summary>
+    public bool IsPacked(int at) => _places[at] < FirstAside;
+
+    /// <summary>Where it begins there.</summary>
+    public int PlaceOf(int at) => _places[at];
+
+    /// <summary>An element that does not.</summary>
+    public ref Aside AsideAt(int at) => ref _aside[_places[at] - FirstAside];
+
+    public ref ElementMarks MarksAt(int at) => ref _marks[at];
+
+    public bool IsVisible(int at) => IsPacked(at) || AsideAt(at).State.IsVisible;
+
+    /// <summary>Visible elements before one.</summary>
+    public int Rank(int at)
     {
-        ItemAt(at).Marks |= ElementMarks.Dirty;
-        MarkDirty();
-    }
-
-    /// <summary>The list of leaves with changes begins anew.</summary>
-    public void MarkClean() => _isDirty = false;
-
-    public void Insert(int at, byte[] suffix)
-    {
-        if (Count == Capacity)
+        int rank = at;
+        for (int i = 0; i < at && Weight < Count; i++)
         {
-            Resize(Math.Min(Fanout, Count * 2));
+            rank -= IsVisible(i) ? 0 : 1;
         }
 
-        _items[_order.Insert(at, Count)].Suffix = suffix;
-        InsertHead(at);
+        return rank;
+    }
+
+    /// <summary>The visible element with so many before it.</summary>
+    public int Select(int rank)
+    {
+        int at = rank;
+        for (int i = 0; i <= at && Weight < Count; i++)
+        {
+            at += IsVisible(i) ? 0 : 1;
+        }
+
+        return at;
+    }
+
+    /// <summary>Sets the marks of an element, and sees to it that a changed one is found.</summary>
+    public void Mark(int at, ElementMarks marks)
+    {
+        _marks[at] = marks;
+        if ((marks & ElementMarks.Dirty) != 0 && !_isDirty)
+        {
+            _isDirty = true;
+            _row.Dirty.Add(this);
+        }
+    }
+
+    /// <summary>The leaf was taken off the list of those with changes.</summary>
+    public void MarkClean() => _isDirty = false;
+
+    public void Insert(int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
+    {
+        ushort place = Put(suffix, state);
+        _grewAtEnd = at == Count;
+        InsertInto(_places, at, place);
+        InsertInto(_marks, at, marks);
+        InsertHead(at, suffix);
+        Mark(at, marks);
+        Reweigh(state.IsVisible ? 1 : 0);
+    }
+
+    /// <summary>Gives an element another record, which is no reference into the leaf.</summary>
+    public void Replace(int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
+    {
+        int change = (state.IsVisible ? 1 : 0) - (IsVisible(at) ? 1 : 0);
+        if (IsPacked(at) || PackedElements.CanHold(suffix, state))
+        {
+            ushort place = Put(suffix, state);
+            Free(at);
+            _places[at] = place;
+            Shrink();
+        }
+        else
+        {
+            _row.Bytes += state.Cost - AsideAt(at).State.Cost;
+            AsideAt(at).State = state;
+        }
+
+        Mark(at, marks);
+        Reweigh(change);
     }
 
     public void RemoveAt(int at)
     {
-        _items[_order.Remove(at, Count)] = default;
+        Reweigh(IsVisible(at) ? -1 : 0);
+        Free(at);
+        RemoveFrom<ushort>(_places, at);
+        RemoveFrom<ElementMarks>(_marks, at);
         RemoveHead(at);
-
-        // One of many is joined with its neighbours instead, which allocates nothing.
-        if (Previous is null && Next is null && Capacity > LeastCapacity && Count < Capacity / 4)
-        {
-            Resize(Capacity / 2);
-        }
+        Shrink();
     }
 
-    /// <summary>Takes over what the next leaf holds.</summary>
+    /// <summary>The block, to be changed: the leaf is folded no longer.</summary>
+    public byte[] Open()
+    {
+        if (_folded is not null)
+        {
+            Hold(Block, folded: null);
+        }
+
+        return _block!;
+    }
+
+    /// <summary>Moves part of the elements into a new leaf behind this one: half of them, or none or all where a run of
+    /// additions goes on at an end, so that what is added in order fills the leaves.</summary>
+    /// <param name="added">Where one is about to be added.</param>
+    public ElementLeaf SplitFor(int added)
+    {
+        int kept = added == Count && (Next is null || _grewAtEnd) ? Count
+            : added == 0 && Previous is null ? 0
+            : Count / 2;
+        int whole = _used + (_used / 32);
+        var right = new ElementLeaf(_row, kept == Count ? whole : 0) { Previous = this, Next = Next };
+        Next?.Previous = right;
+        Next = right;
+        _grewAtEnd = false;
+        if (kept < Count)
+        {
+            MoveTo(right, kept);
+            right.Renew(kept == 0 ? 0 : right._used / 2);
+            Renew(kept == 0 ? whole : _used / 2);
+        }
+        else
+        {
+            Index();
+        }
+
+        return right;
+    }
+
+    /// <summary>Takes over what the next leaf holds, which has the same parent.</summary>
     public void AbsorbNext()
     {
         ElementLeaf right = Next!;
-        if (Count + right.Count > Capacity)
+        for (int i = 0; i < right.Count; i++)
         {
-            Resize(Fanout);
+            // Dots are told from the first of their block, so they are written anew.
+            RecordState state = right.IsPacked(i)
+                ? PackedElements.StateAt(right.Block, right._places[i])
+                : right.AsideAt(i).State;
+            Insert(Count, right.SuffixAt(i), state, right._marks[i]);
+            right.Free(i);
         }
 
-        right.MoveItems(0, this);
+        right.Reweigh(-right.Weight);
+        right.Count = 0;
         right.Unlink();
-    }
-
-    /// <summary>Moves part of the elements into a new leaf behind this one: half of them, or all but the one at whose side
-    /// a run of additions goes on, so that what is added in order fills the leaves.</summary>
-    /// <param name="added">What is about to be added.</param>
-    public ElementLeaf SplitFor(ReadOnlySpan<byte> added)
-    {
-        int kept = Next is null && added.SequenceCompareTo(SuffixAt(Count - 1)) > 0 ? Count - 1
-            : Previous is null && added.SequenceCompareTo(SuffixAt(0)) < 0 ? 1
-            : Count / 2;
-        var right = new ElementLeaf(_dirty) { Previous = this, Next = Next };
-        Next?.Previous = right;
-        Next = right;
-        right.Resize(Fanout);
-        MoveItems(kept, right);
-        return right;
+        Index();
     }
 
     /// <summary>Takes an empty leaf out of the row.</summary>
@@ -137,47 +226,166 @@ internal sealed class ElementLeaf : ElementNode
         Next?.Previous = Previous;
 
         // It may stay in the list of those with changes for a while.
-        Resize(0);
+        (Previous, Next, Parent) = (null, null, null);
+        Hold([], folded: null);
+        _row.Bytes -= ObjectCost;
     }
 
-    protected override void Resize(int capacity)
+    /// <summary>Makes a full leaf small that is not likely to be looked at soon; see <see cref="FoldedElements"/>.</summary>
+    public void Fold()
     {
-        base.Resize(capacity);
-        var items = new ElementItem[capacity];
-        for (int i = 0; i < Count; i++)
+        if (_asideInUse != 0 || _folded is not null)
         {
-            items[i] = ItemAt(i);
+            return;
         }
 
-        _items = items;
-        _order.Reset();
+        if (!IsInOrder())
+        {
+            Renew(room: 0);
+        }
+
+        if (FoldedElements.TryFold(Block.AsSpan(0, _end), _places) is { } folded)
+        {
+            Hold(block: null, folded);
+        }
     }
 
-    private void MoveItems(int from, ElementLeaf to)
+    /// <summary>Lets go of the block, if it was only unfolded to be read.</summary>
+    public void DropUnfolded() => _block = _folded is null ? _block : null;
+
+    private byte[] Unfold()
     {
+        _row.NoteUnfolded(this);
+        return _block = FoldedElements.Unfold(_folded, _places, _end);
+    }
+
+    private bool IsInOrder()
+    {
+        bool isInOrder = _end == PackedElements.First + _used;
+        for (int i = 1; i < Count && isInOrder; i++)
+        {
+            isInOrder = _places[i - 1] < _places[i];
+        }
+
+        return isInOrder;
+    }
+
+    private void Hold(byte[]? block, byte[]? folded)
+    {
+        _row.Bytes += (folded ?? block)!.Length - ((_folded ?? _block)?.Length ?? 0);
+        (_block, _folded) = (block, folded);
+    }
+
+    /// <summary>Finds a place for an element, and puts it there.</summary>
+    private ushort Put(ReadOnlySpan<byte> suffix, in RecordState state)
+    {
+        byte[] block = Open();
+        if (!PackedElements.CanHold(suffix, state))
+        {
+            return PutAside(new Aside { Suffix = suffix.ToArray(), State = state });
+        }
+
+        int size = PackedElements.SizeOf(block, suffix, state);
+        if (size > block.Length - _end)
+        {
+            // One that only grows needs room until it is full; where elements come and go, more spares moves.
+            int missing = _end == PackedElements.First + _used ? _used * (Fanout - Count) / (Count + 1) : int.MaxValue;
+            Renew(size + Math.Min(missing, Math.Max(_used / 2, 2 * size)));
+            size = PackedElements.SizeOf(_block, suffix, state);
+        }
+
+        int place = _end;
+        PackedElements.Put(_block, place, suffix, state, ElementMarks.None);
+        _end += size;
+        _used += size;
+        return (ushort)place;
+    }
+
+    private ushort PutAside(in Aside element)
+    {
+        int free = BitOperations.TrailingZeroCount(~_asideInUse);
+        if (free == _aside.Length)
+        {
+            Array.Resize(ref _aside, Math.Max(2, 2 * free));
+        }
+
+        _aside[free] = element;
+        _asideInUse |= 1UL << free;
+        _row.Bytes += element.Cost;
+        return (ushort)(FirstAside + free);
+    }
+
+    /// <summary>The place of an element is in use no longer.</summary>
+    private void Free(int at)
+    {
+        if (IsPacked(at))
+        {
+            _used -= PackedElements.Next(Open(), _places[at]) - _places[at];
+            return;
+        }
+
+        _row.Bytes -= AsideAt(at).Cost;
+        AsideAt(at) = default;
+        _asideInUse &= ~(1UL << (_places[at] - FirstAside));
+        _aside = _asideInUse == 0 ? [] : _aside;
+    }
+
+    /// <summary>Hands elements to an empty leaf. Both have the same block then, and need one of their own.</summary>
+    private void MoveTo(ElementLeaf right, int from)
+    {
+        right.Hold(Open(), folded: null);
+        int used = _used;
         for (int i = from; i < Count; i++)
         {
-            ref ElementItem item = ref ItemAt(i);
-            int weight = item.State.IsVisible ? 1 : 0;
-            to.Weight += weight;
-            Weight -= weight;
-            to._items[to._order[to.Count + i - from]] = item;
-            item = default;
+            right._places[i - from] = IsPacked(i) ? _places[i] : right.PutAside(AsideAt(i));
+            right.Mark(i - from, _marks[i]);
+            right.Weight += IsVisible(i) ? 1 : 0;
+            Free(i);
         }
 
-        MoveHeads(from, to);
-        if (_isDirty)
+        (right._used, right.Count) = (used - _used, Count - from);
+        Weight -= right.Weight;
+        Count = from;
+    }
+
+    private void Shrink()
+    {
+        if (Count > 0 && Block.Length > Math.Max(ShrinkFrom, 4 * _used))
         {
-            to.MarkDirty();
+            Renew(room: _used / 2);
         }
     }
 
-    private void MarkDirty()
+    /// <summary>Moves the elements into a new block, in order.</summary>
+    /// <param name="room">Bytes to be left behind them.</param>
+    private void Renew(int room)
     {
-        if (!_isDirty)
+        ReadOnlySpan<byte> old = Block;
+        byte[] block = GC.AllocateUninitializedArray<byte>(PackedElements.First + _used + room);
+        (_used > 0 ? old[..PackedElements.First] : PackedElements.Empty).CopyTo(block);
+        _end = PackedElements.First;
+        for (int i = 0; i < Count; i++)
         {
-            _isDirty = true;
-            _dirty.Add(this);
+            if (IsPacked(i))
+            {
+                ReadOnlySpan<byte> element = old[_places[i]..PackedElements.Next(old, _places[i])];
+                element.CopyTo(block.AsSpan(_end));
+                _places[i] = (ushort)_end;
+                _end += element.Length;
+            }
         }
+
+        Hold(block, folded: null);
+        Index();
+    }
+
+    /// <summary>An element that does not lie in the block.</summary>
+    internal struct Aside
+    {
+        public byte[] Suffix;
+
+        public RecordState State;
+
+        public readonly int Cost => AsideCost + Suffix.Length + State.Cost;
     }
 }

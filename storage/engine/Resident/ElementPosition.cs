@@ -16,41 +16,50 @@ internal sealed partial class ElementTree
 
         public Position(byte[] packed, int at) => (_holder, _at) = (packed, at);
 
-        public bool IsValid => _holder is not null;
+        public bool IsValid => _holder is not null && _at >= 0;
 
-        /// <summary>Whether the element is in a packed block; then it is visible and has no deadline.</summary>
-        public bool IsPacked => _holder is not ElementLeaf;
+        /// <summary>Whether the element is in a block; then it is visible and has no deadline.</summary>
+        public bool IsPacked => _holder is not ElementLeaf leaf || leaf.IsPacked(_at);
 
-        /// <summary>Where the element begins in its block.</summary>
-        public int Place => _at;
+        /// <summary>Its leaf; null when the elements are one block.</summary>
+        public ElementLeaf? Leaf => _holder as ElementLeaf;
+
+        /// <summary>Which of its leaf it is, or where it begins in the one block. For one that was not found, the
+        /// complement of where it would be.</summary>
+        public int Index => _at;
 
         /// <summary>The element's suffix, to be kept.</summary>
-        public byte[] Suffix => _holder is ElementLeaf leaf ? leaf.SuffixAt(_at) : SuffixBytes.ToArray();
+        public byte[] Suffix => IsPacked ? SuffixBytes.ToArray() : Leaf!.AsideAt(_at).Suffix;
 
-        /// <summary>The element's suffix, to be looked at.</summary>
+        /// <summary>The element's suffix, to be looked at; it outlasts changes of the tree.</summary>
         public ReadOnlySpan<byte> SuffixBytes =>
             _holder is ElementLeaf leaf ? leaf.SuffixAt(_at) : PackedElements.SuffixAt(Packed, _at);
 
         public byte Tag => SuffixBytes[0];
 
-        /// <summary>The element itself, if it is not packed.</summary>
-        public ref ElementItem Item => ref ((ElementLeaf)_holder!).ItemAt(_at);
+        /// <summary>The record of an element that is not packed.</summary>
+        public ref readonly RecordState Unpacked => ref Leaf!.AsideAt(_at).State;
 
         /// <summary>The element's record.</summary>
-        public RecordState State =>
-            _holder is ElementLeaf leaf ? leaf.ItemAt(_at).State : PackedElements.StateAt(Packed, _at);
+        public RecordState State => IsPacked ? PackedElements.StateAt(Block, Place) : Unpacked;
 
-        public bool IsVisible => _holder is not ElementLeaf leaf || leaf.ItemAt(_at).State.IsVisible;
+        public bool IsVisible => IsPacked || Unpacked.IsVisible;
+
+        /// <summary>Whether it only says that there is no such element.</summary>
+        public bool IsEmpty => !IsPacked && Unpacked.IsEmpty;
+
+        /// <summary>See <see cref="RecordState.IsHiding"/>.</summary>
+        public bool IsHiding => !IsPacked && Unpacked.IsHiding;
 
         /// <summary>What else is known of the element. Setting it tells nobody that the element has changed.</summary>
         public ElementMarks Marks
         {
-            get => _holder is ElementLeaf leaf ? leaf.ItemAt(_at).Marks : PackedElements.MarksAt(Packed, _at);
+            get => _holder is ElementLeaf leaf ? leaf.MarksAt(_at) : PackedElements.MarksAt(Packed, _at);
             set
             {
                 if (_holder is ElementLeaf leaf)
                 {
-                    leaf.ItemAt(_at).Marks = value;
+                    leaf.MarksAt(_at) = value;
                 }
                 else
                 {
@@ -61,21 +70,27 @@ internal sealed partial class ElementTree
 
         private byte[] Packed => (byte[])_holder!;
 
+        private byte[] Block => _holder is ElementLeaf leaf ? leaf.Block : Packed;
+
+        private int Place => _holder is ElementLeaf leaf ? leaf.PlaceOf(_at) : _at;
+
+        public bool Has(ElementMarks mark) => (Marks & mark) != 0;
+
         /// <summary>What a reader is shown.</summary>
-        public ElementValue ToValue() =>
-            _holder is ElementLeaf leaf ? leaf.ItemAt(_at).State.ToValue() : PackedElements.ValueAt(Packed, _at);
+        public ElementValue ToValue() => IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
 
         /// <summary>The record of a packed element with an empty payload, and the payload in its place.</summary>
-        public RecordState ReadHead(out ReadOnlySpan<byte> payload) => PackedElements.HeadAt(Packed, _at, out payload);
+        public RecordState ReadHead(out ReadOnlySpan<byte> payload) => PackedElements.HeadAt(Block, Place, out payload);
 
         /// <summary>Writes a record into the place of the one of a packed element, if it fills that. The store has to
         /// be told of it.</summary>
         public bool TryOverwrite(in RecordState head, ReadOnlySpan<byte> payload)
         {
-            bool isOverwritten = PackedElements.TryOverwrite(Packed, _at, head, payload);
+            bool isOverwritten = PackedElements.TryOverwrite(Leaf?.Open() ?? Packed, Place, head, payload);
             if (isOverwritten)
             {
-                Marks |= ElementMarks.Dirty | ElementMarks.Written | ElementMarks.Used;
+                Marks |= ElementMarks.Written | ElementMarks.Used;
+                MarkDirty();
             }
 
             return isOverwritten;
@@ -84,27 +99,21 @@ internal sealed partial class ElementTree
         /// <summary>Encodes the record as the store has it.</summary>
         public void WriteRecord(RecordWriter writer)
         {
-            if (_holder is ElementLeaf leaf)
+            if (IsPacked)
             {
-                leaf.ItemAt(_at).State.Write(writer);
+                PackedElements.WriteRecord(Block, Place, writer);
             }
             else
             {
-                PackedElements.WriteRecord(Packed, _at, writer);
+                Unpacked.Write(writer);
             }
         }
 
         /// <summary>Notes that the store has to be told of the element.</summary>
         public void MarkDirty()
         {
-            if (_holder is ElementLeaf leaf)
-            {
-                leaf.MarkDirty(_at);
-            }
-            else
-            {
-                Marks |= ElementMarks.Dirty;
-            }
+            Marks |= ElementMarks.Dirty;
+            Leaf?.Mark(_at, Marks);
         }
 
         public Position Next()

@@ -72,9 +72,10 @@ internal sealed class ElementRuns(byte tag, int length)
         var runs = new ElementRuns(tag, length);
         byte[] low = [tag];
         long count = 0;
-        for (ElementTree.Position at = tree.Seek(low); at.IsValid && at.Suffix[0] == tag; at = at.Next())
+        ElementTree.Position last = default;
+        for (ElementTree.Position at = tree.Seek(low); at.IsValid && at.Tag == tag; at = at.Next())
         {
-            if (!at.Item.State.IsVisible)
+            if (!at.IsVisible)
             {
                 continue;
             }
@@ -88,9 +89,10 @@ internal sealed class ElementRuns(byte tag, int length)
 
             count++;
             runs.First ??= at.Suffix;
-            runs.Last = at.Suffix;
+            last = at;
         }
 
+        runs.Last = last.IsValid ? last.Suffix : null;
         runs.Append(low, count);
         return runs;
     }
@@ -131,7 +133,7 @@ internal sealed class ElementRuns(byte tag, int length)
     /// <summary>An element became visible (+1) or invisible (-1).</summary>
     /// <param name="suffix">Its suffix, which may be kept.</param>
     /// <param name="change">Which of both.</param>
-    public void Shift(byte[] suffix, int change)
+    public void Shift(ReadOnlySpan<byte> suffix, int change)
     {
         if (change > 0)
         {
@@ -190,20 +192,20 @@ internal sealed class ElementRuns(byte tag, int length)
 
     /// <summary>Takes note of an element that lies beyond all others, and begins a run with it if its neighbour is full.
     /// </summary>
-    private void ExtendTo(byte[] suffix)
+    private void ExtendTo(ReadOnlySpan<byte> suffix)
     {
-        if (Last is not null && suffix.AsSpan().SequenceCompareTo(Last) > 0)
+        if (Last is not null && suffix.SequenceCompareTo(Last) > 0)
         {
-            Last = suffix;
+            Last = suffix.ToArray();
             if (_blocks[^1].Runs[^1].Count >= length)
             {
-                Append(suffix, 0);
+                Append(Last, 0);
             }
         }
-        else if (First is not null && suffix.AsSpan().SequenceCompareTo(First) < 0)
+        else if (First is not null && suffix.SequenceCompareTo(First) < 0)
         {
             byte[] second = First;
-            First = suffix;
+            First = suffix.ToArray();
             if (_blocks[0].Runs[0].Count >= length)
             {
                 Split(second, 0);

@@ -13,13 +13,19 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed partial class ElementTree
 {
-    /// <summary>What an element of a tree takes besides its suffix and its record.</summary>
-    public const int ElementCost = 128;
+    /// <summary>What an element of a tree takes at least.</summary>
+    public const int ElementBytesMin = 12;
+
+    /// <summary>A node with more is not joined: looking at its neighbours would cost each removal two cache misses.
+    /// </summary>
+    private const int JoinedAtMost = ElementNode.Fanout / 4;
+
+    /// <summary>Elements from which on a queue has a middle that is seldom read.</summary>
+    private const int FoldedFrom = 4096;
 
     private byte[] _packed = PackedElements.Empty;
     private ElementNode? _root;
-    private List<ElementLeaf> _dirty = null!;
-    private long _bytes;
+    private LeafRow _leaves = null!;
 
     public ElementTree()
     {
@@ -42,57 +48,62 @@ internal sealed partial class ElementTree
     public ReadOnlySpan<byte> Packed => _packed;
 
     /// <summary>About how much memory the elements take.</summary>
-    public long Bytes => _root is null ? _packed.Length : _bytes;
+    public long Bytes => _root is null ? _packed.Length : _leaves.Bytes;
 
-    /// <summary>Where the element with a suffix is; not valid when there is none.</summary>
+    /// <summary>Where the element with a suffix is. When there is none it is not valid, and tells where to add it.
+    /// </summary>
     public Position Find(ReadOnlySpan<byte> suffix)
     {
-        if (_root is null)
+        if (_root is not { } node)
         {
-            int found = PackedElements.Search(_packed, suffix);
-            return found >= 0 ? new Position(_packed, found) : default;
+            return new Position(_packed, PackedElements.Search(_packed, suffix));
         }
 
-        ElementLeaf leaf = LeafFor(suffix);
-        int at = leaf.Search(suffix);
-        return at >= 0 ? new Position(leaf, at) : default;
+        UInt128 number = ElementNode.NumberOf(suffix);
+        while (node is ElementInner inner)
+        {
+            node = inner.ChildFor(suffix, number);
+        }
+
+        return new Position((ElementLeaf)node, node.Search(suffix, number));
     }
 
     /// <summary>Adds an element that is not there yet.</summary>
-    /// <param name="suffix">Its suffix, kept.</param>
+    public Position Add(ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks) =>
+        Add(Find(suffix), suffix, state, marks);
+
+    /// <summary>Adds an element that was just looked for.</summary>
+    /// <param name="missed">What <see cref="Find"/> said.</param>
+    /// <param name="suffix">Its suffix.</param>
     /// <param name="state">Its record.</param>
     /// <param name="marks">What else is known of it.</param>
-    public Position Add(byte[] suffix, in RecordState state, ElementMarks marks)
+    /// <param name="isQueued">Whether such elements come in order and are mostly read in order.</param>
+    public Position Add(
+        Position missed, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks, bool isQueued = false)
     {
-        if (_root is null)
+        int at = ~missed.Index;
+        Invariant.That(at >= 0, "an element is added once");
+        if (missed.Leaf is not { } leaf)
         {
-            if (PackedElements.CanHold(suffix, state))
+            return AddPacked(at, suffix, state, marks);
+        }
+
+        if (leaf.IsFull)
+        {
+            MakeRoomBeside(leaf);
+            ElementLeaf right = leaf.SplitFor(at);
+            PutBehind(leaf, right, right.Count > 0 ? right.FirstSuffix : suffix);
+            if (isQueued && Count >= FoldedFrom && (leaf.IsFull || right.IsFull))
             {
-                int place = ~PackedElements.Search(_packed, suffix);
-                Invariant.That(place >= 0, "an element is added once");
-                byte[] packed = PackedElements.Insert(_packed, place, suffix, state, marks);
-                if (packed.Length <= PackedElements.BytesMax)
-                {
-                    _packed = packed;
-                    Count++;
-                    return new Position(packed, place);
-                }
+                (leaf.IsFull ? leaf : right).Fold();
             }
 
-            Unpack();
+            (leaf, at) = at > leaf.Count || leaf.IsFull ? (right, at - leaf.Count) : (leaf, at);
         }
 
-        Position at = AddToLeaf(suffix, state.IsVisible ? 1 : 0);
-        ref ElementItem item = ref at.Item;
-        item.State = state;
-        item.Marks = marks;
-        _bytes += item.Cost;
-        if (item.IsDirty)
-        {
-            at.MarkDirty();
-        }
-
-        return at;
+        leaf.Insert(at, suffix, state, marks);
+        Count++;
+        return new Position(leaf, at);
     }
 
     /// <summary>Gives an element another record.</summary>
@@ -106,7 +117,7 @@ internal sealed partial class ElementTree
         {
             if (PackedElements.CanHold(suffix, state))
             {
-                byte[] packed = PackedElements.Replace(_packed, at.Place, state, marks);
+                byte[] packed = PackedElements.Replace(_packed, at.Index, state, marks);
                 if (packed.Length <= PackedElements.BytesMax)
                 {
                     _packed = packed;
@@ -118,20 +129,7 @@ internal sealed partial class ElementTree
             at = Find(suffix);
         }
 
-        ref ElementItem item = ref at.Item;
-        int change = (state.IsVisible ? 1 : 0) - (item.State.IsVisible ? 1 : 0);
-        _bytes += state.Cost - item.State.Cost;
-        item.State = state;
-        item.Marks = marks;
-        if (item.IsDirty)
-        {
-            at.MarkDirty();
-        }
-
-        if (change != 0)
-        {
-            Reweigh(suffix, change);
-        }
+        at.Leaf!.Replace(at.Index, suffix, state, marks);
     }
 
     /// <summary>Makes a tree of a packed block.</summary>
@@ -144,40 +142,44 @@ internal sealed partial class ElementTree
 
         byte[] packed = _packed;
         _packed = PackedElements.Empty;
-        _dirty = [];
-        _root = new ElementLeaf(_dirty);
+        _leaves = new LeafRow();
+        _root = new ElementLeaf(_leaves, packed.Length + (packed.Length / 4));
         Count = 0;
         for (int at = PackedElements.First; at < packed.Length; at = PackedElements.Next(packed, at))
         {
-            Add(
-                PackedElements.SuffixAt(packed, at).ToArray(),
-                PackedElements.StateAt(packed, at),
-                PackedElements.MarksAt(packed, at));
+            Add(PackedElements.SuffixAt(packed, at), PackedElements.StateAt(packed, at), PackedElements.MarksAt(packed, at));
         }
+
+        _root.Index();
     }
 
     /// <summary>Makes a block of a tree whose elements would fill half of one at most, so that what grows and shrinks
     /// does not change its form each time.</summary>
     public bool TryPack()
     {
-        if (_root is not ElementLeaf leaf || !PackedElements.CanHold(leaf))
+        if (_root is not ElementLeaf { PackedBytes: <= PackedElements.BytesMax / 2 })
         {
             return false;
         }
 
         byte[] packed = PackedElements.Empty;
-        for (int i = 0; i < leaf.Count; i++)
+        for (Position at = First(); at.IsValid; at = at.Next())
         {
-            ref ElementItem item = ref leaf.ItemAt(i);
-            packed = PackedElements.Insert(packed, packed.Length, item.Suffix, item.State, item.Marks);
+            packed = PackedElements.Insert(packed, packed.Length, at.SuffixBytes, at.State, at.Marks);
         }
 
-        (_packed, _root, _dirty, _bytes) = (packed, null, null!, 0);
+        if (packed.Length > PackedElements.BytesMax)
+        {
+            // The first dot lies far from all others.
+            return false;
+        }
+
+        (_packed, _root, _leaves) = (packed, null, null!);
         return true;
     }
 
     /// <summary>Leaves with changed elements.</summary>
-    public int DirtyLeaves => _root is null ? 0 : _dirty.Count;
+    public int DirtyLeaves => _root is null ? 0 : _leaves.Dirty.Count;
 
     /// <summary>Walks changed elements, which from then on count as taken. The tree does not change meanwhile.</summary>
     /// <param name="leavesMax">Leaves to walk through, those that changed first.</param>
@@ -199,18 +201,18 @@ internal sealed partial class ElementTree
     private IEnumerable<Position> TakeDirtyLeaves(int leavesMax)
     {
         // In order, as far as that is cheap: it spares the store a random walk.
-        int taken = Math.Min(leavesMax, _dirty.Count);
-        ElementLeaf[] leaves = [.. _dirty.Take(taken).Where(leaf => leaf.Count > 0)];
-        _dirty.RemoveRange(0, taken);
-        Array.Sort(leaves, static (left, right) => left.SuffixAt(0).AsSpan().SequenceCompareTo(right.SuffixAt(0)));
+        int taken = Math.Min(leavesMax, _leaves.Dirty.Count);
+        ElementLeaf[] leaves = [.. _leaves.Dirty.Take(taken).Where(leaf => leaf.Count > 0)];
+        _leaves.Dirty.RemoveRange(0, taken);
+        Array.Sort(leaves, static (left, right) => left.FirstSuffix.SequenceCompareTo(right.FirstSuffix));
         foreach (ElementLeaf leaf in leaves)
         {
             leaf.MarkClean();
             for (int i = 0; i < leaf.Count; i++)
             {
-                if (leaf.ItemAt(i).IsDirty)
+                if ((leaf.MarksAt(i) & ElementMarks.Dirty) != 0)
                 {
-                    leaf.ItemAt(i).Marks &= ~ElementMarks.Dirty;
+                    leaf.MarksAt(i) &= ~ElementMarks.Dirty;
                     yield return new Position(leaf, i);
                 }
             }
@@ -224,20 +226,20 @@ internal sealed partial class ElementTree
         Count--;
         if (_root is null)
         {
-            _packed = PackedElements.Remove(_packed, at.Place);
+            _packed = PackedElements.Remove(_packed, at.Index);
             return;
         }
 
-        ref ElementItem item = ref at.Item;
-        _bytes -= item.Cost;
-        if (Remove(_root, item.Suffix, item.State.IsVisible ? 1 : 0))
+        ElementLeaf leaf = at.Leaf!;
+        leaf.RemoveAt(at.Index);
+        if (Count == 0)
         {
-            _root = new ElementLeaf(_dirty);
+            _leaves = new LeafRow();
+            _root = new ElementLeaf(_leaves, room: 0);
         }
-
-        while (_root is ElementInner { Count: 1 } inner)
+        else if (leaf.Count <= JoinedAtMost)
         {
-            _root = inner.ChildAt(0);
+            Tidy(leaf);
         }
     }
 
@@ -249,25 +251,14 @@ internal sealed partial class ElementTree
             return PackedElements.CountBefore(_packed, suffix);
         }
 
-        int rank = 0;
-        ElementNode node = _root;
-        while (node is ElementInner inner)
+        Position found = Find(suffix);
+        int rank = found.Leaf!.Rank(found.IsValid ? found.Index : ~found.Index);
+        for (ElementNode node = found.Leaf; node.Parent is { } parent; node = parent)
         {
-            int child = inner.ChildFor(suffix);
-            for (int i = 0; i < child; i++)
+            for (int i = 0; parent.ChildAt(i) != node; i++)
             {
-                rank += inner.ChildAt(i).Weight;
+                rank += parent.ChildAt(i).Weight;
             }
-
-            node = inner.ChildAt(child);
-        }
-
-        var leaf = (ElementLeaf)node;
-        int at = leaf.Search(suffix);
-        int end = at < 0 ? ~at : at;
-        for (int i = 0; i < end; i++)
-        {
-            rank += leaf.ItemAt(i).State.IsVisible ? 1 : 0;
         }
 
         return rank;
@@ -276,31 +267,22 @@ internal sealed partial class ElementTree
     /// <summary>The first element at or after a suffix.</summary>
     public Position Seek(ReadOnlySpan<byte> suffix)
     {
-        if (_root is null)
-        {
-            int found = PackedElements.Search(_packed, suffix);
-            return PositionAt(found < 0 ? ~found : found);
-        }
-
-        ElementLeaf leaf = LeafFor(suffix);
-        int at = leaf.Search(suffix);
-        return new Position(leaf, at < 0 ? ~at : at).Settle();
+        Position found = Find(suffix);
+        return found.IsValid ? found
+            : found.Leaf is { } leaf ? new Position(leaf, ~found.Index).Settle()
+            : PositionAt(~found.Index);
     }
 
     /// <summary>The last element before a suffix, or at it.</summary>
     public Position SeekBefore(ReadOnlySpan<byte> suffix, bool inclusive = false)
     {
-        if (_root is null)
+        Position found = Find(suffix);
+        if (found.IsValid)
         {
-            int found = PackedElements.Search(_packed, suffix);
-            return found >= 0 && inclusive
-                ? new Position(_packed, found)
-                : new Position(_packed, found < 0 ? ~found : found).Previous();
+            return inclusive ? found : found.Previous();
         }
 
-        ElementLeaf leaf = LeafFor(suffix);
-        int at = leaf.Search(suffix);
-        return at >= 0 && inclusive ? new Position(leaf, at) : new Position(leaf, at < 0 ? ~at : at).Previous();
+        return (found.Leaf is { } leaf ? new Position(leaf, ~found.Index) : new Position(_packed, ~found.Index)).Previous();
     }
 
     /// <summary>The visible element at a position, or the end.</summary>
@@ -329,13 +311,7 @@ internal sealed partial class ElementTree
         }
 
         var leaf = (ElementLeaf)node;
-        for (int i = 0; ; i++)
-        {
-            if (leaf.ItemAt(i).State.IsVisible && index-- == 0)
-            {
-                return new Position(leaf, i);
-            }
-        }
+        return new Position(leaf, leaf.Select(index));
     }
 
     /// <summary>The first element with a tag, or what comes after all that have it.</summary>
@@ -384,91 +360,60 @@ internal sealed partial class ElementTree
         return node.Count == 0 ? default : new Position((ElementLeaf)node, node.Count - 1);
     }
 
-    private static bool Remove(ElementNode node, ReadOnlySpan<byte> suffix, int weight)
-    {
-        node.Weight -= weight;
-        if (node is ElementLeaf leaf)
-        {
-            leaf.RemoveAt(leaf.Search(suffix));
-            if (leaf.Count > 0)
-            {
-                return false;
-            }
-
-            leaf.Unlink();
-            return true;
-        }
-
-        var inner = (ElementInner)node;
-        int child = inner.ChildFor(suffix);
-        if (Remove(inner.ChildAt(child), suffix, weight))
-        {
-            inner.RemoveAt(child);
-        }
-        else
-        {
-            inner.JoinChild(child);
-        }
-
-        return inner.Count == 0;
-    }
-
     private Position PositionAt(int place) => place < _packed.Length ? new Position(_packed, place) : default;
 
-    private Position AddToLeaf(byte[] suffix, int weight)
+    private Position AddPacked(int place, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {
-        if (_root!.IsFull)
+        if (!PackedElements.CanHold(suffix, state) ||
+            _packed.Length + PackedElements.SizeOf(_packed, suffix, state) > PackedElements.BytesMax)
         {
-            var root = new ElementInner();
-            root.Insert(0, _root);
-            root.Weight = _root.Weight;
-            root.SplitChild(0, suffix);
-            _root = root;
+            Unpack();
+            return Add(suffix, state, marks);
         }
 
-        ElementNode node = _root;
-        while (node is ElementInner inner)
-        {
-            int child = inner.ChildFor(suffix);
-            if (inner.ChildAt(child).IsFull)
-            {
-                inner.SplitChild(child, suffix);
-                child = inner.ChildFor(suffix);
-            }
-
-            inner.Weight += weight;
-            node = inner.ChildAt(child);
-        }
-
-        var leaf = (ElementLeaf)node;
-        int at = ~leaf.Search(suffix);
-        Invariant.That(at >= 0, "an element is added once");
-        leaf.Insert(at, suffix);
-        leaf.Weight += weight;
+        _packed = PackedElements.Insert(_packed, place, suffix, state, marks);
         Count++;
-        return new Position(leaf, at);
+        return new Position(_packed, place);
     }
 
-    /// <summary>Tells the nodes that an element became visible (+1) or invisible (-1).</summary>
-    private void Reweigh(ReadOnlySpan<byte> suffix, int change)
+    /// <summary>Sees to it that a node has a parent with room for another child.</summary>
+    private void MakeRoomBeside(ElementNode node)
     {
-        ElementNode node = _root!;
-        node.Weight += change;
-        while (node is ElementInner inner)
+        if (node.Parent is not { } parent)
         {
-            node = inner.ChildAt(inner.ChildFor(suffix));
-            node.Weight += change;
+            _root = new ElementInner(node);
+        }
+        else if (parent.IsFull)
+        {
+            MakeRoomBeside(parent);
+            ElementInner right = parent.Split();
+            PutBehind(parent, right, right.SuffixAt(0));
         }
     }
 
-    private ElementLeaf LeafFor(ReadOnlySpan<byte> suffix)
+    private static void PutBehind(ElementNode left, ElementNode right, ReadOnlySpan<byte> bound) =>
+        left.Parent!.Insert(left.Parent.IndexOf(left) + 1, right, bound.ToArray());
+
+    /// <summary>Takes nodes out that are empty, and joins those of which little is left, from one upwards.</summary>
+    private void Tidy(ElementNode node)
     {
-        ElementNode node = _root!;
-        while (node is ElementInner inner)
+        for (; node is { Count: <= JoinedAtMost, Parent: { } parent }; node = parent)
         {
-            node = inner.ChildAt(inner.ChildFor(suffix));
+            if (node.Count == 0)
+            {
+                parent.RemoveAt(parent.IndexOf(node));
+                (node as ElementLeaf)?.Unlink();
+            }
+            else if (!parent.TryJoin(parent.IndexOf(node)))
+            {
+                break;
+            }
         }
 
-        return (ElementLeaf)node;
+        while (_root is ElementInner { Count: 1 } inner)
+        {
+            _root = inner.ChildAt(0);
+            _root.Parent = null;
+        }
     }
 }

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -31,12 +33,6 @@ internal static class PackedElements
     private const int HeaderBytes = StampBytes + sizeof(uint);
     private const int VarintBytesMax = 10;
 
-    /// <summary>About what an element takes besides its suffix and its payload.</summary>
-    private const int FrameBytes = 10;
-
-    /// <summary>The most that can be.</summary>
-    private const int FrameBytesMax = 1 + (5 * VarintBytesMax) + sizeof(uint);
-
     private const int MarkBits = 0x0F;
     private const int FormBits = 0x30;
     private const int ForeignBit = 0x40;
@@ -57,24 +53,6 @@ internal static class PackedElements
         state.Cell is null && !state.IsEmpty && state.Deadline == Cell.NoDeadline &&
         (IsDerived(state) || state.Stamp != Stamp.Zero) &&
         suffix.Length + Math.Max(0, state.Length) <= BytesMax / 2;
-
-    /// <summary>Whether all elements of a leaf are, and would fill half a block at most.</summary>
-    public static bool CanHold(ElementLeaf leaf)
-    {
-        int bytes = HeaderBytes;
-        for (int i = 0; i < leaf.Count && bytes <= BytesMax / 2; i++)
-        {
-            ref ElementItem item = ref leaf.ItemAt(i);
-            if (!CanHold(item.Suffix, item.State))
-            {
-                return false;
-            }
-
-            bytes += FrameBytes + item.Suffix.Length + Math.Max(0, item.State.Length);
-        }
-
-        return bytes <= BytesMax / 2;
-    }
 
     /// <summary>Where the first element is, or the end.</summary>
     public static int First => HeaderBytes;
@@ -327,59 +305,96 @@ internal static class PackedElements
         return left;
     }
 
-    private static byte[] Splice(
-        ReadOnlySpan<byte> block, int from, int to, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
+    /// <summary>What an element would take in a block.</summary>
+    public static int SizeOf(ReadOnlySpan<byte> block, ReadOnlySpan<byte> suffix, in RecordState state)
     {
-        var based = new Dot(
-            new Stamp(BinaryPrimitives.ReadUInt64LittleEndian(block)),
-            new Origin(BinaryPrimitives.ReadUInt32LittleEndian(block[StampBytes..])));
-        based = based.Stamp == Stamp.Zero ? state.Dot : based;
+        int content = SizeOfContent(BaseFor(block, state), state);
+        return 1 + SizeOfVarint((ulong)suffix.Length) + SizeOfVarint((ulong)content) + suffix.Length + content;
+    }
+
+    /// <summary>Writes an element to where a block has room for it.</summary>
+    public static void Put(Span<byte> block, int at, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
+    {
+        Dot based = BaseFor(block, state);
+        BinaryPrimitives.WriteUInt64LittleEndian(block, based.Stamp.Value);
+        BinaryPrimitives.WriteUInt32LittleEndian(block[StampBytes..], based.Origin.Value);
         Form form = state.IsCounter ? Form.Counter : IsDerived(state) ? Form.Derived : Form.Value;
         bool isForeign = form != Form.Derived && state.Origin != based.Origin;
-
-        Span<byte> facts = stackalloc byte[FrameBytesMax];
-        int factsLength = 0;
-        if (form != Form.Derived)
+        block[at++] = (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0));
+        WriteVarint(block, ref at, (ulong)suffix.Length);
+        WriteVarint(block, ref at, (ulong)SizeOfContent(based, state));
+        suffix.CopyTo(block[at..]);
+        at += suffix.Length;
+        if (form == Form.Derived)
         {
-            WriteSigned(facts, ref factsLength, (long)(state.Stamp.Value - based.Stamp.Value));
-            if (isForeign)
-            {
-                BinaryPrimitives.WriteUInt32LittleEndian(facts[factsLength..], state.Origin.Value);
-                factsLength += sizeof(uint);
-            }
+            return;
+        }
+
+        WriteSigned(block, ref at, (long)(state.Stamp.Value - based.Stamp.Value));
+        if (isForeign)
+        {
+            BinaryPrimitives.WriteUInt32LittleEndian(block[at..], state.Origin.Value);
+            at += sizeof(uint);
         }
 
         if (form == Form.Counter)
         {
-            WriteSigned(facts, ref factsLength, (long)(state.DeadlineStamp.Value - based.Stamp.Value));
-            WriteSigned(facts, ref factsLength, state.Total);
+            WriteSigned(block, ref at, (long)(state.DeadlineStamp.Value - based.Stamp.Value));
+            WriteSigned(block, ref at, state.Total);
         }
 
-        ReadOnlySpan<byte> payload = state.Visible;
-        Span<byte> head = stackalloc byte[1 + (2 * VarintBytesMax)];
-        head[0] = (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0));
-        int headLength = 1;
-        WriteVarint(head, ref headLength, (ulong)suffix.Length);
-        WriteVarint(head, ref headLength, (ulong)(factsLength + payload.Length));
+        state.Visible.CopyTo(block[at..]);
+    }
 
-        int added = headLength + suffix.Length + factsLength + payload.Length;
-        byte[] changed = GC.AllocateUninitializedArray<byte>(block.Length - (to - from) + added);
-        Span<byte> rest = changed;
-        block[..from].CopyTo(rest);
-        BinaryPrimitives.WriteUInt64LittleEndian(rest, based.Stamp.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(rest[StampBytes..], based.Origin.Value);
-        rest = rest[from..];
-        Append(ref rest, head[..headLength]);
-        Append(ref rest, suffix);
-        Append(ref rest, facts[..factsLength]);
-        Append(ref rest, payload);
-        block[to..].CopyTo(rest);
+    private static byte[] Splice(
+        ReadOnlySpan<byte> block, int from, int to, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
+    {
+        int size = SizeOf(block, suffix, state);
+        byte[] changed = GC.AllocateUninitializedArray<byte>(block.Length - (to - from) + size);
+        block[..from].CopyTo(changed);
+        Put(changed, from, suffix, state, marks);
+        block[to..].CopyTo(changed.AsSpan(from + size));
         return changed;
     }
 
+    /// <summary>The dot of a block once it holds a record.</summary>
+    private static Dot BaseFor(ReadOnlySpan<byte> block, in RecordState state) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(block) is not 0 and ulong stamp
+            ? new Dot(new Stamp(stamp), new Origin(BinaryPrimitives.ReadUInt32LittleEndian(block[StampBytes..])))
+            : state.Dot;
+
+    private static int SizeOfContent(Dot based, in RecordState state)
+    {
+        if (IsDerived(state))
+        {
+            return 0;
+        }
+
+        int dot = SizeOfSigned((long)(state.Stamp.Value - based.Stamp.Value)) +
+            (state.Origin == based.Origin ? 0 : sizeof(uint));
+        return state.IsCounter
+            ? dot + SizeOfSigned((long)(state.DeadlineStamp.Value - based.Stamp.Value)) + SizeOfSigned(state.Total)
+            : dot + state.Length;
+    }
+
+    private static int SizeOfSigned(long value) => SizeOfVarint(ZigZag(value));
+
+    private static int SizeOfVarint(ulong value) => (BitOperations.Log2(value) / 7) + 1;
+
+    private static ulong ZigZag(long value) => (ulong)((value << 1) ^ (value >> 63));
+
     private static bool IsDerived(in RecordState state) => state is { Length: 0 } && state.Dot == default;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Frame Read(ReadOnlySpan<byte> block, int at)
+    {
+        (int suffix, int content) = (block[at + 1], block[at + 2]);
+        return (suffix | content) <= 0x7F
+            ? new Frame(at + 3, at + 3 + suffix, at + 3 + suffix + content)
+            : ReadLong(block, at);
+    }
+
+    private static Frame ReadLong(ReadOnlySpan<byte> block, int at)
     {
         int suffix = at + 1;
         int suffixLength = (int)ReadVarint(block, ref suffix);
@@ -426,8 +441,7 @@ internal static class PackedElements
         to = to[bytes.Length..];
     }
 
-    private static void WriteSigned(Span<byte> to, ref int at, long value) =>
-        WriteVarint(to, ref at, (ulong)((value << 1) ^ (value >> 63)));
+    private static void WriteSigned(Span<byte> to, ref int at, long value) => WriteVarint(to, ref at, ZigZag(value));
 
     private static long ReadSigned(ReadOnlySpan<byte> from, ref int at)
     {

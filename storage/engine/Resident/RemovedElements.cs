@@ -1,38 +1,56 @@
+using Marekvs.Abstractions.Crdt;
+
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// What a resident collection no longer had at some moment since the store was last told, by kind. An element that came
-/// back stays here: the store is told of removals first.
+/// What a resident collection no longer had at some moment since the store was last told. An element that came back
+/// stays here: the store is told of removals first.
 /// </summary>
+/// <remarks>The suffixes lie one behind the other, each after its length: as objects, all that a queue hands out between
+/// two checkpoints would grow old in the heap.</remarks>
 internal sealed class RemovedElements
 {
-    private (byte Tag, List<byte[]> Suffixes)[] _kinds = [];
+    /// <summary>A part of so many bytes is followed by a new one.</summary>
+    private const int PartBytes = 32 * 1024;
+
+    private readonly List<RecordWriter> _parts = [new(64)];
+    private byte[] _tags = [];
 
     public int Count { get; private set; }
 
-    /// <summary>The suffixes of each kind.</summary>
-    public IReadOnlyList<(byte Tag, List<byte[]> Suffixes)> Kinds => _kinds;
+    /// <summary>The tags of their kinds.</summary>
+    public ReadOnlySpan<byte> Tags => _tags;
 
-    public IEnumerable<byte[]> All => _kinds.SelectMany(static kind => kind.Suffixes);
-
-    public void Add(byte[] suffix)
+    /// <summary>The suffixes, oldest first.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> All
     {
-        Of(suffix[0]).Add(suffix);
-        Count++;
-    }
-
-    private List<byte[]> Of(byte tag)
-    {
-        foreach ((byte known, List<byte[]> suffixes) in _kinds)
+        get
         {
-            if (known == tag)
+            foreach (RecordWriter part in _parts)
             {
-                return suffixes;
+                for (int at = 0, length; at < part.Length; at += length)
+                {
+                    length = (int)PackedElements.ReadVarint(part.Written, ref at);
+                    yield return part.WrittenMemory.Slice(at, length);
+                }
             }
         }
+    }
 
-        List<byte[]> added = [];
-        _kinds = [.. _kinds, (tag, added)];
-        return added;
+    public void Add(ReadOnlySpan<byte> suffix)
+    {
+        if (!Tags.Contains(suffix[0]))
+        {
+            _tags = [.. _tags, suffix[0]];
+        }
+
+        if (_parts[^1].Length + suffix.Length + sizeof(int) > PartBytes)
+        {
+            _parts.Add(new RecordWriter(PartBytes));
+        }
+
+        _parts[^1].WriteLength(suffix.Length);
+        _parts[^1].WriteBytes(suffix);
+        Count++;
     }
 }
