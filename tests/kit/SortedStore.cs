@@ -67,6 +67,9 @@ public sealed class SortedStore : IStore
     /// <summary>What reading throws.</summary>
     public Exception? ReadFailure { get; set; }
 
+    /// <summary>Called when a scan has its snapshot.</summary>
+    public Action? AfterScanOpened { get; set; }
+
     /// <summary>Whether a commit has begun and waits.</summary>
     public bool IsHoldingCommit { get; private set; }
 
@@ -116,6 +119,7 @@ public sealed class SortedStore : IStore
         ImmutableSortedSet<Row> rows = Volatile.Read(ref _rows);
         int first = IndexIn(rows, from);
         int end = to.IsEmpty ? rows.Count : Math.Max(first, IndexIn(rows, to));
+        AfterScanOpened?.Invoke();
         return new RowScan(this, rows, first, end, reverse);
     }
 

@@ -1320,10 +1320,10 @@ internal sealed class EngineCall : KeyspaceCall
             }
 
             Shard shard = _data.ShardOf(partition);
-            IEnumerable<byte[]> stored = shard.HasKeysAsleep && !HasFlushedInPlace
+            IEnumerable<byte[]> names = shard.HasKeysAsleep && !HasFlushedInPlace
                 ? _reader.KeysOf(partition).Select(key => key.Name)
-                : [];
-            foreach (byte[] name in shard.Table.OfPartition(partition).Select(entry => entry.Name).Concat(stored).ToArray())
+                : shard.Table.OfPartition(partition).Select(entry => entry.Name);
+            foreach (byte[] name in names.ToArray())
             {
                 if (Find(OpenStored(name)) is { HasContent: true } entry)
                 {

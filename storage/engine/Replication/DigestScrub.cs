@@ -140,7 +140,7 @@ internal sealed class DigestScrub(
 
             long epoch = Volatile.Read(ref shard.StoreVersion);
             Array.Clear(sums);
-            List<ColdKey> keys = KeysOf(partition);
+            List<ColdKey> keys = reader.KeysOf(partition);
             yield return keys.Count;
             foreach (ColdKey key in keys)
             {
@@ -155,21 +155,6 @@ internal sealed class DigestScrub(
                 yield break;
             }
         }
-    }
-
-    private List<ColdKey> KeysOf(ushort partition)
-    {
-        List<ColdKey> keys = reader.KeysOf(partition);
-        var stored = new HashSet<byte[]>(keys.Select(key => key.Name), SuffixComparer.Instance);
-        Shard shard = data.ShardOf(partition);
-        lock (shard.Lock)
-        {
-            keys.AddRange(shard.Table.OfPartition(partition)
-                .Where(entry => !stored.Contains(entry.Name))
-                .Select(entry => new ColdKey(entry.Hash, partition, entry.Name)));
-        }
-
-        return keys;
     }
 
     /// <summary>Checks a key, and adds what it contributes.</summary>

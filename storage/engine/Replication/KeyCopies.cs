@@ -114,16 +114,8 @@ internal sealed class KeyCopies(
         }
     }
 
-    public IReadOnlyList<byte[]> ListCopies(ushort partition)
-    {
-        var names = new HashSet<byte[]>(reader.KeysOf(partition).Select(key => key.Name), SuffixComparer.Instance);
-        lock (data.ShardOf(partition).Lock)
-        {
-            names.UnionWith(data.ShardOf(partition).Table.OfPartition(partition).Select(entry => entry.Name));
-        }
-
-        return [.. names];
-    }
+    public IReadOnlyList<byte[]> ListCopies(ushort partition) =>
+        reader.KeysOf(partition, withBlank: true).ConvertAll(static key => key.Name);
 
     public bool TryDrop(ushort partition, ReadOnlySpan<byte> name)
     {

@@ -53,7 +53,7 @@ internal sealed class PartitionSweeper(
     public void SweepNow(ushort partition, Stamp written)
     {
         _written = written;
-        foreach (ColdKey key in KeysOf(partition))
+        foreach (ColdKey key in reader.KeysOf(partition))
         {
             Sweep(key);
         }
@@ -67,21 +67,8 @@ internal sealed class PartitionSweeper(
         }
 
         (_partition, _written) = (partition, written);
-        _keys = new Queue<ColdKey>(KeysOf(partition));
+        _keys = new Queue<ColdKey>(reader.KeysOf(partition));
         return true;
-    }
-
-    private IEnumerable<ColdKey> KeysOf(ushort partition)
-    {
-        List<ColdKey> stored = reader.KeysOf(partition);
-        Shard shard = data.ShardOf(partition);
-        lock (shard.Lock)
-        {
-            IEnumerable<ColdKey> resident = shard.Table.OfPartition(partition)
-                .Where(entry => !entry.IsBlank)
-                .Select(entry => new ColdKey(entry.Hash, partition, entry.Name));
-            return [.. stored.Concat(resident).DistinctBy(key => Convert.ToHexString(key.Name))];
-        }
     }
 
     private void Sweep(in ColdKey key)

@@ -267,9 +267,30 @@ internal sealed class ColdReader : IDisposable
     /// <exception cref="StorageException">The store failed.</exception>
     public IEnumerable<StoredElement> ReadFrom(KeyEntry entry, byte[] suffix) => _elements.ReadAll(entry, suffix);
 
-    /// <summary>The keys of a partition that have records in the store.</summary>
+    /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="withBlank">Those as well of which memory only knows that they have none.</param>
+    /// <remarks>Memory is asked first: a key leaves it only when the store has it, so one that is on its way is seen.
+    /// </remarks>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> KeysOf(ushort partition)
+    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false)
+    {
+        Shard shard = _data.ShardOf(partition);
+        List<ColdKey> resident;
+        lock (shard.Lock)
+        {
+            resident =
+            [
+                .. shard.Table.OfPartition(partition)
+                    .Where(entry => withBlank || !entry.IsBlank)
+                    .Select(entry => new ColdKey(entry.Hash, partition, entry.Name)),
+            ];
+        }
+
+        return [.. StoredKeysOf(partition).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
+    }
+
+    private List<ColdKey> StoredKeysOf(ushort partition)
     {
         var keys = new List<ColdKey>();
         if (_data.Purge.IsPending)
