@@ -35,6 +35,9 @@ public interface IStore : IDisposable
     /// <summary>Bytes the store takes on disk, about.</summary>
     long SizeBytes { get; }
 
+    /// <summary>How large a batch the store takes in best; it gets smaller ones where memory is short.</summary>
+    long BatchBytes => Limits.BatchBytes;
+
     /// <summary>Reads one value.</summary>
     /// <param name="key">0 B to 16 MiB and more.</param>
     /// <returns>The value, or null.</returns>

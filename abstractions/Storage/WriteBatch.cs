@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 
 namespace Marekvs.Abstractions.Storage;
@@ -55,7 +54,17 @@ public sealed class WriteBatch
 
     private readonly List<Block> _blocks = [new(new byte[FirstBlockBytes])];
 
-    /// <summary>How many rows there are.</summary>
+    // Blocks for the next time, unless the memory is wanted before.
+    private readonly Stack<WeakReference<byte[]>> _spare = new();
+
+    // Where the rows of a sorted batch begin: the block in the upper half, the place there in the lower.
+    private long[]? _order;
+    private int _ordered;
+
+    /// <summary>Whether nothing was added since <see cref="Sort"/>.</summary>
+    public bool IsSorted => _order is not null;
+
+    /// <summary>How many rows were added.</summary>
     public int Count { get; private set; }
 
     /// <summary>Bytes of all keys and values.</summary>
@@ -65,7 +74,7 @@ public sealed class WriteBatch
     public ulong? Watermark { get; set; }
 
     /// <summary>The rows in order.</summary>
-    public RowEnumerator GetEnumerator() => new(_blocks);
+    public RowEnumerator GetEnumerator() => new(this);
 
     /// <summary>Sets a key.</summary>
     /// <param name="key">The key.</param>
@@ -82,6 +91,34 @@ public sealed class WriteBatch
     public void DeleteRange(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
         Add(BatchOperation.DeleteRange, from, to);
 
+    /// <summary>Gives the rows an order with the same effect that stores take in faster: ranges that are not empty first,
+    /// then what is left of the others by key, each key once.</summary>
+    public void Sort()
+    {
+        long[] order = GC.AllocateUninitializedArray<long>(Count);
+        List<long> ranges = [];
+        int count = 0;
+        for (long place = 0; TrySettle(ref place);)
+        {
+            BatchRow row = RowAt(place);
+            if (row.Operation != BatchOperation.DeleteRange)
+            {
+                order[count++] = place;
+            }
+            else if (row.Key.SequenceCompareTo(row.Value) < 0)
+            {
+                ranges.Add(place);
+            }
+
+            place += HeaderBytes + row.Key.Length + row.Value.Length;
+        }
+
+        count = RowOrder.Sort(this, order.AsSpan(0, count), CollectionsMarshal.AsSpan(ranges));
+        Array.Copy(order, 0, order, ranges.Count, count);
+        ranges.CopyTo(order);
+        (_order, _ordered) = (order, ranges.Count + count);
+    }
+
     /// <summary>Empties the batch, and gives back what it needed beyond its first block.</summary>
     public void Clear()
     {
@@ -89,15 +126,37 @@ public sealed class WriteBatch
         {
             if (block.Bytes.Length == BlockBytes)
             {
-                ArrayPool<byte>.Shared.Return(block.Bytes);
+                _spare.Push(new WeakReference<byte[]>(block.Bytes));
             }
         }
 
         _blocks.RemoveRange(1, _blocks.Count - 1);
+        _order = null;
         _blocks[0].Length = 0;
         Count = 0;
         ByteCount = 0;
         Watermark = null;
+    }
+
+    internal BatchRow RowAt(long place)
+    {
+        ReadOnlySpan<byte> row = _blocks[(int)(place >> 32)].Bytes.AsSpan((int)place);
+        int key = MemoryMarshal.Read<int>(row);
+        int value = MemoryMarshal.Read<int>(row[sizeof(int)..]);
+        return new BatchRow((BatchOperation)row[HeaderBytes - 1], row.Slice(HeaderBytes, key), row.Slice(HeaderBytes + key, value));
+    }
+
+    /// <summary>Moves from the end of a block to the next row.</summary>
+    /// <returns>False behind the last.</returns>
+    private bool TrySettle(ref long place)
+    {
+        int block = (int)(place >> 32);
+        while (block < _blocks.Count && (int)place == _blocks[block].Length)
+        {
+            place = (long)++block << 32;
+        }
+
+        return block < _blocks.Count;
     }
 
     private void Add(BatchOperation operation, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -108,6 +167,7 @@ public sealed class WriteBatch
         row[HeaderBytes - 1] = (byte)operation;
         key.CopyTo(row[HeaderBytes..]);
         value.CopyTo(row[(HeaderBytes + key.Length)..]);
+        _order = null;
         Count++;
         ByteCount += key.Length + value.Length;
     }
@@ -117,10 +177,10 @@ public sealed class WriteBatch
         Block block = _blocks[^1];
         if (block.Bytes.Length - block.Length < length)
         {
-            // The pool would keep the block of one large row for a minute, which a small heap cannot spare.
-            block = new Block(length > BlockBytes
-                ? GC.AllocateUninitializedArray<byte>(length)
-                : ArrayPool<byte>.Shared.Rent(BlockBytes));
+            block = new Block(
+                length <= BlockBytes && _spare.TryPop(out WeakReference<byte[]>? spare) && spare.TryGetTarget(out byte[]? bytes)
+                    ? bytes
+                    : GC.AllocateUninitializedArray<byte>(Math.Max(length, BlockBytes)));
             _blocks.Add(block);
         }
 
@@ -132,11 +192,12 @@ public sealed class WriteBatch
     /// <summary>Walks the rows of a batch that does not change meanwhile.</summary>
     public ref struct RowEnumerator
     {
-        private readonly List<Block> _blocks;
-        private ReadOnlySpan<byte> _rest;
-        private int _next;
+        private readonly WriteBatch _batch;
 
-        internal RowEnumerator(List<Block> blocks) => _blocks = blocks;
+        // A place, or where the batch is sorted the number of a row.
+        private long _next;
+
+        internal RowEnumerator(WriteBatch batch) => _batch = batch;
 
         /// <summary>The row that was reached.</summary>
         public BatchRow Current { get; private set; }
@@ -145,27 +206,19 @@ public sealed class WriteBatch
         /// <returns>False behind the last.</returns>
         public bool MoveNext()
         {
-            while (_rest.IsEmpty)
+            long[]? order = _batch._order;
+            if (order is null ? !_batch.TrySettle(ref _next) : _next == _batch._ordered)
             {
-                if (_next == _blocks.Count)
-                {
-                    return false;
-                }
-
-                Block block = _blocks[_next++];
-                _rest = block.Bytes.AsSpan(0, block.Length);
+                return false;
             }
 
-            int key = MemoryMarshal.Read<int>(_rest);
-            int value = MemoryMarshal.Read<int>(_rest[sizeof(int)..]);
-            var operation = (BatchOperation)_rest[HeaderBytes - 1];
-            Current = new BatchRow(operation, _rest.Slice(HeaderBytes, key), _rest.Slice(HeaderBytes + key, value));
-            _rest = _rest[(HeaderBytes + key + value)..];
+            Current = _batch.RowAt(order?[_next] ?? _next);
+            _next += order is null ? HeaderBytes + Current.Key.Length + Current.Value.Length : 1;
             return true;
         }
     }
 
-    internal sealed class Block(byte[] bytes)
+    private sealed class Block(byte[] bytes)
     {
         public byte[] Bytes => bytes;
 

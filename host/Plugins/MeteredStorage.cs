@@ -22,6 +22,8 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
 
     public long SizeBytes => inner.SizeBytes;
 
+    public long BatchBytes => inner.BatchBytes;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         long started = meters.Start();

@@ -17,7 +17,8 @@ internal static class RocksDbSettings
 
     /// <summary>New files that are merged as one. Together they are as large as the level they are merged into, so that each
     /// of its bytes is written again for one that is new.</summary>
-    private const int NewFilesMerged = 8;
+    public const int NewFilesMerged = 8;
+
     private const ulong BlockBytes = 16 * 1024;
     private const ulong MetadataBlockBytes = 4096;
     private const ulong SyncEveryBytes = 1024 * 1024;

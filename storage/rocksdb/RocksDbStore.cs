@@ -11,7 +11,8 @@ namespace Marekvs.Storage.RocksDb;
 /// <summary>
 /// One column family without a write-ahead log: a batch lies in memory until a flush writes it to a file. Flushes
 /// happen in commit order and a batch never spans two of them, so what a crash leaves is always a whole prefix of the
-/// batches; the watermark is a row of each batch, so it always fits what is there.
+/// batches; the watermark is a row of each batch, so it always fits what is there. A large batch
+/// becomes a file at once, after all before it have.
 /// </summary>
 internal sealed class RocksDbStore : IStore
 {
@@ -26,8 +27,9 @@ internal sealed class RocksDbStore : IStore
     private readonly RocksDbSharp.RocksDb _db;
     private readonly string _path;
     private readonly ILogger _logger;
-    private readonly List<(byte[] From, byte[] To)> _deleted = [];
     private readonly SpaceReclaimer _reclaimer;
+    private readonly SortedFiles _files;
+    private readonly long _bufferBytes;
     private readonly WriteOptions _withoutLog = new WriteOptions().DisableWal(1);
     private readonly FlushOptions _waiting = new FlushOptions().SetWaitForFlush(true);
     private readonly ReadOptions _persisted = new ReadOptions().SetReadTier(PersistedTier);
@@ -41,18 +43,21 @@ internal sealed class RocksDbStore : IStore
     {
         _path = context.Path;
         _logger = context.Logger;
+        _bufferBytes = context.Settings.Bytes("writeBuffer");
 
         // Else both wait while much is on its way to files, and on a full disk that is until somebody makes room.
         Native.Instance.rocksdb_flushoptions_set_allow_write_stall(_waiting.Handle, 1);
         Native.Instance.rocksdb_writeoptions_set_no_slowdown(_withoutLog.Handle, 1);
         try
         {
-            _db = RocksDbSharp.RocksDb.Open(RocksDbSettings.Build(context.Settings), context.Path);
+            DbOptions options = RocksDbSettings.Build(context.Settings);
+            _db = RocksDbSharp.RocksDb.Open(options, context.Path);
             try
             {
                 _errorsBefore = BackgroundErrors();
                 _watermark = ReadWatermark(options: null);
                 _durable = _watermark;
+                _files = new SortedFiles(_db, options, _path);
                 _reclaimer = new SpaceReclaimer(_db);
             }
             catch
@@ -108,6 +113,8 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
+    public long BatchBytes => 2 * _bufferBytes;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -134,29 +141,14 @@ internal sealed class RocksDbStore : IStore
         ArgumentNullException.ThrowIfNull(batch);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
 
-        using NativeBatch native = WithRoomFor(batch);
-        _deleted.Clear();
-        Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
-        foreach (BatchRow row in batch)
+        // Smaller files would be merged with the large ones more often than those of full buffers are.
+        if (!batch.IsSorted || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
         {
-            Append(native, row, buffer);
-        }
-
-        if (batch.Watermark is { } watermark)
-        {
-            Span<byte> encoded = stackalloc byte[sizeof(ulong)];
-            BinaryPrimitives.WriteUInt64LittleEndian(encoded, watermark);
-            native.Put(RowKey.Watermark, encoded);
-        }
-
-        SpinWait wait = default;
-        while (!TryWrite(native))
-        {
-            wait.SpinOnce();
+            WriteToBuffer(batch);
         }
 
         Volatile.Write(ref _watermark, batch.Watermark ?? _watermark);
-        _reclaimer.Add(_deleted);
+        _reclaimer.Add(RangesOf(batch));
     }
 
     public void Flush()
@@ -201,6 +193,66 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
+    private static List<(byte[] From, byte[] To)> RangesOf(Batch batch)
+    {
+        List<(byte[] From, byte[] To)> ranges = [];
+        foreach (BatchRow row in batch)
+        {
+            if (row.Operation == BatchOperation.DeleteRange && row.Key.SequenceCompareTo(row.Value) < 0)
+            {
+                ranges.Add((RowKey.ToArray(row.Key), RowKey.ToArray(row.Value)));
+            }
+            else if (batch.IsSorted)
+            {
+                break;
+            }
+        }
+
+        return ranges;
+    }
+
+    private bool TryWriteFile(Batch batch)
+    {
+        Flush();
+        if (!_files.TryWrite(batch))
+        {
+            return false;
+        }
+
+        try
+        {
+            _files.TakeIn();
+            return true;
+        }
+        catch (RocksDbSharpException e)
+        {
+            throw RocksDbFailure.AtWriting("cannot be written", _path, e);
+        }
+    }
+
+    private void WriteToBuffer(Batch batch)
+    {
+        using NativeBatch native = WithRoomFor(batch);
+        Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
+        foreach (BatchRow row in batch)
+        {
+            Append(native, row, buffer);
+        }
+
+        if (batch.Watermark is { } watermark)
+        {
+            Span<byte> encoded = stackalloc byte[sizeof(ulong)];
+            BinaryPrimitives.WriteUInt64LittleEndian(encoded, watermark);
+            native.Put(RowKey.Watermark, encoded);
+        }
+
+        SpinWait wait = default;
+        while (!TryWrite(native))
+        {
+            wait.SpinOnce();
+        }
+    }
+
     /// <summary>A native batch with room for all rows, as one that grows is copied each time. None is kept: it would never
     /// give back what the largest took.</summary>
     private static NativeBatch WithRoomFor(Batch batch)
@@ -231,7 +283,7 @@ internal sealed class RocksDbStore : IStore
     /// <summary>How often rows could not be brought to files.</summary>
     private string BackgroundErrors() => _db.GetProperty("rocksdb.background-errors");
 
-    private void Append(NativeBatch native, in BatchRow row, Span<byte> buffer)
+    private static void Append(NativeBatch native, in BatchRow row, Span<byte> buffer)
     {
         if (row.Operation == BatchOperation.DeleteRange)
         {
@@ -240,7 +292,6 @@ internal sealed class RocksDbStore : IStore
                 byte[] from = RowKey.ToArray(row.Key);
                 byte[] to = RowKey.ToArray(row.Value);
                 native.DeleteRange(from, (ulong)from.Length, to, (ulong)to.Length);
-                _deleted.Add((from, to));
             }
 
             return;

@@ -15,7 +15,36 @@ public sealed class RocksDbWriteTests : StorageWriteContract<RocksDbProvider>;
 public sealed class RocksDbThreadTests : StorageThreadContract<RocksDbProvider>;
 
 [TestClass]
-public sealed class RocksDbModelTests : StorageModelContract<RocksDbProvider>;
+public sealed class RocksDbModelTests : StorageModelContract<RocksDbProvider>
+{
+    [TestMethod]
+    public void Commit_OfLargeSortedBatches_IsDurableAtOnceWithAllBefore()
+    {
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path, ("writeBuffer", "1mb"));
+        var random = new Random(1);
+        byte[] prefix = Bytes(random, 1100);
+        var model = new SortedDictionary<byte[], byte[]>(ByteOrder.Instance);
+        for (ulong watermark = 1; watermark <= 3; watermark++)
+        {
+            Commit(store, batch => FillRandom(batch, model, random, prefix));
+            Commit(store, batch =>
+            {
+                while (batch.ByteCount < store.BatchBytes / 4)
+                {
+                    FillRandom(batch, model, random, prefix);
+                }
+
+                batch.Watermark = watermark;
+                batch.Sort();
+            });
+            Assert.AreEqual(watermark, store.DurableWatermark);
+            using TemporaryDirectory copy = folder.Copy();
+            using IStore crashed = Open(copy.Path);
+            Assert.AreEqual(Describe([.. model.Select(row => (row.Key, row.Value))]), Describe(Rows(crashed)));
+        }
+    }
+}
 
 [TestClass]
 public sealed class RocksDbOpenTests : StorageOpenContract<RocksDbProvider>

@@ -28,6 +28,10 @@ public abstract class StorageModelContract<TProvider> : StorageContract<TProvide
                 FillRandom(batch, model, random, prefix);
                 watermark = random.Next(3) == 0 ? watermark : watermark + (ulong)random.Next(9);
                 batch.Watermark = watermark;
+                if (i % 2 == 0)
+                {
+                    batch.Sort();
+                }
             });
             Assert.AreEqual(watermark, Store.Watermark);
             switch (random.Next(8))
@@ -76,7 +80,7 @@ public abstract class StorageModelContract<TProvider> : StorageContract<TProvide
         Assert.AreEqual(Describe(Inside(model, [], [], reverse: false)), Describe(Rows(Reopen())));
     }
 
-    private static void FillRandom(
+    protected static void FillRandom(
         WriteBatch batch, SortedDictionary<byte[], byte[]> model, Random random, byte[] prefix)
     {
         for (int rows = random.Next(30); rows > 0; rows--)
@@ -135,7 +139,7 @@ public abstract class StorageModelContract<TProvider> : StorageContract<TProvide
         return [.. reverse ? rows.Reverse() : rows];
     }
 
-    private static string Describe(List<(byte[] Key, byte[] Value)> rows) => string.Join(
+    protected static string Describe(List<(byte[] Key, byte[] Value)> rows) => string.Join(
         '\n',
         rows.Select(row => $"{Convert.ToHexString(row.Key)}={row.Value.Length}:{Sample(row.Value)}"));
 
