@@ -84,6 +84,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             Room = options.Room,
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
+        Array.ForEach(_data.Shards, shard => shard.Staging.IsEager = options.StagesEagerly);
         var counts = new CallCounts();
         _reader = new ColdReader(_data, store, counts, options.ReaderThreads, options.RunsInline, logger);
 

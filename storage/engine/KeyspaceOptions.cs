@@ -94,6 +94,9 @@ public sealed class KeyspaceOptions
     /// </summary>
     internal bool RunsInline { get; init; }
 
+    /// <summary>Whether every key is staged that can be, so that tests with few keys meet such.</summary>
+    internal bool StagesEagerly { get; init; }
+
     /// <summary>Syncs a file of the journal; the system's way when not given.</summary>
     internal FileSync? SyncFile { get; init; }
 

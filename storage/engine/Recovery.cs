@@ -113,6 +113,7 @@ internal sealed class Recovery(
         Shard shard = data.ShardOf(record.Partition);
         lock (shard.Lock)
         {
+            data.Resident.Stage(1UL << shard.Index, dot.Stamp.UnixMilliseconds);
             _joins.Join(Find(shard, record), record, dot.Stamp, isReplay: isOwn);
             changes.Conclude(_joins.Effects, ChangeCause.Replay);
         }

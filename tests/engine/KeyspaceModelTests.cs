@@ -23,13 +23,17 @@ public sealed class KeyspaceModelTests
     [DataRow(4, 24 * 1024, 4)]
     [DataRow(5, 4 * 1024, 4096)]
     [DataRow(6, 4 * 1024, 2)]
-    public async Task Keyspace_RandomHistory_AnswersLikeADictionary(int seed, int memoryMax, int residentElementsMax)
+    [DataRow(7, 1 << 30, 4096, true)]
+    [DataRow(8, 4 * 1024, 2, true)]
+    public async Task Keyspace_RandomHistory_AnswersLikeADictionary(
+        int seed, int memoryMax, int residentElementsMax, bool stagesEagerly = false)
     {
         var settings = new RunnerSettings(
             Shards: 1 + (seed % 3),
             memoryMax,
             SegmentBytes: 64 * 1024,
-            ResidentElementsMax: residentElementsMax);
+            ResidentElementsMax: residentElementsMax,
+            StagesEagerly: stagesEagerly);
         await using var runner = new KeyspaceRunner(
             settings,
             new SortedStore(),

@@ -164,6 +164,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             ResidentElementsMax = _settings.ResidentElementsMax,
             CheckpointInterval = TimeSpan.FromSeconds(1),
             BackgroundWork = _settings.HasTimers,
+            StagesEagerly = _settings.StagesEagerly,
             EventSink = Record,
             Cluster = Cluster,
         };
@@ -212,6 +213,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
 /// <param name="RetainBytes">Journal kept for peers.</param>
 /// <param name="ScrubRecordsPerSecond">Records whose digests are checked in a second.</param>
 /// <param name="HasTimers">Whether background work goes by the clock, not by <see cref="Keyspace.TickAsync"/>.</param>
+/// <param name="StagesEagerly">Whether each write stages the small keys of those before it.</param>
 public sealed record RunnerSettings(
     int Shards = 2,
     long MemoryMax = 1L << 30,
@@ -221,4 +223,5 @@ public sealed record RunnerSettings(
     ushort Node = 1,
     long RetainBytes = 1L << 30,
     int ScrubRecordsPerSecond = 0,
-    bool HasTimers = false);
+    bool HasTimers = false,
+    bool StagesEagerly = false);

@@ -115,6 +115,7 @@ internal sealed class SimulatedNode : IDisposable
             ReaderThreads = 1,
             BackgroundWork = false,
             RunsInline = true,
+            StagesEagerly = Number % 2 == 0,
             Cluster = cluster,
         };
         _keyspace = Keyspace.Open(

@@ -35,6 +35,10 @@ internal sealed class CheckpointRounds(
     /// <summary>The same while nothing is written.</summary>
     private const int NewKeysMaxWhenQuiet = 1_000;
 
+    /// <summary>The same for the rows of staged keys. Each round writes the digests of its partitions, 8 MB for all.
+    /// </summary>
+    private const long StagedBytesMax = 32L * 1024 * 1024;
+
     /// <summary>The store is made durable while nothing is written once the journal is so far ahead of it: it lets go
     /// of what it holds in memory, and the next start has little to replay.</summary>
     private const long AheadMaxWhenQuiet = 16L * 1024 * 1024;
@@ -104,8 +108,8 @@ internal sealed class CheckpointRounds(
         bool isQuiet = journal.End == _end;
         (_end, _endAt) = isQuiet ? (_end, _endAt) : (journal.End, time.GetTimestamp());
         long newKeys = data.Keys - Volatile.Read(ref _keys);
-        bool isTime = elapsed >= pace.Interval ||
-            (elapsed >= GrowthInterval && newKeys > (isQuiet ? NewKeysMaxWhenQuiet : NewKeysMax));
+        bool areMany = isQuiet ? newKeys > NewKeysMaxWhenQuiet : newKeys - data.StagedKeys > NewKeysMax;
+        bool isTime = elapsed >= pace.Interval || (elapsed >= GrowthInterval && areMany) || data.StagedBytes >= StagedBytesMax;
         bool isTight = journal.IsTight && journal.End != _flushedTo;
         bool isRequested = data.Checkpoints.Take() || (isTight && !_wasTight);
         _wasTight = isTight;

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
@@ -17,10 +16,14 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// </summary>
 internal sealed class Checkpointer
 {
+    /// <summary>A batch takes at most one in so many bytes of the bound of memory, unless that is very little.</summary>
+    private const int BatchShare = 32;
+
     private readonly KeyspaceData _data;
     private readonly JournalLog _journal;
     private readonly IStore _store;
     private readonly WriteBatch _batch = new();
+    private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
     private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
@@ -31,8 +34,12 @@ internal sealed class Checkpointer
     public Checkpointer(KeyspaceData data, JournalLog journal, IStore store)
     {
         (_data, _journal, _store) = (data, journal, store);
-        _collections = new CollectionWriter(_batch);
+        _rows = new KeyRows(data.Types, _batch);
+        _collections = new CollectionWriter(_rows);
     }
+
+    private bool IsBatchFull =>
+        _batch.ByteCount >= Math.Max(Limits.BatchBytes, Math.Min(_store.BatchBytes, _data.Memory.BytesMax / BatchShare));
 
     /// <summary>One round. Only one runs at a time.</summary>
     /// <param name="state">What the node says of itself, taken before <paramref name="watermark"/>.</param>
@@ -56,7 +63,7 @@ internal sealed class Checkpointer
                         break;
                     }
 
-                    if (_batch.ByteCount >= Limits.BatchBytes)
+                    if (IsBatchFull)
                     {
                         Commit();
                     }
@@ -87,6 +94,7 @@ internal sealed class Checkpointer
     {
         lock (shard.Lock)
         {
+            shard.Staging.Clear();
             return shard.DirtyPartitions.Count;
         }
     }
@@ -99,6 +107,9 @@ internal sealed class Checkpointer
         {
             if (shard.DirtyPartitions.TryPeek(out ushort partition))
             {
+                // Staged rows are older than what is written of their keys from here on.
+                _data.Purge.Begin(_batch);
+                shard.Staged.Take(partition, _batch);
                 FindLarge(_data.Partitions.DirtyKeys[partition]);
             }
         }
@@ -142,6 +153,7 @@ internal sealed class Checkpointer
             }
 
             _data.Purge.Begin(_batch);
+            shard.Staged.Take(partition, _batch);
             PartitionTable partitions = _data.Partitions;
             partitions.IsQueued[partition] = false;
             KeyEntry? entry = partitions.DirtyKeys[partition];
@@ -185,7 +197,7 @@ internal sealed class Checkpointer
                 _batch.Delete(_key.Written);
             }
 
-            if (_batch.ByteCount >= Limits.BatchBytes)
+            if (IsBatchFull)
             {
                 Commit();
             }
@@ -208,72 +220,27 @@ internal sealed class Checkpointer
         }
 
         // After the elements: with them the store may have been told to remove all that is under the name.
-        if (_data.Types.Single is { } type && (taken.IsValueStored || entry.IsValueStored))
-        {
-            StorageKeys.WriteRecord(_key, entry.Partition, entry.Name, type.Kind.Tag, default);
-            PutOrDelete(entry.Value);
-        }
-
-        TakeKeyRow(entry, taken);
+        _rows.WriteKey(entry);
         _taken.Add(taken);
-    }
-
-    private void TakeKeyRow(KeyEntry entry, in Taken taken)
-    {
-        bool isPlainValue = taken.IsValueStored && entry.Elements is null;
-        if (isPlainValue && entry.IsStored && entry.IsValueStored && entry.StoredAttention == taken.Attention)
-        {
-            return;
-        }
-
-        if (entry.StoredAttention != Cell.NoDeadline && entry.StoredAttention != taken.Attention)
-        {
-            StorageKeys.WriteDeadline(_key, entry.StoredAttention, entry.Partition, entry.Name);
-            _batch.Delete(_key.Written);
-        }
-
-        if (taken.Attention != Cell.NoDeadline && entry.StoredAttention != taken.Attention)
-        {
-            StorageKeys.WriteDeadline(_key, taken.Attention, entry.Partition, entry.Name);
-            _batch.Put(_key.Written, default);
-        }
-
-        StorageKeys.WriteKey(_key, entry.Hash, entry.Name);
-        if (!taken.IsStored)
-        {
-            _batch.Delete(_key.Written);
-            return;
-        }
-
-        _value.Clear();
-        BinaryPrimitives.WriteUInt16BigEndian(_value.Reserve(2), entry.Partition);
-        _value.WriteByte(_data.Types.TypeOf(entry)!.Order);
-        _value.WriteInt64(entry.Deadline);
-        CollectionRow.Write(_value, entry.Elements);
-        _batch.Put(_key.Written, _value.Written);
-    }
-
-    private void PutOrDelete(in RecordState state)
-    {
-        if (state.IsEmpty)
-        {
-            _batch.Delete(_key.Written);
-            return;
-        }
-
-        _value.Clear();
-        state.Write(_value);
-        _batch.Put(_key.Written, _value.Written);
     }
 
     private void Commit()
     {
+        _batch.Sort();
         _journal.Sync();
         _store.Commit(_batch);
         _batch.Clear();
 
         // Before anything written since may leave memory: the store counts again.
         _data.Purge.Done();
+        foreach (Shard shard in _data.Shards)
+        {
+            lock (shard.Lock)
+            {
+                shard.ConfirmStaged();
+            }
+        }
+
         foreach (Taken taken in _taken)
         {
             lock (taken.Shard.Lock)
@@ -335,6 +302,14 @@ internal sealed class Checkpointer
                 {
                     taken.Shard.MarkDirty(taken.Entry);
                 }
+            }
+        }
+
+        foreach (Shard shard in _data.Shards)
+        {
+            lock (shard.Lock)
+            {
+                shard.Staged.GiveBack(shard.QueuePartition);
             }
         }
 

@@ -1,5 +1,3 @@
-using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Checkpoints;
@@ -11,7 +9,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// else out of the shard for a second. What changes meanwhile is written again, later in the same batch.
 /// </para>
 /// </summary>
-internal sealed class CollectionWriter(WriteBatch batch)
+internal sealed class CollectionWriter(KeyRows rows)
 {
     /// <summary>Leaves that are written as one.</summary>
     private const int LeavesAtOnce = 32;
@@ -19,8 +17,6 @@ internal sealed class CollectionWriter(WriteBatch batch)
     /// <summary>Removed elements from which on a collection counts as large.</summary>
     private const int RemovedAtOnce = LeavesAtOnce * ElementNode.Fanout;
 
-    private readonly RecordWriter _key = new();
-    private readonly RecordWriter _value = new();
     private readonly List<Taken> _taken = [];
 
     /// <summary>Whether it is worth writing a part of it ahead.</summary>
@@ -42,15 +38,13 @@ internal sealed class CollectionWriter(WriteBatch batch)
 
         if (elements.HasRuns)
         {
-            elements.Runs.Take(
-                removeAll: () => RemoveRuns(entry),
-                put: (suffix, state) => PutOrDelete(entry, suffix, state));
+            WriteRuns(entry, elements.Runs);
         }
 
         if (elements.IsRegisterDirty)
         {
             elements.IsRegisterDirty = false;
-            PutOrDelete(entry, [StorageKeys.RegisterTag], elements.Register);
+            rows.WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
         }
     }
 
@@ -122,61 +116,27 @@ internal sealed class CollectionWriter(WriteBatch batch)
         bool isPurged = elements.TakePurge();
         if (isPurged)
         {
-            StorageKeys.WriteRecordPrefix(_key, entry.Partition, entry.Name);
-            byte[] from = _key.ToArray();
-
             // No record has a tag of 0xFF after the name, so this bounds the range from above.
-            batch.DeleteRange(from, [.. from, 0xFF]);
+            rows.RemoveRange(entry, [], [0xFF]);
         }
 
         RemovedElements? removed = elements.TakeRemoved();
         _taken.Add(new Taken(shard, entry, removed, isPurged));
-        return removed is null ? null : new ElementRemovals(batch, _key, entry, removed);
+        return removed is null ? null : new ElementRemovals(rows, entry, removed);
     }
 
     private void WriteLeaves(KeyEntry entry, Collection elements, int leavesMax)
     {
         foreach (ElementTree.Position at in elements.Tree.TakeDirty(leavesMax))
         {
-            bool isEmpty = at.IsEmpty;
-            at.Marks = isEmpty ? at.Marks & ~ElementMarks.Stored : at.Marks | ElementMarks.Stored;
-            WriteKey(entry, at.SuffixBytes);
-            if (isEmpty)
-            {
-                batch.Delete(_key.Written);
-                continue;
-            }
-
-            _value.Clear();
-            at.WriteRecord(_value);
-            batch.Put(_key.Written, _value.Written);
+            at.Marks = at.IsEmpty ? at.Marks & ~ElementMarks.Stored : at.Marks | ElementMarks.Stored;
+            rows.WriteElement(entry, at);
         }
     }
 
-    private void RemoveRuns(KeyEntry entry)
-    {
-        StorageKeys.WriteRecord(_key, entry.Partition, entry.Name, StorageKeys.RunTag, default);
-        byte[] from = _key.ToArray();
-        StorageKeys.WriteRecord(_key, entry.Partition, entry.Name, StorageKeys.RunTag + 1, default);
-        batch.DeleteRange(from, _key.Written);
-    }
-
-    private void PutOrDelete(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
-    {
-        WriteKey(entry, suffix);
-        if (state.IsEmpty)
-        {
-            batch.Delete(_key.Written);
-            return;
-        }
-
-        _value.Clear();
-        state.Write(_value);
-        batch.Put(_key.Written, _value.Written);
-    }
-
-    private void WriteKey(KeyEntry entry, ReadOnlySpan<byte> suffix) =>
-        StorageKeys.WriteRecord(_key, entry.Partition, entry.Name, suffix[0], suffix[1..]);
+    private void WriteRuns(KeyEntry entry, CollectionRuns runs) => runs.Take(
+        removeAll: () => rows.RemoveRange(entry, [StorageKeys.RunTag], [StorageKeys.RunTag + 1]),
+        put: (suffix, state) => rows.WriteRecord(entry, suffix, state));
 
     private readonly record struct Taken(Shard Shard, KeyEntry Entry, RemovedElements? Removed, bool IsPurged);
 }

@@ -1,5 +1,3 @@
-using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Checkpoints;
@@ -11,11 +9,10 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <remarks>Elements that a queue lost at one end go to the store as one range from 512 on: each popped element would
 /// cost the store a row of its own. There are few ranges, because every later read looks at each of them. A collection
 /// names its removals before what it writes, so an element that came back needs no lookup.</remarks>
-/// <param name="batch">On its way to the store.</param>
-/// <param name="key">Scratch for keys.</param>
+/// <param name="rows">On their way to the store.</param>
 /// <param name="entry">The collection; its lock is held while this is made, not when it writes.</param>
 /// <param name="removed">Suffixes that the store may have. Those the collection has again are written anew later.</param>
-internal sealed class ElementRemovals(WriteBatch batch, RecordWriter key, KeyEntry entry, RemovedElements removed)
+internal sealed class ElementRemovals(KeyRows rows, KeyEntry entry, RemovedElements removed)
 {
     /// <summary>A removed range is something every later read of the store has to look at.</summary>
     private const int RangeAtLeast = 512;
@@ -40,7 +37,7 @@ internal sealed class ElementRemovals(WriteBatch batch, RecordWriter key, KeyEnt
                 continue;
             }
 
-            batch.DeleteRange(KeyOf(_ends[i].From).ToArray(), KeyOf(_ends[i].To));
+            rows.RemoveRange(entry, _ends[i].From, _ends[i].To);
             left -= counts[i];
         }
 
@@ -48,7 +45,7 @@ internal sealed class ElementRemovals(WriteBatch batch, RecordWriter key, KeyEnt
         {
             if (EndWith(suffix.Span) == _ends.Count)
             {
-                batch.Delete(KeyOf(suffix.Span));
+                rows.WriteRecord(entry, suffix.Span, default);
             }
         }
     }
@@ -85,11 +82,5 @@ internal sealed class ElementRemovals(WriteBatch batch, RecordWriter key, KeyEnt
         }
 
         return end;
-    }
-
-    private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> suffix)
-    {
-        StorageKeys.WriteRecord(key, entry.Partition, entry.Name, suffix[0], suffix[1..]);
-        return key.Written;
     }
 }

@@ -190,6 +190,7 @@ internal sealed class CallRunner(
                 return Refuse(refusal, writer, ticket);
             }
 
+            data.Resident.Stage(mask, now.Now);
             bool grows = (work.Flags & CommandFlags.DenyOom) != 0 || (work.RunsCommands && !work.OnlyDeletes);
             if (waits.Memory.Hold(first, grows, ticket, writer) is { } held)
             {

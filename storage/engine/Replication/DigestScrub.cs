@@ -167,8 +167,7 @@ internal sealed class DigestScrub(
             KeyEntry? entry;
             lock (shard.Lock)
             {
-                // One at rest is in the store as it is.
-                entry = shard.Table.Find(key.Hash, key.Name);
+                entry = shard.FindAhead(key.Hash, key.Name);
                 if (entry is not null)
                 {
                     supplies.Pin(entry);
@@ -309,6 +308,7 @@ internal sealed class DigestScrub(
         }
 
         Array.Clear(sums);
+        shard.WakeStaged(partition);
         foreach (KeyEntry entry in shard.Table.OfPartition(partition))
         {
             sums[BucketOf(entry)] ^= _digests.Of(entry);

@@ -171,6 +171,7 @@ internal sealed class EntryApplier(
         locks.Enter(mask);
         try
         {
+            data.Resident.Stage(mask, entry.Stamp.UnixMilliseconds);
             while (FindMissing(entry))
             {
                 locks.Leave(mask);

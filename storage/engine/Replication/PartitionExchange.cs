@@ -178,6 +178,7 @@ internal sealed class PartitionExchange(
                 locks.Enter(mask);
                 try
                 {
+                    data.Resident.Stage(mask, context.Times.Read().Now);
                     return Join(partition, brought, theirs) ? ApplyOutcome.Applied : ApplyOutcome.NoRoom;
                 }
                 finally

@@ -284,6 +284,7 @@ internal sealed class ColdReader : IDisposable
                 .. shard.Table.OfPartition(partition)
                     .Where(entry => withBlank || !entry.IsBlank)
                     .Select(entry => new ColdKey(entry.Hash, partition, entry.Name)),
+                .. shard.Staged.NamesOf(partition).Select(name => new ColdKey(_data.HashOf(name), partition, name)),
             ];
         }
 
@@ -304,8 +305,7 @@ internal sealed class ColdReader : IDisposable
         byte[] last = [];
         while (scan.MoveNext())
         {
-            var row = new RecordReader(scan.Key[from.Length..]);
-            ReadOnlySpan<byte> name = row.ReadBytes(row.ReadLength());
+            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key);
             if (keys.Count == 0 || !name.SequenceEqual(last))
             {
                 last = name.ToArray();

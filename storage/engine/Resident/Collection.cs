@@ -124,7 +124,7 @@ internal sealed class Collection
         !IsPaged && Tree.IsPacked && !HasRuns && NextDeadline == Cell.NoDeadline &&
         (Register.IsEmpty || Register.IsDeadline);
 
-    public IEnumerable<(byte Tag, long Count)> Counts => _visible.Visible;
+    public ElementCounts Counts => _visible;
 
     /// <summary>A collection of which nothing is in memory yet.</summary>
     public static Collection Paged(in CollectionRow row)
@@ -471,6 +471,16 @@ internal sealed class Collection
     {
         _takenCount = Tree.Count;
         return !IsPaged && Tree.TryPack();
+    }
+
+    /// <summary>The store may have none of the elements as they are.</summary>
+    public void MarkAllChanged()
+    {
+        for (ElementTree.Position at = Tree.First(); at.IsValid; at = at.Next())
+        {
+            at.Marks |= ElementMarks.Written;
+            at.MarkDirty();
+        }
     }
 
     /// <summary>The store may not have what it was given last: everything that changed in memory is changed again.</summary>

@@ -23,11 +23,11 @@ internal sealed record CollectionRow(
     {
         int at = row.Length;
         row.WriteByte(0);
-        foreach ((byte tag, long count) in elements?.Counts ?? [])
+        for (int from = 0; elements?.Counts.FirstFrom(from) is byte tag; from = tag + 1)
         {
             row.At(at, 1)[0]++;
             row.WriteByte(tag);
-            row.WriteVarint((UInt128)count);
+            row.WriteVarint((UInt128)elements.CountOf(tag));
         }
 
         if (row.At(at, 1)[0] > 0)

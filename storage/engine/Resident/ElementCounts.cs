@@ -28,13 +28,18 @@ internal struct ElementCounts
         }
     }
 
-    /// <summary>The kinds of which there are some, in the order of their tags.</summary>
-    public readonly IEnumerable<(byte Tag, long Count)> Visible => _taken == 1 && _first > 0
-        ? [(_firstTag, _first)]
-        : new (byte Tag, long Count)[] { (_firstTag, _first), (_secondTag, _second) }
-            .Concat(_others ?? [])
-            .Where(kind => kind.Count > 0)
-            .OrderBy(kind => kind.Tag);
+    /// <summary>The least tag from one on of which there are some; null when there is none.</summary>
+    public readonly byte? FirstFrom(int tag)
+    {
+        int least = _first > 0 && _firstTag >= tag ? _firstTag : int.MaxValue;
+        least = _second > 0 && _secondTag >= tag ? Math.Min(least, _secondTag) : least;
+        foreach ((byte other, long count) in _others.AsSpan())
+        {
+            least = count > 0 && other >= tag ? Math.Min(least, other) : least;
+        }
+
+        return least == int.MaxValue ? null : (byte)least;
+    }
 
     public readonly long Of(byte tag)
     {

@@ -80,10 +80,16 @@ internal sealed class KeyspaceData
 
     /// <summary>About what the keys take that are objects.</summary>
     public long AwakeBytes =>
-        Shards.Sum(static shard => Volatile.Read(ref shard.ResidentBytes) - shard.Resting.Bytes);
+        Shards.Sum(static shard => Volatile.Read(ref shard.ResidentBytes) - shard.Resting.Bytes - shard.Staged.Bytes);
 
     /// <summary>Changed keys that the store does not have yet.</summary>
-    public long DirtyKeys => Shards.Sum(shard => Volatile.Read(ref shard.DirtyKeys));
+    public long DirtyKeys => Shards.Sum(shard => Volatile.Read(ref shard.DirtyKeys) + shard.Staged.Keys);
+
+    /// <summary>Those of them that are staged.</summary>
+    public long StagedKeys => Shards.Sum(static shard => shard.Staged.Keys);
+
+    /// <summary>What the rows of these take.</summary>
+    public long StagedBytes => Shards.Sum(static shard => shard.Staged.Bytes);
 
     public bool HasColdKeys => Array.Exists(Shards, shard => shard.HasColdKeys);
 

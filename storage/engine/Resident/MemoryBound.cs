@@ -19,7 +19,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     private const int AwakeSecondsOfMany = 2;
 
     /// <summary>So many take some 20 MB.</summary>
-    private const int AwakeMax = 50_000;
+    public const int AwakeMax = 50_000;
 
     /// <summary>Keys that are laid to rest while a lock is held.</summary>
     private const int RestedAtOnce = 500;
@@ -215,7 +215,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             }
         }
 
-        if (shard.ResidentBytes > limit && shard.DirtyKeys > shard.ResidentKeys / 2)
+        if (shard.ResidentBytes > limit && shard.DirtyKeys + shard.Staged.Keys > shard.ResidentKeys / 2)
         {
             data.Checkpoints.Ask();
         }
@@ -246,8 +246,11 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     {
         foreach ((ulong hash, uint block) in resting)
         {
-            shard.Drop(hash, block);
-            shard.Dropped++;
+            if (!shard.IsStaged(block))
+            {
+                shard.Drop(hash, block);
+                shard.Dropped++;
+            }
         }
     }
 }

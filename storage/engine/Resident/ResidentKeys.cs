@@ -1,3 +1,4 @@
+using System.Numerics;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -101,11 +102,27 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         }
 
         shard.QueueDeadline(entry);
+        shard.Staging.Offer(shard, entry);
         shard.MarkDirty(entry);
         shard.Account(entry);
         if (entry is { IsFlushing: false, Elements.IsFarAhead: true })
         {
             data.Checkpoints.Ask();
+        }
+    }
+
+    /// <summary>Stages keys that earlier changes wrote, before the next begins.</summary>
+    /// <param name="mask">Shards whose locks are held.</param>
+    /// <param name="now">Unix milliseconds.</param>
+    public void Stage(ulong mask, long now)
+    {
+        for (; mask != 0; mask &= mask - 1)
+        {
+            Shard shard = data.Shards[BitOperations.TrailingZeroCount(mask)];
+            if (shard.Staging.IsDue)
+            {
+                shard.Staging.Stage(shard, now);
+            }
         }
     }
 

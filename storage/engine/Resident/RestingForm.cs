@@ -4,16 +4,17 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// How a small key lies in one block while it is at rest: the store has it as it is, and nobody holds it.
+/// How a small key lies in one block while it is at rest: the store has it as it is or it is staged, and nobody
+/// holds it.
 /// <code>
-/// block:     length u16 | flags u8 | name length u8 | last used, unix seconds, u32 | partition u16
+/// block:     length u16 | flags u8 | name length u8 | last used, unix seconds, u32 | lot 4 bits, partition 12
 ///            | order of its type u8 | name
 ///            | under flag 08: deadline i64 | under flag 20: written through, stamp u64 | content
 /// value:     stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | payload
 /// counter:   stamp u64 | origin u32 | generation u64 | total i64
 /// row:       the record as the store has it
-/// elements:  under flag 08: stamp of the deadline u64, its origin u32 | RestingElements, or PackedElements under flag
-/// 80 flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
+/// elements:  under flag 08: stamp of the deadline u64, its origin u32 | RestingElements, or PackedElements under flag 80
+/// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
 ///            | 10 this node never wrote the key | 20 it wrote later than the content says
 ///            | 40 used since the hand passed | 80 see elements
 /// </code>
@@ -21,6 +22,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <remarks>One object serves one shard.</remarks>
 internal sealed class RestingForm(KeyTypeCatalog types)
 {
+    public const int NameBytesMax = byte.MaxValue;
+
+    private const int PartitionBits = 12;
     private const Flags ContentBits = Flags.Counter | Flags.Row;
 
     private const int FlagsAt = 2;
@@ -57,7 +61,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     /// <summary>The bytes that a key takes at rest, or 0 when it is too large or too rich.</summary>
     public int LengthOf(KeyEntry entry)
     {
-        if (entry.Name.Length > byte.MaxValue || entry.Doubt is not null || !entry.HasContent)
+        if (entry.Name.Length > NameBytesMax || entry.Doubt is not null || !entry.HasContent)
         {
             return 0;
         }
@@ -78,17 +82,18 @@ internal sealed class RestingForm(KeyTypeCatalog types)
 
     /// <summary>Writes the key that <see cref="LengthOf"/> was asked about last.</summary>
     /// <param name="block">Has room for it.</param>
-    /// <param name="entry">The key; the store has it as it is.</param>
+    /// <param name="entry">The key.</param>
     /// <param name="length">The answer.</param>
     /// <param name="typeOrder">The order of the type that it shows.</param>
-    public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder)
+    /// <param name="lot">See <see cref="LotIn"/>.</param>
+    public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder, int lot)
     {
         Flags flags = FlagsOf(entry) | (_isVerbatim ? Flags.Verbatim : 0);
         BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)length);
         block[FlagsAt] = (byte)flags;
         block[NameLengthAt] = (byte)entry.Name.Length;
         BinaryPrimitives.WriteUInt32LittleEndian(block[LastUsedAt..], entry.LastUsedSeconds);
-        BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], entry.Partition);
+        BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)((lot << PartitionBits) | entry.Partition));
         block[TypeAt] = typeOrder;
         entry.Name.CopyTo(block[NameAt..]);
         Span<byte> rest = block[(NameAt + entry.Name.Length)..length];
@@ -198,7 +203,11 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> block) => block.Slice(NameAt, block[NameLengthAt]);
 
     public static ushort PartitionIn(ReadOnlySpan<byte> block) =>
-        BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]);
+        (ushort)(BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & ((1 << PartitionBits) - 1));
+
+    /// <summary>The lot of <see cref="StagedRows"/> that the key came into, or 0.</summary>
+    public static int LotIn(ReadOnlySpan<byte> block) =>
+        BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) >> PartitionBits;
 
     /// <summary>The order of the type that the key shows.</summary>
     public static byte TypeIn(ReadOnlySpan<byte> block) => block[TypeAt];

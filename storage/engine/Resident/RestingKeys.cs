@@ -12,7 +12,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 /// <remarks>A key that nobody holds and that the store has as it is needs no objects: they took more than its data, and
 /// the collector traced, moved and aged them. A key is here or in the table of entries, never in both, so nothing has
-/// to be kept in step. Whatever may happen to a key that is only in the store may happen to one at rest.</remarks>
+/// to be kept in step.</remarks>
 /// <param name="types">What the modules brought.</param>
 /// <param name="hashSeed">What hashes of names begin with.</param>
 internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
@@ -82,9 +82,9 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
     /// <summary>What a key takes.</summary>
     public int CostOf(uint block) => _blocks.At(block).Length + PlaceCost;
 
-    /// <summary>Takes a key in that the store has as it is.</summary>
+    /// <summary>Takes a key in that the store has as it is, or that is staged in a lot.</summary>
     /// <returns>What it takes, or 0 when it is too large or too rich for a block, or there is no memory.</returns>
-    public int TryAdd(KeyEntry entry, byte typeOrder)
+    public int TryAdd(KeyEntry entry, byte typeOrder, int lot = 0)
     {
         int length = Form.LengthOf(entry);
         uint block = length == 0 ? 0 : _blocks.TryAllocate(length);
@@ -93,7 +93,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
             return 0;
         }
 
-        Form.Write(_blocks.At(block), entry, length, typeOrder);
+        Form.Write(_blocks.At(block), entry, length, typeOrder, lot);
         Page page = PageOf(entry.Hash);
         while (page.Count >= SplitAbove && page.Depth < DepthMax)
         {

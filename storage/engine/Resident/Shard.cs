@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -10,6 +11,11 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class Shard
 {
+    /// <summary>How far back in a list a key is looked for that was just staged. One that is not found stays there until
+    /// its turn, which only costs its memory.</summary>
+    private const int LookBackMax = 4 * KeyStaging.Delay;
+
+    private readonly long _hashSeed;
     private readonly PartitionTable _partitions;
     private readonly KeyTypeCatalog _types;
     private readonly RecordDigests _digests;
@@ -33,7 +39,7 @@ internal sealed class Shard
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
 
-    /// <summary>Rows of keys the store has for this shard.</summary>
+    /// <summary>Rows of keys the store has for this shard, staged ones included.</summary>
     public long StoredKeys;
 
     /// <summary>Resident keys that also have a row in the store.</summary>
@@ -57,9 +63,10 @@ internal sealed class Shard
 
     public Shard(int index, PartitionTable partitions, KeyTypeCatalog types, long hashSeed)
     {
-        Index = index;
+        (Index, _hashSeed) = (index, hashSeed);
         (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
         Resting = new RestingKeys(types, hashSeed);
+        Staging = new KeyStaging(types);
         Waiters = new KeyWaiters(Lock);
     }
 
@@ -79,6 +86,12 @@ internal sealed class Shard
     /// <summary>Those that are at rest.</summary>
     public RestingKeys Resting { get; }
 
+    /// <summary>Lays keys to rest before the store has them.</summary>
+    public KeyStaging Staging { get; }
+
+    /// <summary>What the store is to be told of these.</summary>
+    public StagedRows Staged { get; } = new();
+
     /// <summary>All keys in memory.</summary>
     public int ResidentKeys => Table.Count + Resting.Count;
 
@@ -92,12 +105,16 @@ internal sealed class Shard
     /// <summary>Whether the store may have keys that are not in memory.</summary>
     public bool HasColdKeys => StoredKeys > ResidentStoredKeys;
 
-    /// <summary>Whether it may have keys that are not awake: these are listed there alone.</summary>
+    /// <summary>Whether it may have keys that are not awake.</summary>
     public bool HasKeysAsleep => HasColdKeys || Resting.Count > 0;
 
     /// <summary>The entry of a key in memory; a key at rest is woken for it.</summary>
     public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name) =>
         Table.Find(hash, name) ?? (Resting.Find(hash, name) is not 0 and uint block ? Wake(hash, block) : null);
+
+    /// <summary>The entry of a key of which the store may not know all; a staged key is woken for it.</summary>
+    public KeyEntry? FindAhead(ulong hash, ReadOnlySpan<byte> name) => Table.Find(hash, name) ??
+        (Resting.Find(hash, name) is not 0 and uint block && IsStaged(block) ? Wake(hash, block) : null);
 
     /// <summary>Whether a key is in memory.</summary>
     public bool Has(ulong hash, ReadOnlySpan<byte> name) =>
@@ -108,6 +125,7 @@ internal sealed class Shard
     public KeyEntry Wake(ulong hash, uint block)
     {
         CountBytes(-Resting.CostOf(block));
+        bool isStaged = IsStaged(block);
         KeyEntry entry = Resting.Take(hash, block);
         entry.IsStored = entry.IsCounted = true;
         entry.IsValueStored = !entry.Value.IsEmpty;
@@ -121,7 +139,23 @@ internal sealed class Shard
         Add(entry);
         QueueDeadline(entry);
         RestLater(entry);
+        if (isStaged)
+        {
+            // As a changed key it stays in memory, whole, until a checkpoint has written its staged rows and then itself.
+            entry.Elements?.MarkAllChanged();
+            MarkDirty(entry);
+        }
+
         return entry;
+    }
+
+    /// <summary>Makes entries of the staged keys of a partition.</summary>
+    public void WakeStaged(ushort partition)
+    {
+        foreach (byte[] name in Staged.NamesOf(partition))
+        {
+            Find(KeyspaceData.HashOf(name, _hashSeed), name);
+        }
     }
 
     /// <summary>Makes entries of all keys at rest.</summary>
@@ -150,6 +184,50 @@ internal sealed class Shard
         CountBytes(cost);
         return true;
     }
+
+    /// <summary>Makes a block of a changed key, if it is small. From now on it counts as stored.</summary>
+    /// <param name="entry">The key, which nobody holds.</param>
+    /// <param name="rows">What the store has to be told of it.</param>
+    public void TryStage(KeyEntry entry, WriteBatch rows)
+    {
+        long before = Staged.Bytes;
+        int cost = Resting.TryAdd(entry, _types.TypeOf(entry)!.Order, Staged.NextLotOf(entry.Partition));
+        if (cost == 0)
+        {
+            return;
+        }
+
+        if (!Staged.TryAdd(entry.Partition, rows))
+        {
+            Resting.Remove(entry.Hash, Resting.Find(entry.Hash, entry.Name));
+            return;
+        }
+
+        if (!entry.IsStored)
+        {
+            StoredKeys++;
+            Rested++;
+            NoteStored(entry.Hash);
+        }
+
+        Drop(entry);
+        Unlist(entry);
+        ResidentStoredKeys++;
+        CountBytes(cost + Staged.Bytes - before);
+    }
+
+    /// <summary>The store has the staged rows that a checkpoint took.</summary>
+    public void ConfirmStaged()
+    {
+        long before = Staged.Bytes;
+        Staged.Confirm();
+        StoreVersion += Staged.Bytes < before ? 1 : 0;
+        ResidentBytes += Staged.Bytes - before;
+    }
+
+    /// <summary>Whether the store may not have a key at rest as it is.</summary>
+    public bool IsStaged(uint block) =>
+        Staged.Has(RestingForm.PartitionIn(Resting.At(block)), RestingForm.LotIn(Resting.At(block)));
 
     /// <summary>Sees to it that a key rests once it is not used any more.</summary>
     public void RestLater(KeyEntry entry)
@@ -237,7 +315,17 @@ internal sealed class Shard
     }
 
     /// <summary>From now on the keys of the store are listed to <see cref="Learn"/>.</summary>
-    public void BeginLearning() => _nextFilter = new StoredKeyFilter();
+    public void BeginLearning()
+    {
+        _nextFilter = new StoredKeyFilter();
+        for (ushort partition = 0; partition < Limits.Partitions && Staged.Keys > 0; partition++)
+        {
+            foreach (byte[] name in Staged.NamesOf(partition))
+            {
+                _nextFilter.Add(KeyspaceData.HashOf(name, _hashSeed));
+            }
+        }
+    }
 
     /// <summary>Some of the keys that the store has.</summary>
     /// <param name="hashes">Their hashes.</param>
@@ -273,6 +361,8 @@ internal sealed class Shard
     {
         Table.Clear();
         Resting.Clear();
+        Staging.Clear();
+        Staged.Clear();
         Awake.Clear();
         Deadlines.Clear();
         Keys = KeysWithDeadline = StoredKeys = ResidentStoredKeys = 0;
@@ -282,6 +372,31 @@ internal sealed class Shard
         _nextFilter = null;
         StoreVersion++;
         DirtyPartitions.Clear();
+    }
+
+    /// <summary>Lets no list keep an entry alive that was dropped soon after its change.</summary>
+    private void Unlist(KeyEntry entry)
+    {
+        ref KeyEntry? link = ref _partitions.DirtyKeys[entry.Partition];
+        for (int i = 0; i < LookBackMax && link != entry; i++)
+        {
+            link = ref link!.NextDirty;
+        }
+
+        if (link == entry)
+        {
+            (link, entry.NextDirty) = (entry.NextDirty, null);
+            DirtyKeys--;
+        }
+
+        for (int at = Awake.Count - 1; entry.IsListed && at >= Math.Max(0, Awake.Count - LookBackMax); at--)
+        {
+            if (Awake[at] == entry)
+            {
+                Awake.RemoveAt(at);
+                entry.IsListed = false;
+            }
+        }
     }
 
     private void CountBytes(long change)

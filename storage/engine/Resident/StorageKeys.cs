@@ -78,6 +78,13 @@ internal static class StorageKeys
         return (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), name, row[(3 + reader.Position)..].ToArray());
     }
 
+    /// <summary>The name of the key that a record's row belongs to.</summary>
+    public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> row)
+    {
+        var reader = new RecordReader(row[3..]);
+        return reader.ReadBytes(reader.ReadLength());
+    }
+
     public static void WriteKey(RecordWriter writer, ulong hash, ReadOnlySpan<byte> name)
     {
         writer.Clear();

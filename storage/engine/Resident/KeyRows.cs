@@ -1,0 +1,103 @@
+using System.Buffers.Binary;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>Writes the rows that tell the store what a key is now; see <see cref="StorageKeys"/>.</summary>
+/// <param name="types">What the modules brought.</param>
+/// <param name="batch">Receives them.</param>
+internal sealed class KeyRows(KeyTypeCatalog types, WriteBatch batch)
+{
+    private readonly RecordWriter _key = new();
+    private readonly RecordWriter _value = new();
+
+    /// <summary>Writes the single record of a key, its own row and that of its deadline, as far as the store has others.
+    /// </summary>
+    public void WriteKey(KeyEntry entry)
+    {
+        bool hasValue = !entry.Value.IsEmpty;
+        if (types.Single is { } type && (hasValue || entry.IsValueStored))
+        {
+            WriteRecord(entry, [type.Kind.Tag], entry.Value);
+        }
+
+        long attention = entry.HasContent ? entry.Attention : Cell.NoDeadline;
+        if (entry.StoredAttention != attention)
+        {
+            MoveDeadline(entry, attention);
+        }
+        else if (hasValue && entry is { Elements: null, IsStored: true, IsValueStored: true })
+        {
+            return;
+        }
+
+        StorageKeys.WriteKey(_key, entry.Hash, entry.Name);
+        if (!entry.HasContent)
+        {
+            batch.Delete(_key.Written);
+            return;
+        }
+
+        _value.Clear();
+        BinaryPrimitives.WriteUInt16BigEndian(_value.Reserve(2), entry.Partition);
+        _value.WriteByte(types.TypeOf(entry)!.Order);
+        _value.WriteInt64(entry.Deadline);
+        CollectionRow.Write(_value, entry.Elements);
+        batch.Put(_key.Written, _value.Written);
+    }
+
+    /// <summary>Writes a record, or removes it when it is empty.</summary>
+    public void WriteRecord(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
+    {
+        if (state.IsEmpty)
+        {
+            batch.Delete(KeyOf(entry, suffix));
+            return;
+        }
+
+        _value.Clear();
+        state.Write(_value);
+        batch.Put(KeyOf(entry, suffix), _value.Written);
+    }
+
+    /// <summary>The same for an element.</summary>
+    public void WriteElement(KeyEntry entry, ElementTree.Position at)
+    {
+        if (!at.IsPacked)
+        {
+            WriteRecord(entry, at.SuffixBytes, at.Unpacked);
+            return;
+        }
+
+        _value.Clear();
+        at.WriteRecord(_value);
+        batch.Put(KeyOf(entry, at.SuffixBytes), _value.Written);
+    }
+
+    /// <summary>Removes the records of a key from one suffix up to another.</summary>
+    public void RemoveRange(KeyEntry entry, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
+        batch.DeleteRange(KeyOf(entry, from).ToArray(), KeyOf(entry, to));
+
+    private void MoveDeadline(KeyEntry entry, long attention)
+    {
+        if (entry.StoredAttention != Cell.NoDeadline)
+        {
+            StorageKeys.WriteDeadline(_key, entry.StoredAttention, entry.Partition, entry.Name);
+            batch.Delete(_key.Written);
+        }
+
+        if (attention != Cell.NoDeadline)
+        {
+            StorageKeys.WriteDeadline(_key, attention, entry.Partition, entry.Name);
+            batch.Put(_key.Written, default);
+        }
+    }
+
+    private ReadOnlySpan<byte> KeyOf(KeyEntry entry, scoped ReadOnlySpan<byte> suffix)
+    {
+        StorageKeys.WriteRecordPrefix(_key, entry.Partition, entry.Name);
+        _key.WriteBytes(suffix);
+        return _key.Written;
+    }
+}

@@ -1,0 +1,90 @@
+using Marekvs.Abstractions.Storage;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>
+/// Lays small keys of a shard to rest right after they were written, once many wait for the next checkpoint. Such a key is
+/// staged: the rows that the store needs are written at once, and wait in its place (<see cref="StagedRows"/>).
+/// </summary>
+/// <remarks>Its objects die young then, and its rows are made while it is in the processor's cache. A key that is written
+/// again before the checkpoint is woken and stays so, since it may be written often.</remarks>
+internal sealed class KeyStaging(KeyTypeCatalog types)
+{
+    /// <summary>So many changed keys wait as they are: most loads have no more, and what comes and goes among them costs
+    /// the store nothing.</summary>
+    private const int DirtyKeysMax = 2_000;
+
+    /// <summary>So many keys are written before one is staged: the next command often gives it a deadline.</summary>
+    public const int Delay = 64;
+
+    /// <summary>A key that ends sooner stays awake, for the deadline of one at rest is found in the store.</summary>
+    private const long LifeMillisecondsMin = 10_000;
+
+    private readonly Queue<KeyEntry> _written = new();
+    private WriteBatch? _batch;
+    private KeyRows? _rows;
+
+    /// <summary>Whether every key is staged that can be, before the next write; for tests.</summary>
+    public bool IsEager { get; set; }
+
+    /// <summary>Whether <see cref="Stage"/> has something to do.</summary>
+    public bool IsDue => _written.Count > (IsEager ? 0 : Delay);
+
+    /// <summary>Takes note of a key that has changed.</summary>
+    public void Offer(Shard shard, KeyEntry entry)
+    {
+        // Version 1 is the first change since it came into the table.
+        if (IsEager || (entry is { Version: 1, IsDirty: false } && shard.DirtyKeys >= DirtyKeysMax &&
+            (entry.IsUnwritten || shard.Table.Count > MemoryBound.AwakeMax)))
+        {
+            _written.Enqueue(entry);
+        }
+    }
+
+    /// <summary>Stages the keys whose turn it is. No change is under way in the shard.</summary>
+    /// <param name="shard">The shard, whose lock is held.</param>
+    /// <param name="now">Unix milliseconds.</param>
+    public void Stage(Shard shard, long now)
+    {
+        _batch ??= new WriteBatch();
+        _rows ??= new KeyRows(types, _batch);
+        while (IsDue)
+        {
+            KeyEntry entry = _written.Dequeue();
+            if (CanStage(entry) && entry.Attention - now >= LifeMillisecondsMin)
+            {
+                WriteRows(_rows, entry);
+                shard.TryStage(entry, _batch);
+                _batch.Clear();
+            }
+        }
+    }
+
+    /// <summary>A checkpoint sees to the keys that wait here.</summary>
+    public void Clear() => _written.Clear();
+
+    /// <summary>What has lost elements cannot be: woken and grown beyond memory, it would find them in the store.</summary>
+    private static bool CanStage(KeyEntry entry) =>
+        entry is { IsDirty: true, IsDropped: false, IsFlushing: false, IsTouched: false, HasContent: true } &&
+        entry.Value.Length < BlockSlabs.BlockBytesMax && entry.Name.Length <= RestingForm.NameBytesMax &&
+        entry.Elements is null or { IsSimple: true, IsPurgePending: false, RemovedCount: 0 } &&
+        Volatile.Read(ref entry.Pins) == 0;
+
+    private static void WriteRows(KeyRows rows, KeyEntry entry)
+    {
+        for (ElementTree.Position at = entry.Elements?.Tree.First() ?? default; at.IsValid; at = at.Next())
+        {
+            if (at.Has(ElementMarks.Dirty))
+            {
+                rows.WriteElement(entry, at);
+            }
+        }
+
+        if (entry.Elements is { IsRegisterDirty: true } elements)
+        {
+            rows.WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
+        }
+
+        rows.WriteKey(entry);
+    }
+}
