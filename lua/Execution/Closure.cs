@@ -17,8 +17,11 @@ internal sealed class Closure(Prototype prototype, SharedVariable[] upvalues, Lu
 }
 
 /// <summary>A function of the host.</summary>
-internal sealed class HostClosure(string name, HostFunction function)
+internal sealed class HostClosure(string name, HostFunction function, params LuaValue[] held)
 {
+    /// <summary>What it keeps alive for the script, and so counts as the script's memory.</summary>
+    public readonly LuaValue[] Held = held;
+
     public readonly string Name = name;
     public readonly HostFunction Function = function;
 }

@@ -3,8 +3,10 @@ namespace Marekvs.Lua.Execution;
 /// <summary>A function with a stack of its own, which can be left and entered again.</summary>
 internal sealed class Coroutine(LuaState state, Closure body) : LuaThread(state)
 {
-    private Closure? _body = body;
     private int _given;
+
+    /// <summary>The function, until it has begun.</summary>
+    public Closure? Body { get; private set; } = body;
 
     public string Status { get; private set; } = "suspended";
 
@@ -28,9 +30,9 @@ internal sealed class Coroutine(LuaState state, Closure body) : LuaThread(state)
         try
         {
             IsYielding = false;
-            if (_body is Closure body)
+            if (Body is Closure body)
             {
-                _body = null;
+                Body = null;
                 Reserve(count + 1);
                 Stack[0] = new LuaValue((object)body);
                 Array.Copy(call.Thread.Stack, source, Stack, 1, count);

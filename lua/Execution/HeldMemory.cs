@@ -36,7 +36,12 @@ internal static class HeldMemory
                     }
 
                     break;
+                case HostClosure host:
+                    bytes += ObjectBytes + (16L * host.Held.Length);
+                    Array.ForEach(host.Held, Visit);
+                    break;
                 case LuaThread thread:
+                    Visit(thread is Coroutine { Body: { } body } ? new LuaValue((object)body) : LuaValue.Nil);
                     bytes += thread.Stack.Length * 16L;
                     foreach (LuaValue value in thread.Stack)
                     {
@@ -51,7 +56,7 @@ internal static class HeldMemory
 
         void Visit(LuaValue value)
         {
-            if (value.Reference is byte[] or LuaTable or Closure or SharedVariable or LuaThread && seen.Add(value.Reference))
+            if (value.Reference is not (null or LuaTag) && seen.Add(value.Reference))
             {
                 if (value.Reference is byte[] text)
                 {

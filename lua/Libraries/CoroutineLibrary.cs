@@ -61,7 +61,9 @@ internal static class CoroutineLibrary
     private static int Wrap(HostCall call)
     {
         Coroutine coroutine = Create(call);
-        return call.Return(LuaState.Function("?", next =>
+        return call.Return(new LuaValue(new HostClosure("?", Step, new LuaValue((object)coroutine))));
+
+        int Step(HostCall next)
         {
             if (!coroutine.IsSuspended)
             {
@@ -72,7 +74,7 @@ internal static class CoroutineLibrary
             next.ReserveResults(count);
             Array.Copy(coroutine.Stack, coroutine.Given, next.Thread.Stack, next.First - 1, count);
             return count;
-        }));
+        }
     }
 
     private static string Refusal(Coroutine coroutine) =>

@@ -53,7 +53,9 @@ internal static class PatternSearch
         byte[] text = call.Text(1);
         byte[] pattern = call.Text(2);
         int at = 0;
-        return call.Return(LuaState.Function("?", next =>
+        return call.Return(new LuaValue(new HostClosure("?", Step, new LuaValue(text), new LuaValue(pattern))));
+
+        int Step(HostCall next)
         {
             var matcher = new PatternMatcher(next, text, pattern, stackalloc int[CaptureNumbers]);
             for (; at <= text.Length; at++)
@@ -68,7 +70,7 @@ internal static class PatternSearch
             }
 
             return next.Return(LuaValue.Nil);
-        }));
+        }
     }
 
     /// <summary><c>string.gsub</c>.</summary>

@@ -40,6 +40,20 @@ public sealed class InterpreterTests
     }
 
     [TestMethod]
+    [DataRow("coroutine.create(function() return text end)")]
+    [DataRow("coroutine.wrap(function() return text end)")]
+    [DataRow("text:gmatch('.')")]
+    [DataRow("('x'):gmatch(text)")]
+    public void Memory_HeldByCoroutinesAndIterators_Counts(string holder)
+    {
+        LuaValue kilobytes = Evaluation.NewState().Execute(LuaChunk.Compile(
+            $"local t = {{}} for i = 1, 20 do local text = ('x'):rep(102400) t[i] = {holder} end " +
+            "return collectgarbage('count')",
+            "user_script"));
+        Assert.IsGreaterThan(2000, kilobytes.AsNumber);
+    }
+
+    [TestMethod]
     public void Garbage_IsNotHeld()
     {
         LuaState state = Evaluation.NewState();
