@@ -10,11 +10,6 @@ namespace Marekvs.Lua;
 /// </summary>
 public struct LuaValue
 {
-    /// <summary>Enough for every number that <see cref="WriteExact"/> writes.</summary>
-    public const int ExactBytesMax = NumberText.ShortBytesMax;
-
-    private const int ExactDigits = 17;
-
     internal object? Reference;
     internal double Number;
 
@@ -85,12 +80,6 @@ public struct LuaValue
 
     /// <summary>The bytes of a string or number, or null for what has no text of its own.</summary>
     public readonly byte[]? ToBytes() => Reference is null ? NumberText.Write(Number) : Reference as byte[];
-
-    /// <summary>Writes the number with as many digits as tell it from every other, as <c>printf</c> does for
-    /// <c>%.17g</c>: commands get numbers in this form.</summary>
-    /// <param name="target">Room for <see cref="ExactBytesMax"/> bytes.</param>
-    /// <returns>How many bytes were written.</returns>
-    public readonly int WriteExact(Span<byte> target) => NumberText.Write(Number, 'g', ExactDigits, target);
 
     /// <summary>The number that a number or string says.</summary>
     /// <param name="number">The number.</param>

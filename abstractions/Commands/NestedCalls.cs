@@ -78,6 +78,10 @@ public abstract class NestedCalls : IDisposable
         (MustRunAgain, _missedAt) = (true, []);
     }
 
+    /// <summary>Tells whether a command is known, and takes another number of arguments.</summary>
+    /// <param name="args">Its name and arguments.</param>
+    public bool HasWrongArity(CommandArgs args) => Find(args)?.Accepts(args.Count) == false;
+
     /// <summary>Tells whether the client's user may run a command.</summary>
     /// <param name="args">Its name and arguments.</param>
     /// <returns>Null when there is no such command.</returns>

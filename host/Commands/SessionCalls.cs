@@ -98,7 +98,7 @@ internal sealed class SessionCalls : NestedCalls
         return denial.IsNone ? default
             : (byte[])
             [
-                .. "NOPERM ACL failure in script: "u8,
+                .. "ERR ACL failure in script: "u8,
                 .. denial.Text(user, _entry!, args, namesObject: false),
             ];
     }

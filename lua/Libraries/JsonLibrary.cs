@@ -25,6 +25,8 @@ internal static class JsonLibrary
                 call, Switch, settings.KeepsBuffer ? 1 : 0, value => settings.KeepsBuffer = value == 1)),
             ("encode_invalid_numbers", call => Choose(
                 call, InvalidNumbers, settings.InvalidNumbers, value => settings.InvalidNumbers = value)),
+            ("decode_array_with_array_mt", call => Choose(
+                call, Switch, settings.MarksLists ? 1 : 0, value => settings.MarksLists = value == 1)),
             ("decode_invalid_numbers", call => Choose(
                 call, Switch, settings.ReadsInvalidNumbers ? 1 : 0, value => settings.ReadsInvalidNumbers = value == 1)));
         library.Set("null", LuaValue.JsonNull);

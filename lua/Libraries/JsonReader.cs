@@ -60,6 +60,12 @@ internal sealed class JsonReader(HostCall call, byte[] text, JsonSettings settin
 
         var table = new LuaTable();
         bool isObject = _token == Object;
+        if (!isObject && settings.MarksLists)
+        {
+            table.Metatable = new LuaTable(0, 1) { IsReadOnly = true };
+            table.Metatable.Set(JsonSettings.ListMark, LuaValue.FromBoolean(true));
+        }
+
         string end = isObject ? ObjectEnd : ListEnd;
         Advance();
         for (int i = 1; _token != end || i > 1; i++)

@@ -3,6 +3,9 @@ namespace Marekvs.Lua.Libraries;
 /// <summary>How JSON is written and read. Scripts change it, for all later ones.</summary>
 internal sealed class JsonSettings
 {
+    /// <summary>The field of a metatable which says that its table is a list, whatever it holds.</summary>
+    public static readonly LuaValue ListMark = LuaValue.FromText("__is_cjson_array");
+
     /// <summary>Whether a list with too many holes becomes an object, and not an error.</summary>
     public bool ConvertsSparseLists { get; set; }
 
@@ -22,6 +25,9 @@ internal sealed class JsonSettings
     public int InvalidNumbers { get; set; }
 
     public bool ReadsInvalidNumbers { get; set; } = true;
+
+    /// <summary>Whether lists that are read are marked, so that an empty one is written as a list again.</summary>
+    public bool MarksLists { get; set; }
 
     public bool KeepsBuffer { get; set; } = true;
 }

@@ -46,8 +46,9 @@ internal sealed class JsonWriter(HostCall call, JsonSettings settings)
             throw call.Error($"Cannot serialise, excessive nesting ({depth})");
         }
 
-        int length = LengthOfList(table);
-        if (length > 0)
+        bool isMarked = table.Metatable?.Get(JsonSettings.ListMark).IsFalse == false;
+        int length = isMarked ? table.Length : LengthOfList(table);
+        if (isMarked || length > 0)
         {
             WriteList(table, length, depth);
         }

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Lua;
@@ -7,6 +9,8 @@ namespace Marekvs.Modules.Scripting;
 /// <summary>Makes a command of what a script hands to <c>redis.call</c>. The buffers are used again.</summary>
 internal sealed class CommandArguments
 {
+    private const int NumberBytesMax = 32;
+
     private byte[] _bytes = new byte[256];
     private ArgumentRange[] _ranges = new ArgumentRange[8];
     private int _length;
@@ -36,7 +40,7 @@ internal sealed class CommandArguments
             }
             else if (value.IsNumber)
             {
-                _length += value.WriteExact(Reserve(LuaValue.ExactBytesMax));
+                _length += Write(value.AsNumber, Reserve(NumberBytesMax));
             }
             else
             {
@@ -56,6 +60,26 @@ internal sealed class CommandArguments
         {
             _bytes = new byte[256];
         }
+    }
+
+    /// <summary>Writes a number as <see cref="RedisNumber.Format(double)"/> does, the usual ones without a string.
+    /// </summary>
+    private static int Write(double number, Span<byte> target)
+    {
+        double size = Math.Abs(number);
+        if (size < 1e15 && double.IsInteger(number))
+        {
+            return RedisNumber.Format((long)number, target).Length;
+        }
+
+        if (size is >= 1e-3 and < 1e4)
+        {
+            number.TryFormat(target, out int length, default, CultureInfo.InvariantCulture);
+            return length;
+        }
+
+        return Encoding.ASCII.GetBytes(
+            !double.IsNaN(number) ? RedisNumber.Format(number) : double.IsNegative(number) ? "-nan" : "nan", target);
     }
 
     private Span<byte> Reserve(int count)

@@ -106,7 +106,8 @@ internal sealed class Interpreter
     /// <param name="call">Its name and arguments.</param>
     public LuaValue CheckCommand(HostCall call) =>
         !TryTakeCommand(call, out LuaValue error) ? error
-        : _calls!.MayRun(_arguments.Args) is { } may ? LuaValue.FromBoolean(may)
+        : _calls!.HasWrongArity(_arguments.Args) ? ReplyReader.Error("ERR Wrong number of args for redis.acl_check_cmd()"u8)
+        : _calls.MayRun(_arguments.Args) is { } may ? LuaValue.FromBoolean(may)
         : ReplyReader.Error("ERR Invalid command passed to redis.acl_check_cmd()"u8);
 
     private bool TryTakeCommand(HostCall call, out LuaValue error)

@@ -105,7 +105,7 @@ internal static class RedisLibrary
     {
         if (call.Count != 1)
         {
-            throw Error("redis.set_repl() requires two arguments.");
+            throw Error("redis.set_repl() requires one argument.");
         }
 
         call[1].TryReadNumber(out double flags);
@@ -153,7 +153,7 @@ internal static class RedisLibrary
         int level = (int)number;
         if (level < 0 || level >= Levels.Length)
         {
-            throw Error("Invalid debug level.");
+            throw Error("Invalid log level.");
         }
 
         if (logger.IsEnabled(Levels[level]))

@@ -158,7 +158,7 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch)
     private static byte[] Describe(LuaException error, byte[] name)
     {
         byte[] message = ReplyReader.MessageOf(error.Value) ??
-            [.. "ERR "u8, .. error.Value.ToBytes() ?? [.. "nil"u8]];
+            [.. "ERR "u8, .. error.Value.ToBytes() ?? (error.Value.AsTable() is null ? "nil"u8 : "unknown error"u8)];
         return error.Source is null
             ? message
             :

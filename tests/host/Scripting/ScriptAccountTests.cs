@@ -39,6 +39,19 @@ public sealed class ScriptAccountTests
     }
 
     [TestMethod]
+    public async Task SlowLogAndKeys_OfAScript_AreTold()
+    {
+        await using TestNode node = await ScriptNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        client.Run("CONFIG SET slowlog-log-slower-than 0");
+        client.Run("EVAL \"return redis.call('incr', KEYS[1])\" 1 n");
+
+        Assert.MatchesRegex("(?s)\r\nEVAL\r\n.*\r\nincr\r\n", client.Run("SLOWLOG GET 2"));
+        Assert.AreEqual("*2\r\n$1\r\na\r\n$1\r\nb\r\n", client.Run("COMMAND GETKEYS EVAL text 2 a b c"));
+        Assert.AreEqual("*1\r\n$1\r\na\r\n", client.Run("COMMAND GETKEYS FCALL name 1 a b"));
+    }
+
+    [TestMethod]
     public async Task Rules_OfTheClient_HoldInScripts()
     {
         await using TestNode node = await ScriptNode.StartAsync();
@@ -48,10 +61,10 @@ public sealed class ScriptAccountTests
 
         Assert.AreEqual("+OK\r\n", client.Run("EVAL \"return redis.call('set', 'mine:a', 1)\" 0"));
         Assert.StartsWith(
-            "-NOPERM ACL failure in script: No permissions to access a key script: ",
+            "-ERR ACL failure in script: No permissions to access a key script: ",
             client.Run("EVAL \"return redis.call('set', 'yours', 1)\" 0"));
         Assert.StartsWith(
-            "-NOPERM ACL failure in script: User bob has no permissions to run the 'get' command script: ",
+            "-ERR ACL failure in script: User bob has no permissions to run the 'get' command script: ",
             client.Run("EVAL \"return redis.call('get', 'mine:a')\" 0"));
         Assert.AreEqual(
             "*3\r\n:1\r\n$-1\r\n$-1\r\n",

@@ -5,7 +5,7 @@ using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Scripting;
 
-/// <summary>Scripts that run commands answer byte for byte as redis-server 7.0 answered them.</summary>
+/// <summary>Scripts that run commands answer byte for byte as redis-server answered them.</summary>
 [TestClass]
 public sealed class ScriptReplyTests
 {
