@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.Membership;
 using Microsoft.Extensions.Logging;
 
@@ -42,10 +43,10 @@ internal sealed class MemoryFile(string directory, ILogger logger)
             using (FileStream file = File.Create(fresh))
             {
                 file.Write(Encoding.UTF8.GetBytes(memory.Format()));
-                file.Flush(flushToDisk: true);
+                DiskSync.SyncFile(file);
             }
 
-            File.Move(fresh, _path, overwrite: true);
+            DiskSync.Rename(fresh, _path);
             (_written, _hasFailed) = (memory, false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
