@@ -83,7 +83,7 @@ public sealed class LuaTable
     /// <param name="position">The position, from 1 on.</param>
     public LuaValue Get(int position)
     {
-        ref LuaValue place = ref FindNumber(position);
+        ref LuaValue place = ref FindPosition(position);
         return Unsafe.IsNullRef(ref place) ? LuaValue.Nil : place;
     }
 
@@ -112,7 +112,7 @@ public sealed class LuaTable
     /// <param name="value">The value.</param>
     public void Set(int position, in LuaValue value)
     {
-        ref LuaValue place = ref FindNumber(position);
+        ref LuaValue place = ref FindPosition(position);
         if (Unsafe.IsNullRef(ref place))
         {
             Add(new LuaValue((double)position)) = value;
@@ -203,9 +203,20 @@ public sealed class LuaTable
         do
         {
             ref LuaNode node = ref nodes[at];
-            if (Unsafe.BitCast<double, long>(node.Key.Number) == tag &&
-                (node.Key.Reference == (object)text || (node.Key.Reference is byte[] other && other.AsSpan().SequenceEqual(text))))
+            if (node.Key.Reference == (object)text)
             {
+                return ref node.Value;
+            }
+
+            if (Unsafe.BitCast<double, long>(node.Key.Number) == tag && node.Key.AsBytes() is { } other &&
+                other.AsSpan().SequenceEqual(text))
+            {
+                if (IsReadOnly)
+                {
+                    // Libraries are asked with the same constants again and again: next time no bytes are compared.
+                    node.Key.Reference = text;
+                }
+
                 return ref node.Value;
             }
 
@@ -317,6 +328,9 @@ public sealed class LuaTable
             visit(new LuaValue(Metatable));
         }
     }
+
+    private ref LuaValue FindPosition(int position) =>
+        ref (uint)(position - 1) < (uint)Elements.Length ? ref Elements[position - 1] : ref FindNumber(position);
 
     private static long TagOf(in LuaValue key, byte[] text)
     {

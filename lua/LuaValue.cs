@@ -73,7 +73,9 @@ public struct LuaValue
     public static LuaValue FromText(string text) => WithHash(Encoding.UTF8.GetBytes(text));
 
     /// <summary>Its bytes, or null when it is no string.</summary>
-    public readonly byte[]? AsBytes() => Reference as byte[];
+    /// <remarks>A cast would ask the runtime of every other value whether it is an array of signed bytes.</remarks>
+    public readonly byte[]? AsBytes() =>
+        Reference is { } reference && reference.GetType() == typeof(byte[]) ? Unsafe.As<byte[]>(reference) : null;
 
     /// <summary>The table, or null when it is none.</summary>
     public readonly LuaTable? AsTable() => Reference as LuaTable;

@@ -32,11 +32,26 @@ internal sealed class NestedCommands : INestedCommands
     /// <inheritdoc/>
     public NestedCalls Begin(in CommandCall call)
     {
-        SessionCalls calls = _idle.TryTake(out SessionCalls? idle) ? idle : new SessionCalls(this);
+        var client = call.Session as Session;
+        SessionCalls calls = client?.IdleCalls as SessionCalls ??
+            (_idle.TryTake(out SessionCalls? idle) ? idle : new SessionCalls(this));
+        client?.IdleCalls = null;
         calls.Start(call);
         return calls;
     }
 
     /// <summary>Takes back what has told all it had to tell.</summary>
-    public void Return(SessionCalls calls) => _idle.Add(calls);
+    /// <param name="calls">It.</param>
+    /// <param name="keeper">A client that may keep it, which takes no lock; null for none.</param>
+    public void Return(SessionCalls calls, Session? keeper)
+    {
+        if (keeper is { IdleCalls: null })
+        {
+            keeper.IdleCalls = calls;
+        }
+        else
+        {
+            _idle.Add(calls);
+        }
+    }
 }

@@ -15,6 +15,8 @@ namespace Marekvs.Host.Commands;
 /// </summary>
 internal sealed class SessionCalls : NestedCalls
 {
+    private const int CountsKept = 128;
+
     private readonly NestedCommands _owner;
     private readonly Action _tell;
     private readonly List<Count> _counts = [];
@@ -42,8 +44,6 @@ internal sealed class SessionCalls : NestedCalls
     public void Start(in CommandCall call)
     {
         Begin(call);
-        _counts.Clear();
-        _shown.Clear();
         _client = call.Session as Session;
         _seeker = call.Session as ILeadSeeker;
         if (_seeker is not null)
@@ -149,7 +149,18 @@ internal sealed class SessionCalls : NestedCalls
         }
         else
         {
-            _owner.Return(this);
+            Release();
+        }
+    }
+
+    private void Release()
+    {
+        // What a long script has made grow is left to the collector: there may be one for each client.
+        if (_counts.Capacity <= CountsKept)
+        {
+            _counts.Clear();
+            _shown.Clear();
+            _owner.Return(this, _client);
         }
     }
 
@@ -194,7 +205,7 @@ internal sealed class SessionCalls : NestedCalls
         }
 
         Clients.Statistics.CountNested(_counts.Count);
-        _owner.Return(this);
+        Release();
     }
 
     private void Tell(in Count count)

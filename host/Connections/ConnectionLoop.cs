@@ -264,10 +264,15 @@ internal sealed class ConnectionLoop
             return;
         }
 
+        // After a script mostly come more, and their keys stand behind its name and their number.
+        int keyAt = _session.LastCommand?.Spec.Has(CommandFlags.RunsCommands) == true ? 3 : 1;
         var keys = keyspace.LookAhead();
-        for (int i = 0; i < KeysAhead.Together && RespReader.TryPeek(span, ref _foreseen, out ReadOnlySpan<byte> key); i++)
+        for (int i = 0; i < KeysAhead.Together && RespReader.TryPeek(span, ref _foreseen, out var key, keyAt); i++)
         {
-            keys.Add(key);
+            if (!key.IsEmpty)
+            {
+                keys.Add(key);
+            }
         }
 
         keys.Fetch();

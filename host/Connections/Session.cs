@@ -162,6 +162,9 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <summary>What runs for it at other nodes.</summary>
     public SessionRouting Routing { get; } = new();
 
+    /// <summary>What ran the commands of its last script, while that is free for the next.</summary>
+    public NestedCalls? IdleCalls { get; set; }
+
     /// <summary>What it has queued and watches.</summary>
     public SessionTransaction Transaction { get; }
 

@@ -112,7 +112,9 @@ internal sealed class RespReader
     /// <param name="position">Where the command begins; moved behind it.</param>
     /// <param name="first">The argument, empty when there is none.</param>
     /// <returns>False when the command is not whole, or odd.</returns>
-    public static bool TryPeek(ReadOnlySpan<byte> chunk, ref int position, out ReadOnlySpan<byte> first)
+    /// <param name="firstAt">The argument that counts as the first.</param>
+    public static bool TryPeek(
+        ReadOnlySpan<byte> chunk, ref int position, out ReadOnlySpan<byte> first, int firstAt = 1)
     {
         first = default;
         int at = position;
@@ -128,7 +130,7 @@ internal sealed class RespReader
                 return false;
             }
 
-            if (i == 1)
+            if (i == firstAt)
             {
                 first = chunk.Slice(at, length);
             }

@@ -9,13 +9,12 @@ namespace Marekvs.Modules.Scripting;
 /// <summary>An interpreter with the functions that Redis gives to scripts. One call at a time has it.</summary>
 internal sealed class Interpreter
 {
-    private static readonly LuaValue KeysName = LuaValue.FromText("KEYS");
-    private static readonly LuaValue ArgumentsName = LuaValue.FromText("ARGV");
-
     private readonly CommandArguments _arguments = new();
     private readonly RespWriter _writer = new(256);
     private NestedCalls? _calls;
     private KeyspaceCall? _keyspace;
+    private InterpreterUse _use;
+    private bool _hasGlobals;
 
     /// <summary>Creates an interpreter.</summary>
     /// <param name="time">The clock.</param>
@@ -55,6 +54,15 @@ internal sealed class Interpreter
     /// <summary>What commands the script runs, while one runs.</summary>
     public NestedCalls? Calls => _calls;
 
+    /// <summary>Changes its use, from any thread.</summary>
+    /// <returns>False when it had another than was expected.</returns>
+    public bool TryChange(InterpreterUse from, InterpreterUse to) =>
+        Interlocked.CompareExchange(ref _use, to, from) == from;
+
+    /// <summary>Lets no other call have it.</summary>
+    /// <returns>Its use until now.</returns>
+    public InterpreterUse Retire() => Interlocked.Exchange(ref _use, InterpreterUse.Retired);
+
     /// <summary>Gives the interpreter to a call.</summary>
     /// <param name="keyspace">The call.</param>
     /// <param name="calls">What it runs.</param>
@@ -80,8 +88,13 @@ internal sealed class Interpreter
     /// <summary>Runs a script that finds <see cref="Keys"/> and <see cref="Arguments"/> in globals.</summary>
     public LuaValue Run(LuaChunk chunk)
     {
-        Lua.Globals.Set(KeysName, new LuaValue(Keys));
-        Lua.Globals.Set(ArgumentsName, new LuaValue(Arguments));
+        if (!_hasGlobals)
+        {
+            _hasGlobals = true;
+            Lua.Globals.Set("KEYS", new LuaValue(Keys));
+            Lua.Globals.Set("ARGV", new LuaValue(Arguments));
+        }
+
         return Lua.Execute(chunk);
     }
 

@@ -7,8 +7,6 @@ namespace Marekvs.Modules.Scripting;
 internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equip)
 {
     private readonly Lock _lock = new();
-    private readonly Stack<Interpreter> _idle = new();
-    private readonly HashSet<Interpreter> _stale = [];
     private volatile Interpreter[] _all = [];
     private Interpreter? _eldest;
     private long _bytesEach;
@@ -23,9 +21,9 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
     /// <param name="random">Where the random numbers of a new one begin.</param>
     public Interpreter Take(Random random)
     {
-        lock (_lock)
+        foreach (Interpreter idle in _all)
         {
-            if (_idle.TryPop(out Interpreter? idle))
+            if (idle.TryChange(InterpreterUse.Idle, InterpreterUse.Taken))
             {
                 return idle;
             }
@@ -54,15 +52,11 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
     /// <summary>Gives an interpreter back.</summary>
     public void Return(Interpreter interpreter)
     {
-        lock (_lock)
+        if (!interpreter.TryChange(InterpreterUse.Taken, InterpreterUse.Idle))
         {
-            if (_stale.Count > 0 && _stale.Remove(interpreter))
+            lock (_lock)
             {
                 _all = [.. _all.Except([interpreter])];
-            }
-            else
-            {
-                _idle.Push(interpreter);
             }
         }
     }
@@ -73,9 +67,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
     {
         lock (_lock)
         {
-            _all = [.. _all.Except(_idle)];
-            _idle.Clear();
-            _stale.UnionWith(_all);
+            _all = Array.FindAll(_all, static interpreter => interpreter.Retire() != InterpreterUse.Idle);
             _eldest = null;
         }
     }

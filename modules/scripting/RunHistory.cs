@@ -8,17 +8,23 @@ internal sealed class RunHistory
 
     /// <summary>Whether it has opened keys that its caller did not name: it enters the whole keyspace from then on.
     /// </summary>
-    public bool OpensUnnamedKeys
-    {
-        get => _opensUnnamedKeys;
-        set => _opensUnnamedKeys = value;
-    }
+    public bool OpensUnnamedKeys => _opensUnnamedKeys;
 
     /// <summary>Whether it took so long the last time that it had better run where it keeps no other client waiting.
     /// </summary>
-    public bool TakesLong
+    public bool TakesLong => _takesLong;
+
+    /// <summary>A run has ended. Only what is new is written, for all threads read here.</summary>
+    public void Note(bool tookLong, bool openedUnnamedKeys)
     {
-        get => _takesLong;
-        set => _takesLong = value;
+        if (_takesLong != tookLong)
+        {
+            _takesLong = tookLong;
+        }
+
+        if (openedUnnamedKeys)
+        {
+            _opensUnnamedKeys = true;
+        }
     }
 }

@@ -10,6 +10,7 @@ internal sealed class RunningScript
     private readonly Lock _lock = new();
     private long _startedAt;
     private string? _stopReason;
+    private volatile bool _wasSeen;
 
     /// <summary>Whether it is a function, and not a script of EVAL.</summary>
     public bool IsFunction { get; private set; }
@@ -28,6 +29,9 @@ internal sealed class RunningScript
 
     /// <summary>Whether it was ended to run again where it keeps nobody waiting.</summary>
     public bool MovesOn => Volatile.Read(ref _stopReason) == MoveReason;
+
+    /// <summary>Whether the watch has come by since it began; if not, it has not run for long.</summary>
+    public bool WasSeen => _wasSeen;
 
     /// <summary>Whether it runs on a thread that has other clients to serve.</summary>
     public bool KeepsOthersWaiting { get; private set; }
@@ -57,7 +61,7 @@ internal sealed class RunningScript
     {
         lock (_lock)
         {
-            if (_startedAt != startedAt)
+            if (StartedAt != startedAt)
             {
                 return false;
             }
@@ -78,10 +82,11 @@ internal sealed class RunningScript
     /// <param name="lua">The interpreter.</param>
     public void Remind(LuaState lua)
     {
+        _wasSeen = true;
         lua.LookAtMemory();
         lock (_lock)
         {
-            if (_startedAt != 0 && _stopReason is { } reason)
+            if (StartedAt != 0 && _stopReason is { } reason)
             {
                 lua.Stop(reason);
             }
@@ -90,11 +95,9 @@ internal sealed class RunningScript
 
     private void Begin(long now, bool isFunction, string name, IReadOnlyList<byte[]> command)
     {
-        lock (_lock)
-        {
-            (IsFunction, Name, Command, _stopReason) = (isFunction, name, command, null);
-            KeepsOthersWaiting = !Thread.CurrentThread.IsThreadPoolThread;
-            Volatile.Write(ref _startedAt, Math.Max(now, 1));
-        }
+        // Without the lock: others look at the rest only once they have seen the beginning.
+        (IsFunction, Name, Command, _stopReason, _wasSeen) = (isFunction, name, command, null, false);
+        KeepsOthersWaiting = !Thread.CurrentThread.IsThreadPoolThread;
+        Volatile.Write(ref _startedAt, Math.Max(now, 1));
     }
 }

@@ -35,7 +35,7 @@ internal sealed class ScriptCache
     /// <returns>The script, or null.</returns>
     public Script? Find(ScriptDigest digest)
     {
-        if (_scripts.GetValueOrDefault(digest) is not { } script)
+        if (!_scripts.TryGetValue(digest, out Script? script))
         {
             return null;
         }

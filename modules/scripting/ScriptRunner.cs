@@ -121,8 +121,9 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch)
         }
         finally
         {
-            history.TakesLong = time.GetElapsedTime(interpreter.Running.StartedAt) >= ScriptWatch.LongRun;
-            history.OpensUnnamedKeys |= calls.MissedUnnamedKeys(call);
+            history.Note(
+                interpreter.Running.WasSeen && time.GetElapsedTime(interpreter.Running.StartedAt) >= ScriptWatch.LongRun,
+                calls.MissedUnnamedKeys(call));
             interpreter.Running.End();
             watch.Ended();
             interpreter.End();

@@ -6,31 +6,29 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class ShardQueue
 {
+    private const int Free = 0;
+    private const int Busy = 1;
+    private const int Awaited = 2;
+
+    // Most scripts are short and nobody waits for them: those never take the lock.
     private readonly Lock _lock = new();
     private List<IKeyWaiter> _waiting = [];
-    private bool _isBusy;
+    private int _state;
 
     /// <summary>A script begins; the shard is entered.</summary>
-    public void Begin()
-    {
-        lock (_lock)
-        {
-            _isBusy = true;
-        }
-    }
+    public void Begin() => Volatile.Write(ref _state, Busy);
 
     /// <summary>It has ended; the shard is still entered.</summary>
     /// <returns>Whom to resume once it is left.</returns>
     public List<IKeyWaiter>? End()
     {
+        if (Interlocked.Exchange(ref _state, Free) != Awaited)
+        {
+            return null;
+        }
+
         lock (_lock)
         {
-            _isBusy = false;
-            if (_waiting.Count == 0)
-            {
-                return null;
-            }
-
             List<IKeyWaiter> waiting = _waiting;
             _waiting = [];
             return waiting;
@@ -55,13 +53,14 @@ internal sealed class ShardQueue
     {
         lock (_lock)
         {
-            if (_isBusy)
+            bool isBusy = Interlocked.CompareExchange(ref _state, Awaited, Busy) != Free;
+            if (isBusy)
             {
                 call.Park();
                 _waiting.Add(call);
             }
 
-            return _isBusy;
+            return isBusy;
         }
     }
 }
