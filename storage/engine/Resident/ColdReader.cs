@@ -368,6 +368,8 @@ internal sealed class ColdReader : IDisposable
             due.Add(new ColdKey(_data.HashOf(name), partition, name));
         }
 
+        // Every deadline that was prolonged has left a deleted row, which the next call need not step over again.
+        reached = due.Count < atMost ? to.ToArray() : reached;
         return due;
     }
 
