@@ -335,6 +335,18 @@ public abstract class KeyspaceCall
     /// <param name="key">The key.</param>
     /// <param name="idleMilliseconds">How long ago that was.</param>
     public abstract void Touch(Key key, long idleMilliseconds = 0);
+
+    /// <summary>How often a key is used, from 0 to 255 on a logarithmic scale; null unless keys are evicted by that.
+    /// </summary>
+    /// <param name="key">An existing key.</param>
+    public virtual int? FrequencyOf(Key key) => null;
+
+    /// <summary>Sets what <see cref="FrequencyOf"/> tells, where that is counted.</summary>
+    /// <param name="key">An existing key.</param>
+    /// <param name="frequency">The frequency.</param>
+    public virtual void SetFrequency(Key key, byte frequency)
+    {
+    }
 }
 
 /// <summary>Writes the part of an answer that belongs to one element.</summary>

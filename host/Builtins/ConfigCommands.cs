@@ -84,6 +84,7 @@ internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigP
         }
 
         changes.ForEach(change => change());
+        server.FollowEviction();
         rewrite.Note(set);
         return Reply.Ok;
     }

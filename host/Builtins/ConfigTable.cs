@@ -62,15 +62,7 @@ internal static class ConfigTable
                 () => server.Clients.Users.AllowsChannelsAtFirst ? "allchannels" : "resetchannels",
                 v => server.Clients.Users.AllowsChannelsAtFirst = v == "allchannels")
                 with { Kept = SettingTable.AllowsChannelsAtFirst },
-            new("maxmemory",
-                () => Text(live.HasMemoryOfSettings ? 0 : server.MemoryMax),
-                (string value, out Action change) => SetMemory(server, value, out change))
-            {
-                Kept = SettingTable.MemoryMax,
-                Spelling = () => live.HasMemoryOfSettings
-                    ? settings.Get(SettingTable.MemoryMax).ToString()
-                    : Text(server.MemoryMax),
-            },
+            .. EvictionParameters.Create(server),
             new("notify-keyspace-events",
                 () => EventLetters.Format(server.EnabledEvents),
                 (string value, out Action change) => SetEvents(server, value, out change))
@@ -123,19 +115,6 @@ internal static class ConfigTable
                 : "The operating system is not able to handle the specified number of clients, try with "
                     + Text(live.ClientsThatFit),
         };
-    }
-
-    /// <summary>0 means "no limit" in Redis; here memory holds what is hot only, so it means the node's default.
-    /// </summary>
-    private static string? SetMemory(ServerContext server, string value, out Action change)
-    {
-        bool isSize = Abstractions.ProviderSettings.TryParseBytes(value, out long bytes);
-        change = () =>
-        {
-            server.Live.HasMemoryOfSettings = bytes == 0;
-            server.MemoryMax = bytes == 0 ? server.Settings.MemoryMax : bytes;
-        };
-        return isSize ? null : "argument must be a memory value";
     }
 
     /// <summary>Clients are not evicted for memory: client-output-buffer-limit bounds each of them.</summary>

@@ -15,9 +15,6 @@ internal static class FixedParameters
         // Everything is in the journal, and there is no file of a snapshot.
         UntilTheEnd("dbfilename", () => "", "can't set protected config"),
 
-        // Nothing is evicted.
-        Fixed("maxmemory-policy", "noeviction"),
-
         // A node has no replicas.
         .. Named("0", "min-replicas-to-write", "min-slaves-to-write"),
 

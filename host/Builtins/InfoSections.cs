@@ -134,7 +134,8 @@ internal sealed class InfoSections
         text.Add("allocator_resident", Environment.WorkingSet);
         text.AddBytes("total_system_memory", collector.TotalAvailableMemoryBytes);
         text.AddBytes("maxmemory", keyspace.MemoryMax);
-        text.Add("maxmemory_policy", "noeviction");
+        text.Add("maxmemory_policy", _server.Live.Eviction.Policy.Name);
+        text.AddBytes("maxdata", _server.Live.EvictionInForce.BytesMax);
         WriteScripts(text);
         text.Add("mem_fragmentation_ratio", (double)Environment.WorkingSet / Math.Max(1, used), 2);
         text.Add("mem_fragmentation_bytes", Environment.WorkingSet - used);
@@ -204,7 +205,6 @@ internal sealed class InfoSections
         text.Add("instantaneous_input_kbps", rates.InputBytes / 1024, 2);
         text.Add("instantaneous_output_kbps", rates.OutputBytes / 1024, 2);
         text.Add("rejected_connections", statistics.ConnectionsRejected);
-        text.Add("evicted_keys", 0);
         text.Add("evicted_clients", 0);
         text.Add("evicted_scripts", _server.Clients.Scripts.Figures().Evicted);
         MessageHub messages = _server.Clients.Messages;

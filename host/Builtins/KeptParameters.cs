@@ -55,10 +55,7 @@ internal static class KeptParameters
         .. Switch("yes", "lazyfree-lazy-server-del"),
         .. Switch("yes", "lazyfree-lazy-user-del"),
         .. Switch("yes", "lazyfree-lazy-user-flush"),
-        .. Count(1, least: 0, int.MaxValue, "lfu-decay-time"),
-        .. Count(10, least: 0, int.MaxValue, "lfu-log-factor"),
         .. Count(0, least: 0, most: 100, "maxmemory-eviction-tenacity"),
-        .. Count(5, least: 1, int.MaxValue, "maxmemory-samples"),
 
         // Up to where it packs small collections.
         .. Count(4096, least: 256, most: 65_536, "array-slice-size"),

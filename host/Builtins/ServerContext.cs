@@ -150,6 +150,10 @@ internal sealed class ServerContext
         Keyspace.RefuseWrites(writeRefusal);
     }
 
+    /// <summary>Lets bound and policy hold as they are set now: together, for either alone might evict what both would
+    /// keep.</summary>
+    public void FollowEviction() => Change(keyspace => keyspace.Eviction = Live.EvictionInForce, static () => { });
+
     /// <summary>Refuses clients while a script runs for too long, those too that wait for it already.</summary>
     public void FollowScripts()
     {
@@ -172,6 +176,7 @@ internal sealed class ServerContext
         lock (_opening)
         {
             keyspace.MemoryMax = MemoryMax;
+            keyspace.Eviction = Live.EvictionInForce;
             keyspace.EnabledEvents = EnabledEvents;
             keyspace.Sync = Sync;
             Cluster = cluster;

@@ -13,6 +13,13 @@ internal static class StatusFacts
             s => s.Keyspace.KeysWithDeadline),
         Counter("data.expiredKeys", "expired_keys", "Keys removed at their deadline.",
             s => s.Keyspace.ExpiredKeys, "stats"),
+        Counter("data.evictedKeys", "evicted_keys", "Keys that this node deleted to keep the data within its bound.",
+            s => s.Keyspace.EvictedKeys, "stats"),
+        new("data.bytes", "data_bytes", "What counts against that bound; 0 without a bound or a policy.",
+            s => s.Keyspace.DataBytes)
+        {
+            Section = "memory",
+        },
         Counter("data.hits", "keyspace_hits", "Reads that found their key.", s => s.Keyspace.Hits, "stats"),
         Counter("data.misses", "keyspace_misses", "Reads that did not find their key.",
             s => s.Keyspace.Misses, "stats"),

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine;
 
@@ -47,27 +46,5 @@ internal sealed class InnerCalls(Keyspace keyspace)
         }
 
         return _writer.Written.ToArray();
-    }
-
-    /// <summary>No connection has the number 0, and looking at everything must not make everything look used.</summary>
-    private sealed class NodeSession : ISession
-    {
-        public long Id => 0;
-
-        public bool InTransaction => false;
-
-        public int Database { get; set; }
-
-        public bool NoTouch => true;
-
-        public Subscriptions Subscriptions { get; } = new();
-
-        public int ProtocolVersion => 2;
-
-        public bool Push(ReadOnlySpan<byte> bytes) => false;
-
-        public void OnSubscriptionsChanged()
-        {
-        }
     }
 }

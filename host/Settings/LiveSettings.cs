@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Modules;
+using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Settings;
@@ -37,8 +38,16 @@ internal sealed class LiveSettings
     /// (<c>protected-mode</c>).</summary>
     public bool ProtectedMode { get; set; } = true;
 
-    /// <summary>Whether <c>maxmemory</c> was set to 0, which leaves the bound to the settings.</summary>
-    public bool HasMemoryOfSettings { get; set; }
+    /// <summary>What <c>maxmemory</c> was set to; 0 when it was not.</summary>
+    public long MaxMemory { get; set; }
+
+    /// <summary>The policy of eviction, with <c>maxdata</c> for its bound.</summary>
+    public EvictionOptions Eviction { get; set; } = new();
+
+    /// <summary>The same as it holds: a policy without a bound of its own has that of memory, as in Redis.</summary>
+    public EvictionOptions EvictionInForce => Eviction is { BytesMax: 0, Policy.Order: not EvictionOrder.None } unbounded
+        ? unbounded with { BytesMax = MaxMemory }
+        : Eviction;
 
     /// <summary>Whether replies have the elements that Redis 8 and Valkey appended to them.</summary>
     public bool HasLongReplies { get; set; }

@@ -1,3 +1,5 @@
+using Marekvs.Storage.Engine;
+
 namespace Marekvs.Host.Settings;
 
 /// <summary>A provider chosen by name, with what is said about it.</summary>
@@ -53,5 +55,17 @@ internal sealed class NodeSettings
     public int SocketThreads =>
         Get(SettingTable.SocketThreads) is > 0 and int given ? given : Math.Max(1, Environment.ProcessorCount / 2);
 
-    public long MemoryMax => Get(SettingTable.MemoryMax).On(MachineMemory.Bytes);
+    /// <summary>The memory for data as it is given; 0 when it is not.</summary>
+    public long GivenMemoryMax => Get(SettingTable.MemoryMax).On(MachineMemory.Bytes);
+
+    public long MemoryMax => GivenMemoryMax is > 0 and long given ? given : MachineMemory.Bytes / 4;
+
+    public EvictionOptions Eviction => new()
+    {
+        Policy = Get(SettingTable.Policy),
+        BytesMax = Get(SettingTable.DataMax),
+        Samples = Get(SettingTable.Samples),
+        LogFactor = Get(SettingTable.LogFactor),
+        DecayMinutes = Get(SettingTable.DecayMinutes),
+    };
 }

@@ -172,7 +172,7 @@ internal readonly record struct MemorySize(long Amount, bool IsPercent)
             return isShare;
         }
 
-        bool isSize = ProviderSettings.TryParseBytes(text, out long bytes) && bytes > 0;
+        bool isSize = ProviderSettings.TryParseBytes(text, out long bytes);
         value = new MemorySize(bytes, IsPercent: false);
         return isSize;
     }

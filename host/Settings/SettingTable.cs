@@ -187,8 +187,30 @@ internal static class SettingTable
         "Write to the store sooner when the journal grew by this much.");
 
     public static readonly Setting<MemorySize> MemoryMax = new(
-        "memory.max", "MAREKVS_MEMORY_MAX", "25%", Memory,
-        "Memory for data; what does not fit stays on disk.");
+        "memory.max", "MAREKVS_MEMORY_MAX", "0", Memory,
+        "Memory for data, in bytes or percent; what does not fit stays on disk, unless eviction.policy says otherwise. " +
+        "0: a quarter of the machine, and nothing is evicted for it.");
+
+    public static readonly Setting<EvictionPolicy> Policy = new(
+        "eviction.policy", "MAREKVS_MAXMEMORY_POLICY", EvictionPolicy.None.Name,
+        OneOf([.. EvictionPolicy.All.Select(policy => (policy.Name, policy))]),
+        "Which keys are deleted when the data reaches its bound, in the words of Redis's maxmemory-policy.");
+
+    public static readonly Setting<long> DataMax = new(
+        "eviction.max", "MAREKVS_MAXDATA", "0", Bytes,
+        "The bound for all data, in memory and on disk; 0: memory.max under a policy that evicts, else none.");
+
+    public static readonly Setting<int> Samples = new(
+        "eviction.samples", "MAREKVS_MAXMEMORY_SAMPLES", "5", Number(1, int.MaxValue),
+        "Keys that are compared for each that is evicted; more than 64 count as 64.");
+
+    public static readonly Setting<int> LogFactor = new(
+        "eviction.lfuLogFactor", "MAREKVS_LFU_LOG_FACTOR", "10", Number(0, int.MaxValue),
+        "The higher, the more uses it takes to raise the frequency of a key.");
+
+    public static readonly Setting<int> DecayMinutes = new(
+        "eviction.lfuDecayMinutes", "MAREKVS_LFU_DECAY_TIME", "1", Number(0, int.MaxValue),
+        "Minutes after which the frequency of a key falls by one; 0: never.");
 
     public static readonly Setting<int> ResidentElements = new(
         "memory.residentElements", "MAREKVS_RESIDENT_ELEMENTS", "4096", Number(16, 10_000_000),
@@ -278,6 +300,7 @@ internal static class SettingTable
         IdempotencySeconds, IdempotentIdsMax,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
+        Policy, DataMax, Samples, LogFactor, DecayMinutes,
         MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,
         BusyMilliseconds,
         SlowMicroseconds, SlowLogLength, LargeRequestBytes, LargeRequestLogLength, LargeReplyBytes, LargeReplyLogLength,

@@ -117,6 +117,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             AclLogLength = settings.Get(SettingTable.AclLogLength),
             OutputLimits = settings.Get(SettingTable.OutputBytesMax),
             HasLongReplies = settings.Get(SettingTable.HasLongReplies),
+            MaxMemory = settings.GivenMemoryMax,
+            Eviction = settings.Eviction,
             LogFrom = settings.Get(SettingTable.LogFrom),
         };
         var lifetime = new NodeLifetime();

@@ -82,6 +82,11 @@ internal static class KeyDumps
             key.SetDeadline(deadline);
         }
 
+        if (options.Frequency is { } frequency)
+        {
+            call.Keyspace.SetFrequency(key, frequency);
+        }
+
         call.Keyspace.Touch(key, options.IdleMilliseconds);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "restore", key.Name);
         return Reply.Ok;

@@ -111,7 +111,7 @@ public sealed class KeysModule : IModule
             Row("OBJECT|ENCODING", 3, ReadOnly | NoTouch, AfterSubcommand, ObjectCommands.EncodingOf, "2.2.3", "O(1)",
                 "Names the encoding of a key's value."),
             Row("OBJECT|FREQ", 3, ReadOnly | NoTouch, AfterSubcommand, ObjectCommands.Frequency, "4.0.0", "O(1)",
-                "Would tell how often a key is used; frequencies are not counted."),
+                "Tells how often a key is used, under a policy that evicts by that."),
             Row("OBJECT|HELP", 2, Loading | Stale, ObjectCommands.Help, "6.2.0", "O(1)",
                 "Describes the subcommands."),
             Row("OBJECT|IDLETIME", 3, ReadOnly | NoTouch, AfterSubcommand, ObjectCommands.IdleTime, "2.2.3", "O(1)",

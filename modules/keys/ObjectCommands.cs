@@ -8,6 +8,9 @@ namespace Marekvs.Modules.Keys;
 /// <summary>The subcommands of OBJECT.</summary>
 internal static class ObjectCommands
 {
+    private const string SwitchNote =
+        "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
+
     private static readonly string[] HelpLines =
     [
         "OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:",
@@ -33,17 +36,20 @@ internal static class ObjectCommands
         return key.Type is KeyType type ? Reply.Bulk(Encoding.ASCII.GetBytes(type.Encoding(key))) : Reply.Nil;
     }
 
-    /// <summary>Frequencies are not counted, which Redis answers too unless it evicts by frequency.</summary>
-    internal static Reply Frequency(in CommandCall call) => call.Open(call.Args[2]).Exists
-        ? Reply.Error(
-            "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "u8 +
-            "switching between policies at runtime LRU and LFU data will take some time to adjust."u8)
-        : Reply.Nil;
+    internal static Reply Frequency(in CommandCall call)
+    {
+        Key key = call.Open(call.Args[2]);
+        return !key.Exists ? Reply.Nil
+            : call.Keyspace.FrequencyOf(key) is { } frequency ? Reply.Integer(frequency)
+            : Reply.Error($"ERR An LFU maxmemory policy is not selected, access frequency not tracked. {SwitchNote}");
+    }
 
     internal static Reply IdleTime(in CommandCall call)
     {
         Key key = call.Open(call.Args[2]);
-        return key.Exists ? Reply.Integer(call.Keyspace.IdleMilliseconds(key) / 1000) : Reply.Nil;
+        return !key.Exists ? Reply.Nil
+            : call.Keyspace.FrequencyOf(key) is null ? Reply.Integer(call.Keyspace.IdleMilliseconds(key) / 1000)
+            : Reply.Error($"ERR An LFU maxmemory policy is selected, idle time not tracked. {SwitchNote}");
     }
 
     internal static Reply ReferenceCount(in CommandCall call) =>

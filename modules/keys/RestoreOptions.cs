@@ -11,11 +11,12 @@ internal readonly struct RestoreOptions
     private const long FrequencyMax = 255;
     private const long IdleSecondsMax = uint.MaxValue;
 
-    private RestoreOptions(bool replace, bool isAbsolute, long idleMilliseconds)
+    private RestoreOptions(bool replace, bool isAbsolute, long idleMilliseconds, byte? frequency)
     {
         Replace = replace;
         IsAbsolute = isAbsolute;
         IdleMilliseconds = idleMilliseconds;
+        Frequency = frequency;
     }
 
     /// <summary>Whether the key may exist.</summary>
@@ -27,13 +28,16 @@ internal readonly struct RestoreOptions
     /// <summary>How long ago the key was used.</summary>
     internal long IdleMilliseconds { get; }
 
+    /// <summary>How often it is used, if that is given.</summary>
+    internal byte? Frequency { get; }
+
     internal static bool TryParse(CommandArgs args, out RestoreOptions options, out Reply error)
     {
         options = default;
         error = default;
         bool replace = false;
         bool isAbsolute = false;
-        bool hasFrequency = false;
+        long frequency = -1;
         long idle = -1;
         for (int i = FirstOption; i < args.Count; i++)
         {
@@ -46,7 +50,7 @@ internal readonly struct RestoreOptions
             {
                 isAbsolute = true;
             }
-            else if (Ascii.EqualsIgnoreCase(args[i], "IDLETIME"u8) && hasMore && !hasFrequency)
+            else if (Ascii.EqualsIgnoreCase(args[i], "IDLETIME"u8) && hasMore && frequency < 0)
             {
                 const string Range = "Invalid IDLETIME value, must be >= 0";
                 if (!TryParseNumber(args[++i], long.MaxValue, Range, out idle, out error))
@@ -56,10 +60,8 @@ internal readonly struct RestoreOptions
             }
             else if (Ascii.EqualsIgnoreCase(args[i], "FREQ"u8) && hasMore && idle < 0)
             {
-                // Frequencies are not counted: checked and forgotten.
-                hasFrequency = true;
                 const string Range = "Invalid FREQ value, must be >= 0 and <= 255";
-                if (!TryParseNumber(args[++i], FrequencyMax, Range, out _, out error))
+                if (!TryParseNumber(args[++i], FrequencyMax, Range, out frequency, out error))
                 {
                     return false;
                 }
@@ -71,7 +73,8 @@ internal readonly struct RestoreOptions
             }
         }
 
-        options = new RestoreOptions(replace, isAbsolute, Math.Clamp(idle, 0, IdleSecondsMax) * 1000);
+        options = new RestoreOptions(
+            replace, isAbsolute, Math.Clamp(idle, 0, IdleSecondsMax) * 1000, frequency < 0 ? null : (byte)frequency);
         return true;
     }
 

@@ -52,6 +52,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly NodeState _state;
     private readonly CheckpointRounds _rounds;
     private readonly Upkeep _upkeep;
+    private readonly EvictionRounds _eviction;
     private readonly Task _whenFailed;
 
     private bool _disposed;
@@ -114,6 +115,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var outside = new OutsideCall(_data, _context, NewRandom, time);
         _runner = new CallRunner(
             _data, _context, locks, calls, commit, _reader, _refusals, _waits, outside, time);
+        _eviction = new EvictionRounds(_data, _context, _runner, _reader, new Random((int)hashSeed), logger);
         var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, _notifications, counts);
 
         // Peers.
@@ -220,6 +222,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         set => _data.Memory.BytesMax = value;
     }
 
+    /// <summary>How much data there may be in all, and what goes first; set by one thread at a time.</summary>
+    public EvictionOptions Eviction
+    {
+        get => _eviction.Options;
+        set => _eviction.Options = value;
+    }
+
     /// <summary>Whether keys past their deadline are looked for; reading one always removes it.</summary>
     public bool ActiveExpiry
     {
@@ -282,6 +291,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         Hits = _data.Shards.Sum(shard => Volatile.Read(ref shard.Hits)),
         Misses = _data.Shards.Sum(shard => Volatile.Read(ref shard.Misses)),
         ExpiredKeys = _data.Shards.Sum(shard => Volatile.Read(ref shard.Expired)),
+        EvictedKeys = _eviction.Evicted,
+        DataBytes = _eviction.DataBytes,
         DroppedEntries = _data.Shards.Sum(shard => Volatile.Read(ref shard.Dropped)),
         ColdCalls = _runner.ColdCalls,
         FetchingCalls = _runner.FetchingCalls,
@@ -461,6 +472,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))
         {
+            await _eviction.EndAsync().ConfigureAwait(false);
             await _upkeep.EndAsync().ConfigureAwait(false);
             _state.IsClosing = true;
             try

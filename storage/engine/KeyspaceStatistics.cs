@@ -27,6 +27,12 @@ public sealed record KeyspaceStatistics
     /// <summary>Keys whose deadline passed and that were removed.</summary>
     public long ExpiredKeys { get; init; }
 
+    /// <summary>Keys that this node deleted to keep the data within its bound.</summary>
+    public long EvictedKeys { get; init; }
+
+    /// <summary>Bytes that count against that bound; 0 while there is neither a bound nor a policy.</summary>
+    public long DataBytes { get; init; }
+
     /// <summary>Clean entries dropped from memory; nothing is lost by it.</summary>
     public long DroppedEntries { get; init; }
 

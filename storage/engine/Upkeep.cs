@@ -129,6 +129,12 @@ internal sealed class Upkeep : IDisposable
         _tasks.Partitions.Sweep();
         _tasks.Reader.LearnStoredKeys();
         LayToRest();
+        if (_data.Ledger is not null)
+        {
+            // Partitions change hands, and the census finds more, though nothing is written.
+            _data.Allowance.Ask();
+        }
+
         await (_runsInline ? ReapAndScrubAsync() : Task.Run(ReapAndScrubAsync)).ConfigureAwait(false);
     }
 

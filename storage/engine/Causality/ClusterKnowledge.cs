@@ -45,6 +45,12 @@ public sealed class ClusterKnowledge
     /// <summary>What may be answered from of partitions that are not held; null while all are.</summary>
     public IKeyLeases? Leases { get; set; }
 
+    /// <summary>Whether this node is the soft owner of a partition, and so decides which of its keys are evicted.</summary>
+    public Predicate<ushort> Leads { get; set; } = static _ => true;
+
+    /// <summary>Whether clients are served. A node that is catching up may have much that others have deleted.</summary>
+    public Func<bool> IsServing { get; set; } = static () => true;
+
     /// <summary>Whether no other node writes, ever.</summary>
     public bool IsAlone { get; set; }
 
@@ -62,5 +68,11 @@ public sealed class ClusterKnowledge
         IsActive = cluster.IsActive;
         StableThrough = cluster.StableThrough;
         ClocksBehind = () => cluster.ClocksBehind;
+        IsServing = () => cluster.Refusal is null;
+        if (cluster is ICommandRouter router)
+        {
+            ushort self = cluster.View.Self.Origin.Node;
+            Leads = partition => router.SoftOwnerOf(partition) == self;
+        }
     }
 }

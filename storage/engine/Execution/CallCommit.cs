@@ -113,6 +113,7 @@ internal sealed class CallCommit(
         var survivors = tombstones.TakeSurvivors();
         data.Partitions.Clear();
         data.Databases.Clear();
+        data.Ledger?.Clear();
         foreach (Shard shard in data.Shards)
         {
             var all = new List<KeyEntry>(shard.Table.Count);

@@ -192,6 +192,11 @@ internal sealed class CallRunner(
 
             data.Resident.Stage(mask, now.Now);
             bool grows = (work.Flags & CommandFlags.DenyOom) != 0 || (work.RunsCommands && !work.OnlyDeletes);
+            if (data.Ledger is not null && grows && HoldForRoom(work.Flags, writer, ticket) is { } bounded)
+            {
+                return bounded;
+            }
+
             if (waits.Memory.Hold(first, grows, ticket, writer) is { } held)
             {
                 return held;
@@ -276,6 +281,23 @@ internal sealed class CallRunner(
 
         ticket.Follow(reader, stream);
         return ExecuteOutcome.Streamed;
+    }
+
+    /// <summary>Holds a write back that finds the data at its bound: it waits for the evictor, once, and is refused
+    /// when nothing could go. One that has waited for keys was let in before.</summary>
+    /// <returns>Null when the write goes on.</returns>
+    private ExecuteOutcome? HoldForRoom(CommandFlags flags, RespWriter writer, CallTicket ticket)
+    {
+        if (ticket.HasRoom is null && data.Allowance.IsExhausted && !ticket.IsBlocked)
+        {
+            ticket.Park();
+            data.Allowance.Wait(ticket.ResumeAfterEviction);
+            return ExecuteOutcome.Parked;
+        }
+
+        return ticket.HasRoom == false && (flags & CommandFlags.DenyOom) != 0
+            ? Refuse(RespErrors.OutOfMemory, writer, ticket)
+            : null;
     }
 
     private static bool LacksLeases<TWork>(in TWork work, EngineCall call, CallTicket ticket)

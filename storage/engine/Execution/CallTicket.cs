@@ -74,6 +74,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>A write waited for memory and a checkpoint has passed since: it may go on.</summary>
     internal bool HasWaitedForMemory { get; set; }
 
+    /// <summary>Whether the data may grow, once a write has waited for the evictor to say so.</summary>
+    internal bool? HasRoom { get; private set; }
+
     /// <summary>Whether the call is to run again on a thread of the pool: it takes long, and elsewhere would keep other
     /// clients waiting.</summary>
     public bool TakesLong { get; internal set; }
@@ -195,6 +198,13 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     /// <summary>What the call was parked for is there.</summary>
     internal void Resume() => Signal(Retry);
+
+    /// <summary>The evictor has done what it could.</summary>
+    internal void ResumeAfterEviction(bool hasRoom)
+    {
+        HasRoom = hasRoom;
+        Resume();
+    }
 
     /// <summary>As <see cref="Resume"/>, and the call goes on here: handing it to another thread would cost more than
     /// running it. The caller holds no lock.</summary>
@@ -328,6 +338,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitState = null;
         WaitedMilliseconds = 0;
         HasWaitedForMemory = false;
+        HasRoom = null;
         TakesLong = false;
         Shards = 0;
         if (_blockedIn is not null)

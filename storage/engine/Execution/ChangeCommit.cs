@@ -27,6 +27,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
             Shard shard = data.ShardOf(entry.Partition);
             bool existed = entry.IsCounted;
             data.Resident.Settle(shard, entry);
+            data.Ledger?.Settle(entry, isWritten: cause is ChangeCause.Client or ChangeCause.Peer);
             if (cause is ChangeCause.Replay or ChangeCause.Upkeep)
             {
                 continue;

@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -299,6 +300,13 @@ internal sealed class EngineCall : KeyspaceCall
             _refusals.Find(command.OnlyDeletes) is { IsEmpty: false } refusal)
         {
             reply = Reply.Error(refusal);
+            return true;
+        }
+
+        // A script that has begun to write may finish.
+        if (_ticket!.HasRoom == false && command.Has(CommandFlags.DenyOom) && _effects.Records == 0)
+        {
+            reply = Reply.Error(RespErrors.OutOfMemory);
             return true;
         }
 
@@ -885,11 +893,30 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         entry.LastUsedSeconds = (uint)(Math.Max(0, _now - idleMilliseconds) / 1000);
+        if (_data.Ledger is { Marks.Order: EvictionOrder.LeastRecentlyUsed } ledger)
+        {
+            Mark(ledger, entry.Partition, entry.Hash, ledger.Marks.OfIdleTime(idleMilliseconds));
+        }
+
         if (_resting.BlockOf(entry) is not 0 and uint block)
         {
             RestingForm.SetLastUsed(_data.ShardOf(entry.Partition).Resting.At(block), entry.LastUsedSeconds);
         }
     }
+
+    public override int? FrequencyOf(Key key) => Find(key) is { } entry ? _data.Ledger?.FrequencyOf(entry) : null;
+
+    public override void SetFrequency(Key key, byte frequency)
+    {
+        if (_data.Ledger is { Marks.Order: EvictionOrder.LeastFrequentlyUsed } ledger && Find(key) is { } entry)
+        {
+            Mark(ledger, entry.Partition, entry.Hash, ledger.Marks.OfFrequency(frequency));
+        }
+    }
+
+    /// <summary>A key that the call has made is in the ledger only after the commit.</summary>
+    private void Mark(KeyLedger ledger, ushort partition, ulong hash, uint mark) =>
+        AfterCommit(() => ledger[partition].Find(hash).Mark = mark);
 
     /// <summary>The kind with a tag, or null.</summary>
     public RecordKind? KindOf(byte tag) => _types.KindOf(tag);
@@ -1095,6 +1122,11 @@ internal sealed class EngineCall : KeyspaceCall
         if (!_noTouch && entry.LastUsedSeconds != seconds)
         {
             entry.LastUsedSeconds = seconds;
+        }
+
+        if (_data.Ledger is { } ledger && !_noTouch)
+        {
+            ledger.Use(entry, _random);
         }
     }
 

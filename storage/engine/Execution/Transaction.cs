@@ -29,6 +29,9 @@ public sealed class Transaction
     /// <summary>Whether some command may write.</summary>
     public bool Writes => _steps.Exists(step => step.Command.Has(CommandFlags.Write));
 
+    /// <summary>Whether some command may add data.</summary>
+    internal bool Grows => _steps.Exists(step => step.Command.Has(CommandFlags.DenyOom));
+
     /// <summary>Whether some command may write, or run others that do.</summary>
     internal bool MayWrite => Writes || _steps.Exists(
         step => step.Command.Has(CommandFlags.RunsCommands) && !step.Command.Has(CommandFlags.ReadOnly));

@@ -12,7 +12,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// </summary>
 internal readonly struct TransactionWork(Transaction transaction, TimeProvider time) : ICallWork
 {
-    public CommandFlags Flags => CommandFlags.None;
+    public CommandFlags Flags => transaction.Grows ? CommandFlags.DenyOom : CommandFlags.None;
 
     public bool Writes => transaction.MayWrite;
 

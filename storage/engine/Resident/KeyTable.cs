@@ -122,6 +122,19 @@ internal sealed class KeyTable
         entry.NextInPartition = entry.PreviousInPartition = null;
     }
 
+    /// <summary>The name of a key that has a hash, or null.</summary>
+    public byte[]? NameOf(ulong hash)
+    {
+        Page page = PageOf(hash);
+        KeyEntry? entry = page.Buckets[page.BucketOf(hash)];
+        while (entry is not null && entry.Hash != hash)
+        {
+            entry = entry.Next;
+        }
+
+        return entry?.Name;
+    }
+
     /// <summary>Collects entries of whole pages, in hash order within the result, from a hash on.</summary>
     /// <returns>The first hash not looked at, or null at the end.</returns>
     public ulong? Collect(ulong from, int atLeast, List<KeyEntry> found)

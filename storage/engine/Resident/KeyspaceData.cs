@@ -2,6 +2,7 @@ using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Eviction;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -50,6 +51,16 @@ internal sealed class KeyspaceData
 
     /// <summary>Keeps them within their bound.</summary>
     public MemoryBound Memory { get; }
+
+    /// <summary>Size and use of every key; null while there is neither a policy of eviction nor a bound.</summary>
+    public KeyLedger? Ledger
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>By how much the data may grow while there is a ledger.</summary>
+    public GrowthAllowance Allowance { get; } = new();
 
     /// <summary>Asked before calls take much memory.</summary>
     public HeapRoom Room { get; init; } = HeapRoom.OfProcess;

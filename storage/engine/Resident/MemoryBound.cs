@@ -69,7 +69,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>What a shard's resident data may take: its part, less what knowing the stored keys takes.</summary>
     private long LimitOf(Shard shard)
     {
-        long part = BytesMax / data.Shards.Length;
+        long part = (data.Ledger?.MemoryFor(BytesMax) ?? BytesMax) / data.Shards.Length;
         return Math.Max(part / 4, part - shard.StoredFilter.Bytes);
     }
 

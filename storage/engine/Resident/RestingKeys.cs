@@ -63,6 +63,21 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
         return 0;
     }
 
+    /// <summary>The name of a key that has a hash, or null.</summary>
+    public byte[]? NameOf(ulong hash)
+    {
+        Page page = PageOf(hash);
+        for (int i = 0; i < page.Count; i++)
+        {
+            if (page.Tags[i] == (byte)hash && HashOf(page.Blocks[i]) == hash)
+            {
+                return RestingForm.NameIn(At(page.Blocks[i])).ToArray();
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Has the processor fetch what <see cref="Find"/> is going to read. The lock need not be held.</summary>
     public void Touch(ulong hash)
     {

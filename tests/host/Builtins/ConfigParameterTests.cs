@@ -39,7 +39,6 @@ public sealed class ConfigParameterTests
     [TestMethod]
     [DataRow("tls-port 6380")]
     [DataRow("min-replicas-to-write 1")]
-    [DataRow("maxmemory-policy allkeys-lru")]
     public void ParameterThatPromisesSomething_IsRefused(string change) =>
         Assert.StartsWith("-ERR CONFIG SET failed (possibly related to argument '", _client.Run($"CONFIG SET {change}"));
 

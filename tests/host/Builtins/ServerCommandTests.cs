@@ -131,9 +131,10 @@ public sealed class ServerCommandTests
     [DataRow("CONFIG SET client-output-buffer-limit \"foo 1 2 3\"",
         "-ERR CONFIG SET failed (possibly related to argument 'client-output-buffer-limit') - " +
         "Invalid client class specified in buffer limit configuration.")]
-    [DataRow("CONFIG SET maxmemory-policy allkeys-lru",
+    [DataRow("CONFIG SET maxmemory-policy oldest",
         "-ERR CONFIG SET failed (possibly related to argument 'maxmemory-policy') - " +
-        "argument(s) must be one of the following: noeviction")]
+        "argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, " +
+        "volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction")]
     public void ConfigSet_Wrong_AnswersAsRedis(string command, string expected) =>
         Assert.AreEqual(expected + "\r\n", _client.Run(command));
 

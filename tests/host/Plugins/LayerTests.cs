@@ -10,7 +10,7 @@ public sealed class LayerTests
     /// <summary>From the lowest to the highest; the last is the project's own directory, which puts the rest together.
     /// </summary>
     private static readonly string[][] Engine =
-        [["Journal"], ["Resident"], ["Causality"], ["Execution"], ["Replication"], ["Checkpoints"], [""]];
+        [["Journal"], ["Resident", "Eviction"], ["Causality"], ["Execution"], ["Replication"], ["Checkpoints"], [""]];
 
     private static readonly string[][] Gossip =
     [

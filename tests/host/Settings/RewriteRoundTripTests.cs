@@ -27,6 +27,7 @@ public sealed class RewriteRoundTripTests
         ("client-output-buffer-limit", ["normal 1mb 2kb 3", "pubsub 0 0 0 slave 1 2 3"]), ("protected-mode", ["yes", "no"]),
         ("acllog-max-len", ["0", "9"]), ("acl-pubsub-default", ["allchannels", "resetchannels"]),
         ("maxmemory", ["0", "100mb"]), ("notify-keyspace-events", ["", "KEA", "Kg$"]),
+        ("maxdata", ["0", "1gb"]), ("maxmemory-policy", ["noeviction", "volatile-lfu"]), ("lfu-decay-time", ["0", "7"]),
         ("slowlog-log-slower-than", ["-1", "0"]), ("slowlog-max-len", ["0", "5"]),
         ("latency-monitor-threshold", ["0", "12"]), ("latency-tracking", ["yes", "no"]),
         ("latency-tracking-info-percentiles", ["", "10 20.5", "0.0000001 100"]), ("loglevel", ["debug", "warning"]),
@@ -53,15 +54,8 @@ public sealed class RewriteRoundTripTests
             next.Run("AUTH operator x");
             Assert.AreEqual(users, next.Run("ACL LIST"), $"round {round}");
 
-            // 0 leaves the bound to the settings, which is a number at the start.
             string[] now = next.RunArguments(["CONFIG", "GET", "requirepass", .. Parameters.Select(p => p.Name)]).Split("\r\n");
             string[] before = settings.Split("\r\n");
-            int memory = Array.IndexOf(before, "maxmemory") + 2;
-            if (before[memory] == "0")
-            {
-                (before[memory], before[memory - 1]) = (now[memory], now[memory - 1]);
-            }
-
             CollectionAssert.AreEqual(before, now, $"round {round}");
         }
     }

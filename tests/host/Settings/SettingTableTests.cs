@@ -71,7 +71,7 @@ public sealed class SettingTableTests
     }
 
     [TestMethod]
-    [DataRow("0")]
+    [DataRow("-1")]
     [DataRow("0%")]
     [DataRow("91%")]
     [DataRow("much")]

@@ -1,0 +1,120 @@
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Eviction;
+
+/// <summary>Tells a new ledger of the keys that were there before it, and measures collections that are larger than
+/// memory. It reads the store beside the clients, and brings nothing into memory.</summary>
+internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineClock clock)
+{
+    private const int PageRows = 1000;
+
+    /// <summary>Does what there is to do, as long as the ledger is the one in use.</summary>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    public void Take(KeyLedger ledger)
+    {
+        if (!ledger.IsComplete)
+        {
+            // In this order: a key that has left memory is in the store.
+            Array.ForEach(data.Shards, shard => EnterResident(ledger, shard));
+            EnterStored(ledger);
+        }
+
+        while (data.Ledger == ledger && ledger.Sizes.Unmeasured.TryPeek(out ColdKey key))
+        {
+            Measure(ledger, key);
+            ledger.Sizes.Unmeasured.TryDequeue(out _);
+        }
+
+        ledger.IsComplete = true;
+    }
+
+    /// <summary>Keys that are awake and keys at rest, of the same hashes under one lock: they change sides.</summary>
+    private void EnterResident(KeyLedger ledger, Shard shard)
+    {
+        List<KeyEntry> entries = [];
+        List<(ulong Hash, uint Block)> resting = [];
+        for (ulong? from = 0; from is { } at && data.Ledger == ledger;)
+        {
+            entries.Clear();
+            resting.Clear();
+            lock (shard.Lock)
+            {
+                from = Enumerable.Min([shard.Table.Collect(at, 1, entries), shard.Resting.Collect(at, 1, resting)]);
+                foreach ((ulong hash, uint block) in resting.Where(key => from is null || key.Hash < from))
+                {
+                    ReadOnlySpan<byte> bytes = shard.Resting.At(block);
+                    entries.Add(new KeyEntry(RestingForm.NameIn(bytes).ToArray(), hash, RestingForm.PartitionIn(bytes)));
+                    shard.Resting.Form.Read(bytes, entries[^1]);
+                }
+
+                long now = clock.Read().Now;
+                entries.ForEach(entry => ledger.Enter(entry, now - (entry.LastUsedSeconds * 1000L)));
+            }
+        }
+    }
+
+    private void EnterStored(KeyLedger ledger)
+    {
+        for (ulong? from = 0; from is { } at && data.Ledger == ledger;)
+        {
+            KeyPage page = reader.ReadPage(new KeyPageRequest(at, PageRows));
+            foreach (StoredKey key in page.Keys)
+            {
+                Enter(ledger, new ColdKey(key.Hash, key.Partition, key.Name));
+            }
+
+            from = page.To;
+        }
+    }
+
+    private void Enter(KeyLedger ledger, ColdKey key)
+    {
+        Shard shard = data.ShardOf(key.Partition);
+        long version = 0;
+        for (KeyEntry? stored = null; ; stored = reader.Peek(key))
+        {
+            lock (shard.Lock)
+            {
+                if (data.Purge.IsPending || !ledger[key.Partition].Find(key.Hash).IsEmpty)
+                {
+                    return;
+                }
+
+                if (shard.Find(key.Hash, key.Name) is { } justRead)
+                {
+                    ledger.Enter(justRead, idleMilliseconds: 0);
+                    return;
+                }
+
+                if (stored is not null && version == shard.StoreVersion)
+                {
+                    ledger.Enter(stored, UsageMarks.IdleMillisecondsMax);
+                    return;
+                }
+
+                version = shard.StoreVersion;
+            }
+        }
+    }
+
+    private void Measure(KeyLedger ledger, ColdKey key)
+    {
+        (long bytes, long count) = (0, 0);
+        var entry = new KeyEntry(key.Name, key.Hash, key.Partition);
+        foreach (StoredElement element in reader.ReadFrom(entry, []).TakeWhile(_ => data.Ledger == ledger))
+        {
+            if (element.State.IsVisible && element.Suffix[0] != StorageKeys.RunTag)
+            {
+                (bytes, count) = (bytes + KeySizes.Of(element), count + 1);
+            }
+        }
+
+        if (count > 0)
+        {
+            lock (data.ShardOf(key.Partition).Lock)
+            {
+                ledger.Correct(key, (double)bytes / count);
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Eviction;
+
+/// <summary>
+/// Size and use of every key, whether it is awake, at rest or only in the store. Whoever speaks of a key holds the lock
+/// of its shard.
+/// </summary>
+/// <remarks>It stands beside the keys and only while there is a policy or a bound, so nobody else pays for it, and a key
+/// that leaves memory does not forget when it was used.</remarks>
+/// <param name="marks">How keys are put in order.</param>
+/// <param name="allowance">Is told by how much the data grows.</param>
+internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
+{
+    private const long TransitBytes = 64 * 1024 * 1024;
+
+    private LedgerTable[] _tables = NewTables();
+
+    /// <summary>Replaced only by marks of the same order.</summary>
+    public UsageMarks Marks { get; set; } = marks;
+
+    public KeySizes Sizes { get; } = new();
+
+    /// <summary>Whether the keys are in it that were there before it.</summary>
+    public bool IsComplete { get; set; }
+
+    /// <summary>What the ledger itself took when it was last surveyed.</summary>
+    public long Cost { get; set; }
+
+    public LedgerTable this[ushort partition] => _tables[partition];
+
+    /// <summary>What resident data may take of a bound for memory. A cache that is meant to fit gets room on top for keys
+    /// on their way in and out, which take more than they count: else the next victims would leave memory, and be read
+    /// again only to be deleted.</summary>
+    public long MemoryFor(long memoryMax) => Marks.Options.BytesMax is > 0 and long dataMax && dataMax <= memoryMax
+        ? Math.Max(memoryMax, dataMax + TransitBytes)
+        : Math.Max(memoryMax / 4, memoryMax - Cost);
+
+    /// <summary>A key is not what it was.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="isWritten">Whether a client did that, here or elsewhere.</param>
+    public void Settle(KeyEntry entry, bool isWritten)
+    {
+        if (!entry.IsCounted)
+        {
+            Remove(entry.Partition, entry.Hash);
+            return;
+        }
+
+        LedgerRow before = RowOf(entry);
+        uint mark = before.IsEmpty ? Marks.First(entry.Deadline)
+            : isWritten ? Marks.Changed(before.Mark, entry.Deadline)
+            : before.Mark;
+        if (Put(entry, before.Bytes, mark) - before.Bytes is > 0 and long growth)
+        {
+            allowance.Spend(growth);
+        }
+    }
+
+    /// <summary>Enters a key that the census has found, unless it is known.</summary>
+    public void Enter(KeyEntry entry, long idleMilliseconds)
+    {
+        if (entry.HasContent && RowOf(entry).IsEmpty)
+        {
+            Put(entry, before: 0, Marks.First(entry.Deadline, idleMilliseconds));
+        }
+    }
+
+    /// <summary>Enters what a paged collection was found to take.</summary>
+    public void Correct(ColdKey key, double bytesPerElement)
+    {
+        if (Sizes.Correct(key, bytesPerElement) is { } bytes && this[key.Partition].Find(key.Hash) is { IsEmpty: false } row)
+        {
+            this[key.Partition].Put(new LedgerRow(key.Hash, bytes, row.IsVolatile, row.Mark));
+        }
+    }
+
+    public void Use(KeyEntry entry, Random random)
+    {
+        ref LedgerRow row = ref RowOf(entry);
+        row.Mark = Marks.Used(row.Mark, random);
+    }
+
+    /// <summary>How often a key is used; null where that is not counted.</summary>
+    public int? FrequencyOf(KeyEntry entry) => Marks.Order != EvictionOrder.LeastFrequentlyUsed ? null
+        : RowOf(entry) is { IsEmpty: false } row ? Marks.FrequencyIn(row.Mark)
+        : UsageMarks.FirstFrequency;
+
+    public void Remove(ushort partition, ulong hash)
+    {
+        this[partition].Remove(hash);
+        Sizes.Forget(hash);
+    }
+
+    /// <summary>Everything was removed; all shards are entered.</summary>
+    public void Clear()
+    {
+        _tables = NewTables();
+        Sizes.Clear();
+    }
+
+    private static LedgerTable[] NewTables() => [.. Enumerable.Range(0, Limits.Partitions).Select(_ => new LedgerTable())];
+
+    private ref LedgerRow RowOf(KeyEntry entry) => ref this[entry.Partition].Find(entry.Hash);
+
+    private long Put(KeyEntry entry, long before, uint mark)
+    {
+        var row = new LedgerRow(entry.Hash, Sizes.Of(entry, before), entry.Deadline != Cell.NoDeadline, mark);
+        this[entry.Partition].Put(row);
+        return row.Bytes;
+    }
+}
