@@ -113,7 +113,7 @@ internal static class CommandDescription
             return;
         }
 
-        if (keys.Count > 0 && keys.First > 0)
+        if (keys is { First: > 0, Finder: not null, IsSlotOnly: false, Words: [], UnnamedUse: KeyUse.None })
         {
             writer.Set(2);
             WriteKeySpecification(writer, spec, spec.UseOf(0), KeySpec.Range(keys.First, keys.First));

@@ -53,6 +53,7 @@ internal static class ConfigTable
                     return null;
                 })
             { Kept = SettingTable.Password, IsSecret = true },
+            UntilTheEnd("backupdirname", () => settings.Get(SettingTable.BackupDirectory)),
             new("aclfile", () => settings.AclFile),
             new("databases", () => $"{settings.Get(SettingTable.Databases)}"),
             new("cluster-databases", () => $"{settings.Get(SettingTable.Databases)}"),

@@ -35,6 +35,8 @@ internal sealed class ServerContext
 
     public required NodeLifetime Lifetime { get; init; }
 
+    public required BackgroundJobs Jobs { get; init; }
+
     public required IReadOnlyList<IModule> Modules { get; init; }
 
     public required TimeProvider Time { get; init; }

@@ -18,6 +18,15 @@ internal sealed class InnerCalls(Keyspace keyspace)
         set => _session.Database = value;
     }
 
+    /// <summary>Lets what they wrote count as a client's, whose reply and WAIT then wait for it.</summary>
+    public void CreditWritesTo(CallTicket client)
+    {
+        if (_ticket.JournalPosition > client.JournalPosition)
+        {
+            (client.JournalPosition, client.LastPartition) = (_ticket.JournalPosition, _ticket.LastPartition);
+        }
+    }
+
     /// <summary>Runs a command.</summary>
     /// <param name="command">Its row.</param>
     /// <param name="args">Its name and arguments.</param>

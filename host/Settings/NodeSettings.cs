@@ -43,6 +43,8 @@ internal sealed class NodeSettings
 
     public string DataDirectory => Path.GetFullPath(Get(SettingTable.DataDirectory));
 
+    public string BackupDirectory => Path.GetFullPath(Get(SettingTable.BackupDirectory), DataDirectory);
+
     public string PluginsDirectory => Path.Combine(AppContext.BaseDirectory, Get(SettingTable.PluginsDirectory));
 
     /// <summary>The file of users, empty for none.</summary>

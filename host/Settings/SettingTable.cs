@@ -28,6 +28,10 @@ internal static class SettingTable
         "node.data", "MAREKVS_DATA_DIR", "data", Text,
         "Directory of journal and store; one process at a time may use it.");
 
+    public static readonly Setting<string> BackupDirectory = new(
+        "node.backup", "MAREKVS_BACKUP_DIR", "backupdir", Text,
+        "Where BACKUP writes; a relative path is relative to node.data.");
+
     public static readonly Setting<string> PluginsDirectory = new(
         "node.plugins", "MAREKVS_PLUGINS", "plugins", Text,
         "Where plugins lie; a relative path is relative to the program.");
@@ -292,7 +296,7 @@ internal static class SettingTable
     /// <summary>All rows, in the order of <c>--help</c>.</summary>
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Modules, Storage, Cluster, NodeId, DataDirectory, PluginsDirectory, Shards, Databases, LogFrom,
+        Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, PluginsDirectory, Shards, Databases, LogFrom,
         RespAddress, HttpAddress, HttpNames, Password, ProtectedMode, ShowsCluster, Backlog,
         KeepAliveSeconds, SocketThreads,
         Users, AclFile, AclLogLength, AllowsChannelsAtFirst, DebugCommand,

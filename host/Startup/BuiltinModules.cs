@@ -1,9 +1,11 @@
 using Marekvs.Abstractions.Modules;
 using Marekvs.Host.Access;
+using Marekvs.Host.Backup;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Debugging;
 using Marekvs.Host.Diagnostics;
+using Marekvs.Host.Migration;
 
 namespace Marekvs.Host.Startup;
 
@@ -26,6 +28,8 @@ internal static class BuiltinModules
             new LatencyModule(server),
             new MemoryModule(server, blueprint.Sampler),
             new ReplicationModule(),
+            new BackupModule(server, blueprint.OpenStore, blueprint.Logs.CreateLogger("backup")),
+            new MigrationModule(server),
             new DebugModule(server, rewrite, blueprint.Logs.CreateLogger("debug")),
             new ClusterModule(server),
             new ServerModule(server, blueprint.Sampler, parameters, rewrite),

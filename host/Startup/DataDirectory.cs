@@ -1,5 +1,6 @@
 using System.Globalization;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Startup;
 
@@ -12,8 +13,6 @@ internal sealed class StartException(string message, Exception? inner = null) : 
 /// </summary>
 internal sealed class DataDirectory : IDisposable
 {
-    private const string LockName = "lock";
-
     // Beside the locked file, which others cannot read.
     private const string OwnerName = "process";
 
@@ -30,20 +29,20 @@ internal sealed class DataDirectory : IDisposable
 
     public string Path { get; }
 
-    public string Journal => System.IO.Path.Combine(Path, "journal");
+    public string Journal => System.IO.Path.Combine(Path, DataLayout.Journal);
 
     /// <summary>Where it is kept which record kinds are in use.</summary>
-    public string RecordKinds => System.IO.Path.Combine(Path, "record-kinds");
+    public string RecordKinds => System.IO.Path.Combine(Path, DataLayout.RecordKinds);
 
     /// <summary>Creates the directory when needed and locks it.</summary>
     /// <param name="path">A full path.</param>
     /// <exception cref="StartException">Another process holds it, or it cannot be written.</exception>
     public static DataDirectory Hold(string path)
     {
-        string file = System.IO.Path.Combine(path, LockName);
+        string file = System.IO.Path.Combine(path, DataLayout.Lock);
         try
         {
-            Create(path);
+            DataLayout.Create(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -87,7 +86,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>The directory of a store; each provider has its own.</summary>
     public string StoreOf(string provider)
     {
-        string path = System.IO.Path.Combine(Path, "store-" + provider);
+        string path = System.IO.Path.Combine(Path, DataLayout.StorePrefix + provider);
         Directory.CreateDirectory(path);
         return path;
     }
@@ -95,7 +94,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>The directory of a cluster provider; each has its own.</summary>
     public string ClusterOf(string provider)
     {
-        string path = System.IO.Path.Combine(Path, "cluster-" + provider);
+        string path = System.IO.Path.Combine(Path, DataLayout.ClusterPrefix + provider);
         Directory.CreateDirectory(path);
         return path;
     }
@@ -105,7 +104,7 @@ internal sealed class DataDirectory : IDisposable
     {
         get
         {
-            string path = System.IO.Path.Combine(Path, "shared");
+            string path = System.IO.Path.Combine(Path, DataLayout.Shared);
             Directory.CreateDirectory(path);
             return path;
         }
@@ -133,20 +132,6 @@ internal sealed class DataDirectory : IDisposable
     }
 
     public void Dispose() => _lock.Dispose();
-
-    /// <summary>Only who runs the node reads the data of a directory that it makes; one that is there is its owner's affair.
-    /// </summary>
-    private static void Create(string path)
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path);
-        }
-        else
-        {
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-    }
 
     private static string ReadOwner(string path)
     {

@@ -110,6 +110,7 @@ internal sealed class Node : IAsyncDisposable
         await Server.LeaveClusterAsync();
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
         await _listeners.DisposeAsync();
+        await Server.Jobs.EndAsync();
         _blueprint.Sampler.Dispose();
         _blueprint.Shared.Dispose();
         await _cluster.DisposeAsync();
@@ -122,9 +123,7 @@ internal sealed class Node : IAsyncDisposable
         NodeBlueprint blueprint, DataDirectory data, ClusterKnowledge knowledge, bool repairJournal)
     {
         NodeSettings settings = blueprint.Settings;
-        IStorageProvider provider = blueprint.Plugins.Storage!;
-        IStore store = provider.Open(new StorageContext(
-            data.StoreOf(provider.Name), blueprint.StorageSettings!, blueprint.Logs.CreateLogger("storage")));
+        IStore store = blueprint.OpenStore(data.StoreOf(blueprint.Plugins.Storage!.Name));
         var options = new KeyspaceOptions
         {
             JournalDirectory = data.Journal,

@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Scripts;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Commands;
@@ -136,6 +137,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Nested = nested,
             Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
             Lifetime = lifetime,
+            Jobs = new BackgroundJobs(lifetime.StopRequested),
             Drain = new NodeDrain(lifetime, logs.CreateLogger("Marekvs")),
             Errors = errors,
             Modules = plugins.Modules,
@@ -161,6 +163,10 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         blueprint.Register(mistakes);
         return blueprint;
     }
+
+    /// <summary>Opens a store of the chosen provider in a directory.</summary>
+    public IStore OpenStore(string directory) =>
+        Plugins.Storage!.Open(new StorageContext(directory, StorageSettings!, Logs.CreateLogger("storage")));
 
     public async ValueTask DisposeAsync()
     {

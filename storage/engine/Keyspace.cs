@@ -141,6 +141,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var pace = new CheckpointPace(
             options.CheckpointInterval, options.CheckpointBytes, options.SegmentBytes, options.RunsInline);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
+        Backup = new KeyspaceBackup(store, journal, _rounds, locks);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _reader, reaper, _scrub);
         _upkeep = new Upkeep(
@@ -190,6 +191,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <inheritdoc/>
     public IPartitionHoldings Holdings => _holdings;
+
+    /// <summary>Copies the data while it is in use.</summary>
+    public KeyspaceBackup Backup { get; }
 
     /// <summary>The node's clock.</summary>
     public HybridClock Clock => _context.Clock;
@@ -690,6 +694,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
     }
 
-    /// <summary>What peers still need of the journal, as far as it is kept for them at all.</summary>
-    private long RetainedFrom => Math.Max(_journalReader.Retained, _journal.End - _options.RetainBytes);
+    /// <summary>What a backup needs of the journal, and peers, as far as it is kept for them at all.</summary>
+    private long RetainedFrom => Math.Min(Backup.Retained, Math.Max(_journalReader.Retained, _journal.End - _options.RetainBytes));
 }

@@ -10,10 +10,7 @@ fconfigure $::test_server_fd -translation binary
 # Settings of files that a node does not have; its journal is always on.
 set ::settings_of_files {appendfilename appenddirname rdb-key-save-delay dbfilename}
 
-# Nothing is evicted: data that does not fit stays on disk.
-set ::settings_of_eviction {maxmemory-policy}
-
-set ::settings_nodes_lack [concat $::settings_of_files $::settings_of_eviction]
+set ::settings_nodes_lack $::settings_of_files
 
 # CONFIG as the tests call it: the settings above are kept here, all else goes to the node. A method of this name stands
 # before commands in the suite's client; in upper case it is a command again.

@@ -18,14 +18,16 @@ public sealed class RedisServer : IDisposable
 
     /// <summary>Starts the server and connects to it.</summary>
     /// <param name="program">Which one; that on the path is taken for Redis 7.0.</param>
-    public RedisServer(string program = "redis-server")
+    /// <param name="port">Where it listens on loopback as well; 0 for nowhere.</param>
+    public RedisServer(string program = "redis-server", int port = 0)
     {
         var start = new ProcessStartInfo(program)
         {
             RedirectStandardOutput = true,
             ArgumentList =
             {
-                "--port", "0", "--unixsocket", SocketPath, "--dir", _directory.Path, "--save", "", "--appendonly", "no",
+                "--bind", "127.0.0.1", "--port", $"{port}",
+                "--unixsocket", SocketPath, "--dir", _directory.Path, "--save", "", "--appendonly", "no",
             },
         };
         _process = Process.Start(start)!;

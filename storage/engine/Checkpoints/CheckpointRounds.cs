@@ -164,6 +164,20 @@ internal sealed class CheckpointRounds(
         }
     }
 
+    /// <summary>Looks at the store while no round changes it or lets go of the journal.</summary>
+    public T Between<T>(Func<T> look, CancellationToken cancellation)
+    {
+        _gate.Wait(cancellation);
+        try
+        {
+            return look();
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
     /// <summary>Runs one at once, while nobody else does.</summary>
     /// <param name="watermark">The journal position that the store then agrees with; the end, when not given.</param>
     /// <exception cref="StorageException">The store failed; nothing is lost.</exception>

@@ -361,6 +361,44 @@ internal sealed class JournalLog : IDisposable
         }
     }
 
+    /// <summary>Writes a journal that has what this one has between two positions, and ends there.</summary>
+    /// <exception cref="IOException">A disk failed, or the beginning is no longer kept.</exception>
+    public void CopyTo(string directory, long from, long to, CancellationToken cancellation)
+    {
+        const int PartBytes = 1024 * 1024;
+
+        // The lock keeps the file from being deleted, and peers waiting: so it is taken for each part.
+        JournalSegment holding(long position) => Array.FindLast(Snapshot(), segment => segment.First <= position && segment.First < to)
+            ?? throw new IOException("the disk was too full to keep the journal");
+        do
+        {
+            (long First, ulong Sequence, long End) header;
+            lock (_fileLock)
+            {
+                JournalSegment segment = holding(from);
+                header = (segment.First, segment.FirstSequence, Math.Min(segment.End, to));
+            }
+
+            using var copy = JournalSegment.Create(directory, Identity, header.First, header.Sequence, header.End - header.First);
+            for (long at = JournalSegment.HeaderBytes; at < copy.Length; at += PartBytes)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                Span<byte> part = copy.Room(at, (int)Math.Min(PartBytes, copy.Length - at));
+                lock (_fileLock)
+                {
+                    holding(from).Bytes(at, part.Length).CopyTo(part);
+                }
+            }
+
+            (copy.Synced, copy.IsContinued) = (to, header.End < to);
+            copy.Flush(0, copy.Length, DiskSync.SyncFile);
+            from = header.End;
+        }
+        while (from < to);
+
+        DiskSync.SyncDirectory(directory);
+    }
+
     /// <summary>Deletes segments that lie wholly before a position.</summary>
     public void Release(long before)
     {

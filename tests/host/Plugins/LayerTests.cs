@@ -24,7 +24,7 @@ public sealed class LayerTests
         ["Resp", "Settings"], ["Plugins"],
         ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Routing",
             "Sharing", "Tracking"],
-        ["Http"], ["Startup"], [""],
+        ["Backup", "Http", "Migration"], ["Startup"], [""],
     ];
 
     private static Assembly GossipAssembly =>

@@ -1,0 +1,98 @@
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Host.Backup;
+
+/// <summary>How far a backup is, in the words of BACKUP STATUS.</summary>
+internal enum BackupState
+{
+    Idle,
+    Snapshotting,
+    Incrementing,
+    Sealed,
+    Failed,
+}
+
+/// <summary>What BACKUP STATUS and BACKUP LIST tell; times are unix seconds.</summary>
+internal sealed record BackupStatus(BackupState State, long StartedAt = 0, long EndedAt = 0, string Error = "")
+{
+    public IReadOnlyList<string> Files { get; init; } = [];
+
+    public bool IsUnderWay => State is BackupState.Snapshotting or BackupState.Incrementing;
+}
+
+/// <summary>One backup from START to its end: it copies the store, waits for SEAL, and copies the journal.</summary>
+internal sealed class BackupRun(KeyspaceBackup source, BackupFolder folder, TimeProvider time, ILogger logger)
+{
+    private readonly TaskCompletionSource _seal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _abort = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile BackupStatus _status = new(BackupState.Snapshotting, time.GetUtcNow().ToUnixTimeSeconds());
+
+    public BackupStatus Status => _status;
+
+    public void Seal() => _seal.TrySetResult();
+
+    public void Abort() => _abort.TrySetResult();
+
+    /// <param name="openStore">Opens the store of the copy.</param>
+    /// <param name="stop">The node stops.</param>
+    /// <returns>How it has ended.</returns>
+    public async Task<BackupStatus> RunAsync(Func<IStore> openStore, CancellationToken stop)
+    {
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        Task<BackupStatus> copying = Task.Factory.StartNew(
+            () => Copy(openStore, cancellation.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await Task.WhenAny(copying, _abort.Task);
+        await cancellation.CancelAsync();
+        return _status = await copying;
+    }
+
+    private BackupStatus Copy(Func<IStore> openStore, CancellationToken cancellation)
+    {
+        try
+        {
+            using (IStore store = openStore())
+            {
+                source.CopyStore(store, cancellation);
+            }
+
+            _status = _status with { State = BackupState.Incrementing };
+            _seal.Task.Wait(cancellation);
+            long endedAt = time.GetUtcNow().ToUnixTimeSeconds();
+            Dictionary<string, byte[]> smallFiles = [];
+            source.CopyJournal(folder.CreateJournal(), () => smallFiles = folder.ReadSmallFiles(), cancellation);
+            folder.Seal(smallFiles);
+            logger.LogInformation("The backup is sealed");
+            return _status with { State = BackupState.Sealed, EndedAt = endedAt, Files = folder.ListFiles() };
+        }
+        catch (OperationCanceledException)
+        {
+            return Fail("aborted");
+        }
+        catch (Exception e) when (e is StorageException or IOException or UnauthorizedAccessException or OutOfMemoryException)
+        {
+            logger.LogError("The backup failed: {Reason}", e.Message);
+            return Fail(e.Message);
+        }
+        finally
+        {
+            source.End();
+        }
+    }
+
+    /// <summary>Half a backup is of no use, and may be what has filled the disk.</summary>
+    private BackupStatus Fail(string reason)
+    {
+        try
+        {
+            folder.Remove();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            logger.LogWarning("Files of an incomplete backup are left: {Reason}", e.Message);
+        }
+
+        return _status with { State = BackupState.Failed, Error = reason };
+    }
+}

@@ -1,0 +1,143 @@
+using System.Globalization;
+using System.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Records;
+using Marekvs.Host.Debugging;
+
+namespace Marekvs.Host.Migration;
+
+/// <summary>
+/// One MIGRATE. Nothing is locked while the target is awaited: keys are dumped and watched, sent, and deleted only if they
+/// are still what the target has. One that was written meanwhile is sent again, and one that went is deleted there too, so
+/// whatever other clients did has happened before the move.
+/// </summary>
+internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, MigrationTarget target)
+{
+    /// <summary>Keys whose dumps are in memory at once; their replies fit the buffer of any socket.</summary>
+    private const int KeysAtOnce = 64;
+
+    /// <summary>How often a key is sent before it is left to those who keep writing it.</summary>
+    private const int RoundsMax = 16;
+
+    private const string KeepsChanging =
+        "TRYAGAIN a key kept changing while it was migrated; it stays here, and the target has an earlier value";
+
+    private readonly List<KeyWatch> _watches = [];
+    private List<Transfer> _transfers = [];
+    private string? _error;
+    private bool _hasSent;
+
+    /// <returns>False when there was none of the keys.</returns>
+    /// <exception cref="MigrationException">Some key was not moved, and is still here.</exception>
+    public async Task<bool> RunAsync()
+    {
+        foreach (byte[][] names in options.Keys.Chunk(KeysAtOnce))
+        {
+            try
+            {
+                _transfers = [.. names.Select(name => new Transfer(name, Watch: null, Command: []))];
+                await MoveAsync();
+            }
+            finally
+            {
+                _watches.ForEach(watch => watch.End());
+                _watches.Clear();
+            }
+        }
+
+        return _error is null ? _hasSent : throw new MigrationException(_error);
+    }
+
+    private async Task MoveAsync()
+    {
+        await SettleAsync();
+        for (int round = 0; round < RoundsMax && _transfers.Count > 0; round++)
+        {
+            List<Transfer> sent = _transfers;
+            (_transfers, _hasSent) = ([], true);
+            await target.SendAsync(sent.Select(transfer => transfer.Command));
+            foreach (Transfer transfer in sent)
+            {
+                if (await target.ReadAsync() is { } refusal)
+                {
+                    _error ??= refusal;
+                }
+                else if (!options.Copies && transfer.Watch is not null)
+                {
+                    _transfers.Add(transfer);
+                }
+            }
+
+            await SettleAsync();
+        }
+
+        _error ??= _transfers.Count > 0 ? KeepsChanging : null;
+    }
+
+    private async Task SettleAsync()
+    {
+        if (_transfers.Count == 0)
+        {
+            return;
+        }
+
+        var command = new CommandSpec("MIGRATE", -2, CommandFlags.Write, KeySpec.All.Used(KeyUse.RM | KeyUse.Delete), Settle);
+        if (await calls.RunAsync(command, [[], .. _transfers.Select(transfer => transfer.Name)]) is [(byte)'-', .. var error, _, _])
+        {
+            throw new MigrationException(Encoding.UTF8.GetString(error));
+        }
+    }
+
+    /// <summary>Deletes the keys that the target has as they are, and finds what it is to be told of the others.</summary>
+    private Reply Settle(in CommandCall call)
+    {
+        List<Transfer> next = [];
+        foreach (Transfer transfer in _transfers)
+        {
+            Key key = call.Open(transfer.Name);
+            bool wasSent = transfer.Watch is not null;
+            if (key.Type is not { } type)
+            {
+                next.AddRange(wasSent ? [new Transfer(transfer.Name, Watch: null, [[.. "DEL"u8], transfer.Name])] : []);
+            }
+            else if (transfer.Watch is { IsChanged: false })
+            {
+                key.Delete();
+                call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
+            }
+            else if (type.Rdb is null)
+            {
+                return Reply.Error($"ERR values of type {type.Name} cannot be dumped");
+            }
+            else if (call.Keyspace.Watch(key) is { } watch)
+            {
+                _watches.Add(watch);
+                next.Add(new Transfer(transfer.Name, watch, Restore(key, type.Rdb, call.Now, wasSent || options.Replaces)));
+            }
+        }
+
+        call.Keyspace.AfterCommit(() => _transfers = next);
+        return Reply.Ok;
+    }
+
+    private static byte[][] Restore(Key key, RdbForm form, long now, bool replaces)
+    {
+        var value = new RdbWriter();
+        form.Write(key, value);
+        long left = key.Deadline == Cell.NoDeadline ? 0 : Math.Max(1, key.Deadline - now);
+        byte[][] command =
+        [
+            [.. "RESTORE"u8], key.Name.ToArray(), Encoding.ASCII.GetBytes(left.ToString(CultureInfo.InvariantCulture)),
+            RdbPayload.Seal(value),
+        ];
+        return replaces ? [.. command, [.. "REPLACE"u8]] : command;
+    }
+
+    /// <summary>A key on its way.</summary>
+    /// <param name="Name">The key.</param>
+    /// <param name="Watch">Tells whether it has changed since it was dumped; null when it was not.</param>
+    /// <param name="Command">What makes it at the target what it was then.</param>
+    private sealed record Transfer(byte[] Name, KeyWatch? Watch, byte[][] Command);
+}

@@ -1,0 +1,67 @@
+using System.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
+using Marekvs.Host.Debugging;
+using Marekvs.Host.Resp;
+using static Marekvs.Abstractions.Commands.CommandFlags;
+using static Marekvs.Abstractions.Commands.CommandRows;
+
+namespace Marekvs.Host.Migration;
+
+/// <summary>MIGRATE, which is the host's because it opens a connection. It runs in no transaction and no script: these hold
+/// their shards, and would for as long as the target takes.</summary>
+internal sealed class MigrationModule(ServerContext server) : IModule
+{
+    private static readonly KeySpec Keys =
+        KeySpec.Found(MigrateOptions.TryFindKeys, MigrateOptions.KeyAt).Used(KeyUse.RW | KeyUse.Access | KeyUse.Delete);
+
+    public string Name => "migration";
+
+    public void Register(IModuleRegistry registry) => registry.AddCommands(
+        "generic",
+        Row("MIGRATE", -6, Write | MovableKeys | Dangerous | NoMulti | NoScript, Keys, Migrate, "2.6.0",
+            "O(N) where N is the size of the values.", "Moves or copies keys to another server.", "nondeterministic_output"));
+
+    private Reply Migrate(in CommandCall call)
+    {
+        if (call.IsNested || call.Session is not Session session)
+        {
+            return Reply.Error("ERR MIGRATE needs a connection that can wait"u8);
+        }
+
+        session.Redact(MigrateOptions.FindSecrets(call.Args));
+        if (!MigrateOptions.TryParse(call.Args, out MigrateOptions? options, out Reply error))
+        {
+            return error;
+        }
+
+        var calls = new InnerCalls(server.Keyspace) { Database = call.Database };
+        session.ReplyLater(server.Jobs.Run(stop => AnswerAsync(options, calls, session, stop)));
+        return Reply.None;
+    }
+
+    private async Task<byte[]> AnswerAsync(MigrateOptions options, InnerCalls calls, Session session, CancellationToken stop)
+    {
+        using var target = new MigrationTarget(options, server.Time, stop);
+        try
+        {
+            return LateReplies.Simple(await new KeyMigration(options, calls, target).RunAsync() ? "OK" : "NOKEY");
+        }
+        catch (MigrationException e)
+        {
+            return LateReplies.Error(e.Message);
+        }
+        catch (Exception e) when (e is StorageException or OutOfMemoryException)
+        {
+            return LateReplies.Error(Encoding.ASCII.GetString(e is StorageException ? RespErrors.StorageFailed : RespErrors.OutOfMemory));
+        }
+        finally
+        {
+            calls.CreditWritesTo(session.Ticket);
+        }
+    }
+}

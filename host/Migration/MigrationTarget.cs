@@ -1,0 +1,123 @@
+using System.Net.Sockets;
+using System.Text;
+using Marekvs.Abstractions.Resp;
+
+namespace Marekvs.Host.Migration;
+
+/// <summary>MIGRATE cannot go on; the message is its error, with the code.</summary>
+internal sealed class MigrationException(string error, Exception? inner = null) : Exception(error, inner);
+
+/// <summary>The connection to the server that keys go to, for commands that are answered in one line.</summary>
+internal sealed class MigrationTarget(MigrateOptions options, TimeProvider time, CancellationToken stop) : IDisposable
+{
+    /// <summary>The timeout holds for each part, so that a large value may take longer.</summary>
+    private const int PartBytes = 64 * 1024;
+
+    private const int LineBytesMax = 4096;
+    private const string Connecting = "IOERR error or timeout connecting to the client";
+    private const string Writing = "IOERR error or timeout writing to target instance";
+    private const string Reading = "IOERR error or timeout reading to target instance";
+
+    private readonly byte[] _received = new byte[LineBytesMax];
+    private Socket? _socket;
+    private int _length;
+
+    /// <summary>Sends commands; before the first it connects, logs in and selects the database.</summary>
+    /// <exception cref="MigrationException">That failed.</exception>
+    public async Task SendAsync(IEnumerable<byte[][]> commands)
+    {
+        if (_socket is null)
+        {
+            await OpenAsync();
+        }
+
+        var writer = new RespWriter();
+        foreach (byte[][] command in commands)
+        {
+            writer.Array(command.Length);
+            Array.ForEach(command, argument => writer.Bulk(argument));
+        }
+
+        byte[] part = new byte[Math.Min(PartBytes, writer.Length)];
+        for (int sent = 0; sent < writer.Length;)
+        {
+            int length = Math.Min(part.Length, writer.Length - sent);
+            writer.Written.Slice(sent, length).CopyTo(part);
+            await InTimeAsync(Writing, async token => sent += await _socket!.SendAsync(part.AsMemory(0, length), token));
+        }
+    }
+
+    /// <summary>Reads the next reply.</summary>
+    /// <returns>Null when the command was done; else the error for the client.</returns>
+    /// <exception cref="MigrationException">There was none, or none that a server would give.</exception>
+    public async Task<string?> ReadAsync()
+    {
+        int end;
+        while ((end = _received.AsSpan(0, _length).IndexOf("\r\n"u8)) < 0)
+        {
+            int read = 0;
+            if (_length < _received.Length)
+            {
+                await InTimeAsync(Reading, async token => read = await _socket!.ReceiveAsync(_received.AsMemory(_length), token));
+            }
+
+            _length += read > 0 ? read : throw new MigrationException(Reading);
+        }
+
+        string line = Encoding.UTF8.GetString(_received, 0, end);
+        _length -= end + 2;
+        _received.AsSpan(end + 2, _length).CopyTo(_received);
+        return line switch
+        {
+            "+OK" or ":0" or ":1" => null,
+            ['-', .. string error] => $"ERR Target instance replied with error: {error}",
+            _ => throw new MigrationException(Reading),
+        };
+    }
+
+    public void Dispose() => _socket?.Dispose();
+
+    /// <summary>Each reply is awaited: behind a SELECT that failed, keys would land in another database.</summary>
+    private async Task OpenAsync()
+    {
+        await InTimeAsync(Connecting, token =>
+        {
+            ArgumentException.ThrowIfNullOrEmpty(options.Host);
+            ArgumentOutOfRangeException.ThrowIfZero(options.Port);
+            _socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            return _socket.ConnectAsync(options.Host, options.Port, token);
+        });
+        if (options.Credentials.Length > 0)
+        {
+            await RequireAsync([[.. "AUTH"u8], .. options.Credentials]);
+        }
+
+        await RequireAsync([[.. "SELECT"u8], options.Database]);
+    }
+
+    private async Task RequireAsync(byte[][] command)
+    {
+        await SendAsync([command]);
+        if (await ReadAsync() is { } error)
+        {
+            throw new MigrationException(error);
+        }
+    }
+
+    private async Task InTimeAsync(string error, Func<CancellationToken, ValueTask> step)
+    {
+        using var timeout = new CancellationTokenSource(options.Timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
+        try
+        {
+            await step(either.Token);
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException or ArgumentException)
+        {
+            throw new MigrationException(error, e);
+        }
+
+        // What follows does not belong on a thread that serves sockets.
+        await Task.Yield();
+    }
+}
