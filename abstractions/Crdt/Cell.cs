@@ -7,7 +7,7 @@ namespace Marekvs.Abstractions.Crdt;
 /// The one lattice for everything mutable: a dotted cell with counter slots and a time-to-live register.
 /// <para>
 /// Dots: per origin the newest write, live or dead; the join keeps the larger stamp, at equal stamps dead, or what was
-/// said of one sketch together. Visible is
+/// said of one sketch or of one patched value together. Visible is
 /// the live dot with the largest (stamp, origin), unless all live dots carry the same mark or one dot is a final
 /// removal. One entry per origin is exact, not an approximation: an origin always sees its own past, so whoever saw its newest dot saw all before.
 /// </para>
@@ -237,6 +237,10 @@ public sealed class Cell
         else if (dot.Stamp > _dots[at].Stamp || (dot.Stamp == _dots[at].Stamp && dot.State == DotState.Dead))
         {
             _dots[at] = dot;
+        }
+        else if (dot.Stamp == _dots[at].Stamp && _dots[at].HasPayload && (dot.HasPatches || _dots[at].HasPatches))
+        {
+            _dots[at] = PatchedValue.Join(_dots[at], dot);
         }
         else if (dot.Stamp == _dots[at].Stamp && IsPartOfSketch(dot) && IsPartOfSketch(_dots[at]))
         {
@@ -483,7 +487,7 @@ public sealed class Cell
         {
             for (int i = 0; i < _dots.Count; i++)
             {
-                _dots[i] = _dots[i] with { State = DotState.Dead, Payload = default };
+                _dots[i] = new CellDot(_dots[i].Origin, _dots[i].Stamp, DotState.Dead, default);
             }
         }
     }

@@ -11,6 +11,7 @@ namespace Marekvs.Abstractions.Crdt;
 ///   flags | n varint | n x { origin u32 | stamp u64 | state u8 | no removal: length varint, payload }    state: DotState
 ///         | 0x02: version u64 | m varint | m x slot (see CounterSlot)
 ///         | 0x04: k varint | k x { origin u32 | stamp u64 | deadline i64 }
+/// state + 0x80: Added has a Patch in the place of its payload, a live dot the revisions of a PatchedValue behind it
 /// </code>
 /// A delta has the same form as a state.
 /// </remarks>
@@ -19,6 +20,11 @@ public static class CellCodec
     private const byte ManyFlag = 1;
     private const byte CountersFlag = 2;
     private const byte DeadlinesFlag = 4;
+    private const byte PatchesFlag = 0x80;
+    private const byte PatchState = (byte)DotState.Added | PatchesFlag;
+
+    /// <summary>Where the state of the only dot stands in the long form.</summary>
+    private const int StateAt = 14;
 
     /// <summary>Encodes the canonical bytes.</summary>
     /// <param name="cell">The lattice element.</param>
@@ -96,6 +102,23 @@ public static class CellCodec
         writer.WriteInt64(entry.Deadline);
     }
 
+    /// <summary>Encodes the delta of a patch without a <see cref="Cell"/> object.</summary>
+    /// <param name="writer">Where to.</param>
+    /// <param name="dot">The dot of the value.</param>
+    /// <param name="patch">The patch.</param>
+    public static void WritePatch(RecordWriter writer, Dot dot, Patch patch)
+    {
+        ArgumentNullException.ThrowIfNull(writer);
+        writer.WriteByte(ManyFlag);
+        writer.WriteLength(1);
+        WriteDot(writer, new CellDot(dot.Origin, dot.Stamp, DotState.Added, default) { Patch = patch });
+    }
+
+    /// <summary>Whether a record is nothing but one patch.</summary>
+    /// <param name="source">The bytes of one record.</param>
+    public static bool IsPatch(ReadOnlySpan<byte> source) =>
+        source is [ManyFlag, 1, ..] && source.Length > StateAt && source[StateAt] == PatchState;
+
     /// <summary>Decodes the common record without a <see cref="Cell"/> object.</summary>
     /// <param name="source">The bytes of one record.</param>
     /// <param name="dot">Its dot.</param>
@@ -163,14 +186,7 @@ public static class CellCodec
         writer.WriteLength(cell.DotList.Count);
         foreach (CellDot dot in cell.DotList)
         {
-            writer.WriteUInt32(dot.Origin.Value);
-            writer.WriteUInt64(dot.Stamp.Value);
-            writer.WriteByte((byte)dot.State);
-            if (dot.HasPayload)
-            {
-                writer.WriteLength(dot.Payload.Length);
-                writer.WriteBytes(dot.Payload.Span);
-            }
+            WriteDot(writer, dot);
         }
 
         if (cell.SlotList.Count > 0)
@@ -195,6 +211,40 @@ public static class CellCodec
         }
     }
 
+    private static void WriteDot(RecordWriter writer, in CellDot dot)
+    {
+        writer.WriteUInt32(dot.Origin.Value);
+        writer.WriteUInt64(dot.Stamp.Value);
+        writer.WriteByte((byte)((byte)dot.State | (dot.HasPatches ? PatchesFlag : 0)));
+        if (dot.Patch is not null)
+        {
+            dot.Patch.Write(writer);
+        }
+        else if (dot.HasPayload)
+        {
+            writer.WriteLength(dot.Payload.Length);
+            writer.WriteBytes(dot.Payload.Span);
+            dot.Patched?.WriteRevisions(writer);
+        }
+    }
+
+    private static CellDot ReadDot(Origin origin, ref RecordReader reader)
+    {
+        var stamp = new Stamp(reader.ReadUInt64());
+        byte state = reader.ReadByte();
+        bool hasPatches = (state & PatchesFlag) != 0;
+        var dot = new CellDot(origin, stamp, (DotState)(state & ~PatchesFlag), default);
+        if (dot.State > DotState.Added || (hasPatches && !dot.HasPayload))
+        {
+            throw new RecordFormatException("unknown dot state");
+        }
+
+        return !dot.HasPayload ? dot
+            : state == PatchState ? dot with { Patch = Patch.Read(ref reader) }
+            : hasPatches ? dot with { Patched = PatchedValue.Read(reader.ReadBytes(reader.ReadLength()), ref reader) }
+            : dot with { Payload = reader.ReadBytes(reader.ReadLength()).ToArray() };
+    }
+
     private static void ReadMany(Cell cell, ref RecordReader reader)
     {
         byte flags = reader.ReadByte();
@@ -206,16 +256,7 @@ public static class CellCodec
         long previous = -1;
         for (int n = reader.ReadLength(); n > 0; n--)
         {
-            Origin origin = ReadOrigin(ref reader, ref previous);
-            var stamp = new Stamp(reader.ReadUInt64());
-            byte state = reader.ReadByte();
-            if (state > (byte)DotState.Added)
-            {
-                throw new RecordFormatException("unknown dot state");
-            }
-
-            var dot = new CellDot(origin, stamp, (DotState)state, default);
-            cell.DotList.Add(dot.HasPayload ? dot with { Payload = reader.ReadBytes(reader.ReadLength()).ToArray() } : dot);
+            cell.DotList.Add(ReadDot(ReadOrigin(ref reader, ref previous), ref reader));
         }
 
         if ((flags & CountersFlag) != 0)
@@ -289,7 +330,8 @@ public static class CellCodec
     /// <summary>Whether the short form holds it all: one live dot without a mark, no deadline but its own.</summary>
     private static bool IsSimple(Cell cell)
     {
-        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 || cell.DotList[0].State != DotState.Live)
+        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 || 
+            cell.DotList[0] is not { State: DotState.Live, Patched: null })
         {
             return false;
         }

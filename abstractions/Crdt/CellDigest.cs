@@ -3,7 +3,7 @@ namespace Marekvs.Abstractions.Crdt;
 /// <summary>What the digests of anti-entropy cover of a <see cref="Cell"/>.</summary>
 /// <remarks>
 /// <code>
-/// live dot      'v' | origin u32 | stamp u64 | LiveUnion: payload
+/// live dot      'v' | origin u32 | stamp u64 | LiveUnion: payload | patched: length u32, hash of touched blocks u64
 /// live deadline 't' | origin u32 | stamp u64 | deadline i64
 /// slot          'c' | slot (see CounterSlot)
 /// </code>
@@ -31,6 +31,12 @@ public static class CellDigest
                     // Others add to it under the same dot.
                     writer.WriteBytes(dot.Payload.Span);
                 }
+
+                if (dot.Patched is { } patched)
+                {
+                    writer.WriteUInt32((uint)patched.Bytes.Count);
+                    writer.WriteUInt64(patched.Digest);
+                }
             }
         }
 
@@ -54,7 +60,8 @@ public static class CellDigest
 
     /// <summary>The part of <see cref="WriteDigestInput"/> that one live dot contributes.</summary>
     /// <param name="writer">Where to.</param>
-    /// <param name="dot">The dot; it stands for its value, since an origin writes one value per dot but for sketches.</param>
+    /// <param name="dot">The dot; it stands for its value, since an origin writes one value per dot but for sketches
+    /// and patches.</param>
     public static void WriteDotDigest(RecordWriter writer, Dot dot)
     {
         ArgumentNullException.ThrowIfNull(writer);

@@ -7,6 +7,18 @@ namespace Marekvs.Abstractions.Crdt;
 /// <param name="Payload">The value of a live dot, or what was added to one; else empty.</param>
 public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State, ReadOnlyMemory<byte> Payload)
 {
+    /// <summary>The value of a live dot, or what was added to a sketch; else empty.</summary>
+    public ReadOnlyMemory<byte> Payload { get => Patched?.Bytes ?? field; init; } = Payload;
+
+    /// <summary>The value of a live dot into which patches were joined, or null.</summary>
+    public PatchedValue? Patched { get; init; }
+
+    /// <summary>What is <see cref="DotState.Added"/> to a value that is no sketch, or null.</summary>
+    public Patch? Patch { get; init; }
+
+    /// <summary>Whether the dot is patched, or a patch.</summary>
+    public bool HasPatches => Patched is not null || Patch is not null;
+
     /// <summary>Whether the dot is a value.</summary>
     public bool IsLive => HasPayload && State != DotState.Added;
 

@@ -32,7 +32,7 @@ public enum DotState : byte
     /// later write replaces it, or until it has reached every node and goes with all it hides.</summary>
     Final = 6,
 
-    /// <summary>What was added to the <see cref="LiveUnion"/> of the same dot, a sketch of the raised registers alone. It is
-    /// joined into that, goes with it, and is not seen without it.</summary>
+    /// <summary>What was added to the value of the same dot: to a <see cref="LiveUnion"/> a sketch of the raised registers
+    /// alone, to any other a <see cref="Patch"/>. It is joined into that, goes with it, and is not seen without it.</summary>
     Added = 7,
 }

@@ -89,6 +89,18 @@ public readonly ref struct Key
     public bool Put(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options = default)
         => _call.Put(this, kind, element, payload, options);
 
+    /// <summary>
+    /// Writes bytes into a long value at the cost of these bytes; zeros fill a gap behind its end. The value keeps its dot
+    /// and its time to live, so whoever replaces or removes it elsewhere at the same time takes the change along.
+    /// </summary>
+    /// <param name="kind">The record kind of a single-record type.</param>
+    /// <param name="offset">Where; the bytes end within <see cref="Limits.ValueBytesMax"/>.</param>
+    /// <param name="bytes">What; copied.</param>
+    /// <param name="meaning">How it meets other patches.</param>
+    /// <returns>False when nothing was done, as with short values: <see cref="Put"/> the whole.</returns>
+    public bool TryPatch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
+        _call.TryPatch(this, kind, offset, bytes, meaning);
+
     /// <summary>Adds to an element's counter; creates it when absent.</summary>
     /// <param name="kind">Its record kind, a dotted cell.</param>
     /// <param name="element">Its name; empty for a single-record type.</param>

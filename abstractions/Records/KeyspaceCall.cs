@@ -162,6 +162,15 @@ public abstract class KeyspaceCall
     public abstract bool Put(
         Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options);
 
+    /// <summary>See <see cref="Key.TryPatch"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    /// <param name="offset">Where in the value.</param>
+    /// <param name="bytes">What is written there.</param>
+    /// <param name="meaning">How it meets other patches.</param>
+    public virtual bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
+        false;
+
     /// <summary>See <see cref="Key.Increment"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>

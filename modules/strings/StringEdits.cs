@@ -1,4 +1,3 @@
-using System.Buffers;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
@@ -6,9 +5,7 @@ using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Strings;
 
-/// <summary>
-/// APPEND and SETRANGE: they read, change and write the whole value, and run at the owner of the key since of two
-/// concurrent ones one result wins. A counter's value is frozen into the bytes written.
+/// <summary>APPEND and SETRANGE. They run at the owner of the key, since of two concurrent ones one result wins.
 /// </summary>
 internal static class StringEdits
 {
@@ -29,7 +26,7 @@ internal static class StringEdits
             return Reply.Error(RespErrors.StringTooLong);
         }
 
-        Overlay(key, old, old.Length, added);
+        StringEditor.Overlay(key, old, old.Length, added, PatchKind.Text);
         call.Keyspace.Notify(KeyspaceEvents.String, "append", key.Name);
         return Reply.Integer(length);
     }
@@ -65,33 +62,8 @@ internal static class StringEdits
             return Reply.Error(RespErrors.StringTooLong);
         }
 
-        int length = Overlay(key, old, (int)offset, patch);
+        int length = StringEditor.Overlay(key, old, (int)offset, patch, PatchKind.Text);
         call.Keyspace.Notify(KeyspaceEvents.String, "setrange", key.Name);
         return Reply.Integer(length);
-    }
-
-    /// <summary>Writes the old bytes with a patch laid over them, zeros filling a gap between the two.</summary>
-    /// <returns>The new length.</returns>
-    internal static int Overlay(Key key, ReadOnlySpan<byte> old, int offset, ReadOnlySpan<byte> patch)
-    {
-        int length = Math.Max(old.Length, offset + patch.Length);
-        byte[] buffer = length <= Limits.ScratchBytesKept
-            ? ArrayPool<byte>.Shared.Rent(length)
-            : GC.AllocateUninitializedArray<byte>(length);
-        Span<byte> text = buffer.AsSpan(0, length);
-        old.CopyTo(text);
-        if (offset > old.Length)
-        {
-            text[old.Length..offset].Clear();
-        }
-
-        patch.CopyTo(text[offset..]);
-        key.Put(StringRecord.Kind, default, text, new PutOptions(keepDeadline: true));
-        if (length <= Limits.ScratchBytesKept)
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-
-        return length;
     }
 }

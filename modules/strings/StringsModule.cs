@@ -36,7 +36,7 @@ public sealed class StringsModule : IModule
         registry.AddCommands(
             "string",
             Row("APPEND", 3, Write | DenyOom | Fast, Adds, StringEdits.Append, "2.0.0",
-                "O(N) where N is the length of the new value.",
+                "O(N) where N is the number of bytes written.",
                 "Adds bytes to the end of a string; creates it when absent.").Routed(),
             Row("DECR", 2, Write | DenyOom | Fast, KeySpec.One, StringCounters.Decrement, "1.0.0", "O(1)",
                 "Subtracts one from an integer; an absent key counts as 0.").Routed(CommandRouting.Counter),
@@ -93,7 +93,7 @@ public sealed class StringsModule : IModule
             Row("SETNX", 3, Write | DenyOom | Fast, Creates, StringWrites.SetIfAbsent, "1.0.0", "O(1)",
                 "Sets a string only if the key does not exist.").Routed(),
             Row("SETRANGE", 4, Write | DenyOom, Changes, StringEdits.SetRange, "2.2.0",
-                "O(N) where N is the length of the new value.",
+                "O(N) where N is the number of bytes written.",
                 "Overwrites a part of a string, growing it as needed.").Routed(),
             Row("STRLEN", 2, ReadOnly | Fast, LooksAt, StringReads.Length, "2.2.0", "O(1)",
                 "Returns the length of a string."),

@@ -47,6 +47,7 @@ internal static class NodeChecks
             "hash" => ShowHash(node, key),
             "zset" => node.Run("ZRANGE", key, "0", "-1", "WITHSCORES"),
             "list" => node.Run("LRANGE", key, "0", "-1"),
+            "array" => node.Run("DUMP", key),
             "stream" => node.Run("XRANGE", key, "-", "+") + ShowGroups(node, key),
             _ => "",
         };

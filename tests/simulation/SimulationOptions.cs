@@ -153,4 +153,11 @@ internal sealed record SimulationOptions
             },
         };
     }
+
+    /// <summary>Clients change parts of long strings; in every other seed nothing is compared.</summary>
+    public static SimulationOptions WithPatches(int seed) => (seed % 2 == 0 ? From(seed) : StreamsAlone(seed)) with
+    {
+        IsNarrow = false,
+        Families = () => Workload.Patched(compares: seed % 2 == 0),
+    };
 }

@@ -18,7 +18,7 @@ public sealed class SimulationTests
     private const string ScriptSeeds = "200";
     private const int FailuresMax = 20;
     private const int SlowestShown = 8;
-    private const int FamilySeeds = 10;
+    private const int FamilySeeds = 20;
     private const int StreamSeeds = 50;
     private const int ProducerSeeds = 60;
     private const int UsualSeeds = 100;
@@ -29,6 +29,7 @@ public sealed class SimulationTests
         [""] = SimulationOptions.From,
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
+        ["patches"] = SimulationOptions.WithPatches,
         ["streams"] = SimulationOptions.StreamsAlone,
         ["producers"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Producers },
         ["alone"] = SimulationOptions.StartingAlone,
@@ -45,6 +46,9 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void Arrays_ManySeeds_BecomeTheSameAndLoseNothing() => RunMany((1, FamilySeeds), "arrays");
+
+    [TestMethod]
+    public void Patches_ManySeeds_BecomeTheSameAndLoseNoBit() => RunMany((1, FamilySeeds), "patches");
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");

@@ -62,22 +62,22 @@ internal static class BitFields
             return Reply.Written;
         }
 
-        int length = Math.Max(text.Length, (int)((bits + 7) / 8));
-        byte[] changed = new byte[length];
-        text.CopyTo(changed);
-        bool hasGrown = length > text.Length;
+        int end = (int)((bits + 7) / 8);
+        bool hasGrown = end > text.Length;
+        var editor = new StringEditor(key, text, end);
+        if (hasGrown)
+        {
+            // It grows even when no number fits.
+            editor.Write(end, [], PatchKind.Bits);
+        }
+
         bool isWritten = false;
         foreach (BitFieldStep step in steps)
         {
-            isWritten |= Run(step, changed, call.Writer, out bool isNew) && (hasGrown || isNew);
+            isWritten |= Run(step, ref editor, call.Writer, out bool isNew) && (hasGrown || isNew);
         }
 
-        // It has grown even when no number fits.
-        if (hasGrown || isWritten)
-        {
-            key.Put(StringRecord.Kind, default, changed, new PutOptions(keepDeadline: true));
-        }
-
+        editor.Complete();
         if (isWritten)
         {
             call.Keyspace.Notify(KeyspaceEvents.String, "setbit", key.Name);
@@ -88,14 +88,14 @@ internal static class BitFields
 
     /// <summary>Does one step and answers it.</summary>
     /// <param name="step">The step.</param>
-    /// <param name="bytes">The string.</param>
+    /// <param name="editor">The string.</param>
     /// <param name="writer">Takes the answer.</param>
     /// <param name="isNew">Whether the number was another before.</param>
     /// <returns>Whether it has written one.</returns>
-    private static bool Run(BitFieldStep step, byte[] bytes, RespWriter writer, out bool isNew)
+    private static bool Run(BitFieldStep step, ref StringEditor editor, RespWriter writer, out bool isNew)
     {
         isNew = false;
-        Int128 old = step.Type.Read(bytes, step.Offset);
+        Int128 old = step.Type.Read(editor.Text, step.Offset);
         if (!step.Writes)
         {
             writer.Integer((long)old);
@@ -109,8 +109,16 @@ internal static class BitFields
         }
 
         writer.Integer((long)(step.Kind == BitFieldStepKind.Set ? old : value));
-        step.Type.Write(bytes, step.Offset, value);
         isNew = value != old;
+        if (isNew)
+        {
+            (int at, int bit) = ((int)(step.Offset / 8), (int)(step.Offset % 8));
+            Span<byte> bytes = stackalloc byte[(bit + step.Type.Width + 7) / 8];
+            editor.Text.Slice(at, bytes.Length).CopyTo(bytes);
+            step.Type.Write(bytes, bit, value);
+            editor.Write(at, bytes, step.Type.Width == 1 && old == 0 ? PatchKind.Bits : PatchKind.Fields);
+        }
+
         return true;
     }
 }

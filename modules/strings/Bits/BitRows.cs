@@ -18,7 +18,7 @@ internal static class BitRows
         Row("BITCOUNT", -2, ReadOnly, KeySpec.One, BitReads.Count, "2.6.0", "O(N) where N is the length of the string.",
             "Counts the bits that are set in a string."),
         Row("BITFIELD", -2, Write | DenyOom, ReadsOrChanges, BitFields.ReadOrWrite, "3.2.0",
-            "O(1) for each subcommand, and to write O(N) where N is the length of the string.",
+            "O(1) for each subcommand.",
             "Reads, sets and adds to integers of any width within a string.")
             .Routed(CommandRouting.When(BitFields.Writes)),
         Row("BITFIELD_RO", -2, ReadOnly | Fast, KeySpec.One, BitFields.Read, "6.0.0", "O(1) for each subcommand.",
@@ -30,7 +30,6 @@ internal static class BitRows
             "Finds the first bit that is set, or that is not, in a string."),
         Row("GETBIT", 3, ReadOnly | Fast, KeySpec.One, BitReads.Get, "2.2.0", "O(1)",
             "Returns a bit of a string."),
-        Row("SETBIT", 4, Write | DenyOom, Changes, BitWrites.Set, "2.2.0",
-            "O(N) where N is the length of the string.",
+        Row("SETBIT", 4, Write | DenyOom, Changes, BitWrites.Set, "2.2.0", "O(1)",
             "Sets or clears a bit of a string, growing it as needed, and returns what it was.").Routed());
 }

@@ -32,7 +32,7 @@ internal static class BitWrites
         byte changed = (byte)(value[0] == '1' ? old | bit : old & ~bit);
         if (at >= text.Length || changed != old)
         {
-            StringEdits.Overlay(key, text, at, [changed]);
+            StringEditor.Overlay(key, text, at, [changed], changed < old ? PatchKind.Fields : PatchKind.Bits);
             call.Keyspace.Notify(KeyspaceEvents.String, "setbit", key.Name);
         }
 

@@ -177,6 +177,14 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return old.Amended(Merge(kind, old.Visible, payload));
     }
 
+    /// <summary>Writes what is to be joined into a value under the dot it has.</summary>
+    public void Patch(KeyEntry entry, RecordKind kind, Dot dot, Patch patch)
+    {
+        int token = BeginRecord(entry, kind.Tag, default);
+        CellCodec.WritePatch(effects.Body, dot, patch);
+        EndRecord(token);
+    }
+
     /// <summary>Removes what is seen of a collection's time to live.</summary>
     public RecordState RemoveRegister(KeyEntry entry)
     {

@@ -23,6 +23,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
     /// <summary>The suffixes of changed elements, each with the payload that was overwritten, if one was.</summary>
     private readonly RecordWriter _savedElements = new();
+    private readonly List<PatchedValue.Undo> _savedPatches = [];
     private readonly List<(CounterSlot Slot, Stamp Version)> _savedSlots = [];
     private readonly RecordWriter _indexWas = new(64);
     private readonly RecordWriter _indexIs = new(64);
@@ -103,6 +104,41 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         entry.Value = state;
         Toggle(entry, step.Change);
         Mark(entry, state, [tag]);
+    }
+
+    /// <summary>Joins a patch into a live dot of a key's single record: the first into a copy, all others in place.
+    /// </summary>
+    public void PatchValue(KeyEntry entry, byte tag, in CellDot value, Patch patch)
+    {
+        if (patch.Length >= HeapRoom.AskFrom && patch.Length > (value.Patched?.Bytes.Array!.Length ?? 0))
+        {
+            // With revisions and room to grow, or with the copy that is joined.
+            _undo.Room?.Take(2L * patch.Length);
+        }
+
+        if (value.Patched is not { } patched)
+        {
+            Cell cell = entry.Value.ToCell();
+            cell.AddDot(new CellDot(value.Origin, value.Stamp, DotState.Added, default) { Patch = patch });
+            SetValue(entry, tag, RecordState.From(cell));
+            return;
+        }
+
+        // Before anything changes: there may be no memory for a step.
+        _undo.Prepare();
+        _savedPatches.EnsureCapacity(_savedPatches.Count + 1);
+        ulong address = RecordDigests.AddressOf(entry, [tag]);
+        ulong before = _digests.Of(address, tag, entry.Value);
+        _savedPatches.Add(patched.Apply(patch));
+        ref UndoStep step = ref Remember(entry, UndoKind.Patch);
+        (step.State, step.SavedAt) = (entry.Value, _savedPatches.Count - 1);
+        if (entry.Value.Dot == value.Dot)
+        {
+            (entry.Value.Payload, entry.Value.Length) = (patched.Bytes.Array, patched.Bytes.Count);
+        }
+
+        step.Change = before ^ _digests.Of(address, tag, entry.Value);
+        Toggle(entry, step.Change);
     }
 
     /// <summary>Advances the writer's own slot of a key's single record in place.</summary>
@@ -331,6 +367,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
                     entry.Value = step.State;
                     Toggle(entry, step.Change);
                     break;
+                case UndoKind.Patch:
+                    _savedPatches[step.SavedAt].Restore();
+                    entry.Value = step.State;
+                    Toggle(entry, step.Change);
+                    break;
                 case UndoKind.Slot:
                     (CounterSlot slot, Stamp version) = _savedSlots[step.SavedAt];
                     entry.Value.Cell!.ReplaceSlot(slot, version);
@@ -417,6 +458,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         if (_savedSlots.Count > 0)
         {
             _savedSlots.Clear();
+        }
+
+        if (_savedPatches.Count > 0)
+        {
+            _savedPatches.Clear();
         }
 
         _saved.Clear();

@@ -37,6 +37,7 @@ internal sealed class EngineCall : KeyspaceCall
     private readonly CallEffects _effects;
     private readonly CallDeltas _deltas;
     private readonly ValueVerbs _values;
+    private readonly ValuePatches _patches;
     private readonly ElementVerbs _elements;
     private readonly List<AbsentKey> _absent = [];
     private readonly RestingReads _resting = new();
@@ -92,6 +93,7 @@ internal sealed class EngineCall : KeyspaceCall
         _effects = new CallEffects(data, tombstones);
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
+        _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types);
     }
 
@@ -570,6 +572,12 @@ internal sealed class EngineCall : KeyspaceCall
         return _values.Put(entry, kind, payload, options);
     }
 
+    public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    {
+        Invariant.That(offset >= 0 && offset <= Limits.ValueBytesMax - bytes.Length, "a patch lies within the longest value");
+        return IsSingle(kind) && Seen(key) is { } entry && _patches.TryPatch(entry, kind, offset, bytes, meaning);
+    }
+
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {
         Invariant.That(kind.Merge is null, "only dotted cells count");
@@ -607,7 +615,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override void Memoize(Key key, RecordKind kind, int at, ReadOnlySpan<byte> derived)
     {
         Invariant.That(IsSingle(kind), "only a single record keeps what is computed from it");
-        if (Seen(key) is { Value.Payload: byte[] payload } entry)
+        if (Seen(key) is { Value: { Payload: byte[] payload, Patched: null } } entry)
         {
             derived.CopyTo(payload.AsSpan(0, entry.Value.Length)[at..]);
             if (_resting.BlockOf(entry) is not 0 and uint block &&

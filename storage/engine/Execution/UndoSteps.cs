@@ -7,6 +7,7 @@ namespace Marekvs.Storage.Engine.Execution;
 internal enum UndoKind : byte
 {
     Value,
+    Patch,
     Slot,
     Element,
     OverwrittenElement,

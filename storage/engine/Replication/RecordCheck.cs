@@ -36,6 +36,9 @@ internal static class RecordCheck
         origins.Admit(cell);
         foreach (CellDot dot in cell.Dots)
         {
+            RecordFormat.Require(
+                !dot.HasPatches || (kind is { Merge: null, Test: null } && kind == types.Single?.Kind),
+                "a record is patched that cannot be");
             if (dot.HasPayload)
             {
                 Payload(kind, element, dot.Payload.Span);

@@ -41,9 +41,13 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
 
         _isReplay = isReplay;
         long then = Math.Min(_moment, stamp.UnixMilliseconds);
-        _deadlines.MakeWay(entry, then, Effects);
-        ExpireElements(entry, then, record.Tag, record.Element);
-        Join(entry, record.Tag, record.Element, record.Delta, stamp);
+        if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
+        {
+            _deadlines.MakeWay(entry, then, Effects);
+            ExpireElements(entry, then, record.Tag, record.Element);
+            Join(entry, record.Tag, record.Element, record.Delta, stamp);
+        }
+
         if (!isReplay)
         {
             _deadlines.Conclude(entry, then, Math.Max(context.Times.Read().Passed, then), Effects);
@@ -159,6 +163,20 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
         }
 
         supplies.Release();
+    }
+
+    /// <summary>Joins a patch without copying any value. It makes nothing new that an old deadline could attach to, and
+    /// its writer may know of a longer life than this node.</summary>
+    /// <returns>False when its value may have yet to arrive: it has to wait in the record.</returns>
+    private bool TryPatch(KeyEntry entry, byte tag, in CellDot added)
+    {
+        if (!entry.Value.TryGetLive(added.Dot, out CellDot value))
+        {
+            return context.IsSettled(entry.Partition, added.Dot);
+        }
+
+        Effects.PatchValue(entry, tag, value, added.Patch!);
+        return true;
     }
 
     /// <summary>Removes what had expired when a delta was written, and what its writer therefore did not speak of: the

@@ -24,6 +24,12 @@ internal sealed class KindsInUse : IRecordKinds
 
     private const string NumberedName = "numbered database";
 
+    /// <summary>Stands for patches, which nodes of earlier versions cannot read: until it is in use, whole values are
+    /// written.</summary>
+    public const byte PatchTag = 24;
+
+    private const string PatchName = "patch";
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -99,7 +105,9 @@ internal sealed class KindsInUse : IRecordKinds
     }
 
     private IEnumerable<KnownRecordKind> All =>
-        _types.Kinds.Prepend(new KnownRecordKind(NumberedTag, NumberedName, Hash: 0, IsInUse: false));
+        _types.Kinds
+            .Prepend(new KnownRecordKind(NumberedTag, NumberedName, Hash: 0, IsInUse: false))
+            .Prepend(new KnownRecordKind(PatchTag, PatchName, Hash: 0, IsInUse: false));
 
     private static bool IsLater(byte tag) => tag < ThirdParties && !FirstTags.Contains(tag);
 

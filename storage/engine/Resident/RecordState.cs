@@ -13,7 +13,8 @@ namespace Marekvs.Storage.Engine.Resident;
 internal struct RecordState
 {
     /// <summary>The visible payload in its first <see cref="Length"/> bytes; null when nothing or only a counter is
-    /// visible. Owned by this record: a shorter or equal value may be written into it in place.</summary>
+    /// visible. Owned by this record, or by its <see cref="Patched"/>: a shorter or equal value may be written into that
+    /// of a plain one in place.</summary>
     public byte[]? Payload;
 
     /// <summary>Bytes of <see cref="Payload"/> in use; <see cref="CounterLength"/> marks a counter in the fields,
@@ -79,6 +80,23 @@ internal struct RecordState
 
     public readonly Dot Dot => new(Stamp, Origin);
 
+    /// <summary>The visible value, if patches were joined into it.</summary>
+    public readonly PatchedValue? Patched => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Patched : null;
+
+    /// <summary>Finds a live dot, visible or not; its payload is not copied.</summary>
+    public readonly bool TryGetLive(Dot dot, out CellDot live)
+    {
+        live = Cell is null && Payload is not null
+            ? new CellDot(Origin, Stamp, DotState.Live, Payload.AsMemory(0, Length))
+            : default;
+        for (int i = 0; i < Cell?.Dots.Count && live.Dot != dot; i++)
+        {
+            live = Cell.Dots[i];
+        }
+
+        return live.IsLive && live.Dot == dot;
+    }
+
     /// <summary>Whether the newest write of the dot's origin is the dot's own.</summary>
     public readonly bool IsWrittenBy(Dot dot)
     {
@@ -99,7 +117,8 @@ internal struct RecordState
     }
 
     public readonly int Cost => (Payload is null ? 0 : Payload.Length + 24) +
-        (Cell is null ? 0 : 200 + (Cell.Slots.Count * 160) + (Cell.Dots.Count * 64) + (Cell.Deadlines.Count * 24));
+        (Cell is null ? 0 : 200 + (Cell.Slots.Count * 160) + (Cell.Dots.Count * 64) + (Cell.Deadlines.Count * 24) +
+            (Patched?.Overhead ?? 0));
 
     /// <summary>What is left when everything live is gone: removals of what has yet to arrive.</summary>
     public readonly RecordState Tombstones
@@ -227,13 +246,14 @@ internal struct RecordState
         state.Deadline = cell.EffectiveDeadline;
         if (cell.TryGetVisible(out CellDot dot))
         {
-            state.Payload = dot.Payload.ToArray();
+            state.Payload = dot.Patched?.Bytes.Array ?? dot.Payload.ToArray();
             state.Length = dot.Payload.Length;
             state.Stamp = dot.Stamp;
             state.Origin = dot.Origin;
         }
 
-        bool plain = cell.Ending is null && cell.Dots.Count == 1 && dot.State == DotState.Live && cell.Slots.Count == 0;
+        bool plain = cell.Ending is null && cell.Dots.Count == 1 && cell.Slots.Count == 0 &&
+            dot is { State: DotState.Live, Patched: null };
         if (plain && cell.Deadlines.Count == 0)
         {
             return state;

@@ -33,6 +33,8 @@ public sealed class UpgradeTests
             {
                 await UseStreamsBesideEarlierNodesAsync(cluster, node);
             }
+
+            await AppendToLongStringsAsync(cluster, node);
         }
 
         await run.StopAsync();
@@ -57,5 +59,21 @@ public sealed class UpgradeTests
     {
         using RespClient client = node.Connect();
         return client.Call(line.Split(' '));
+    }
+
+    /// <summary>Nodes of the earlier version cannot read patches: while there is one, long strings go whole.</summary>
+    private static async Task AppendToLongStringsAsync(ProcessCluster cluster, NodeProcess upgraded)
+    {
+        // Some of them are its own.
+        string[] keys = [.. Enumerable.Range(0, 20).Select(i => $"long:{i}")];
+        using RespClient client = upgraded.Connect();
+        long[] lengths = [.. keys.Select(key =>
+        {
+            client.Call("SETRANGE", key, "2000", "x");
+            return client.Call("APPEND", key, "y").Integer;
+        })];
+        await cluster.WaitAsync(
+            "what was appended is everywhere",
+            node => keys.Select(key => Call(node, $"STRLEN {key}").Integer).SequenceEqual(lengths));
     }
 }

@@ -146,7 +146,7 @@ public sealed class OvertakingTests
     }
 
     /// <summary>Comparisons would bring the write before its stream does.</summary>
-    private static SimulationOptions OnlyStreams(SimulationOptions options) => options with
+    internal static SimulationOptions OnlyStreams(SimulationOptions options) => options with
     {
         Replication = options.Replication with { CompareMilliseconds = SimulationOptions.NeverMilliseconds },
     };

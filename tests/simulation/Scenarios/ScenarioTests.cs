@@ -15,6 +15,24 @@ public sealed class ScenarioTests
         {
             Before = ["SET k v"], A = ["SET k v2"], B = ["EXPIRE k 100"], After = [("GET k", "v2"), ("TTL k", "-1")],
         },
+        new("bits set in a long bitmap all stay")
+        {
+            Before = ["SETBIT k 9000 1"], A = ["SETBIT k 0 1"], B = ["SETBIT k 1 1", "SETBIT k 80000 1"],
+            C = ["BITFIELD k SET u1 7 1"], After = [("BITCOUNT k", "5"), ("BITFIELD_RO k GET u8 0", "193")],
+        },
+        new("of a block of a long bitmap the later overwrite stays")
+        {
+            Before = ["SETBIT k 9000 1"], A = ["BITFIELD k SET u8 0 5", "SETBIT k 9000 0"], B = ["BITFIELD k SET u8 0 2"],
+            C = ["SETBIT k 9001 1"], After = [("BITFIELD_RO k GET u8 0 GET u8 9000", "2 0")],
+        },
+        new("long texts are not mixed")
+        {
+            Before = ["SETRANGE k 2000 x"], A = ["200*APPEND k a"], B = ["2*APPEND k b"], After = [("GETRANGE k 2000 -1", "xbb")],
+        },
+        new("a delete takes along what was changed in a long string")
+        {
+            Before = ["SETRANGE k 2000 x"], A = ["APPEND k a"], B = ["DEL k"], C = ["SETBIT k 0 1"], After = [("EXISTS k", "0")],
+        },
         new("increments add up")
         {
             A = ["50*INCR k"], B = ["50*INCR k"], C = ["50*INCR k"], After = [("GET k", "150")],

@@ -1,0 +1,182 @@
+namespace Marekvs.Abstractions.Crdt;
+
+/// <summary>
+/// A value with the patches that were joined into it: its bytes in one piece, and the revision of each block. Unlike all
+/// else in a <see cref="Cell"/> it can be changed in place, which every copy of that cell then shows.
+/// </summary>
+/// <remarks>
+/// Behind the payload of its dot stand the blocks that were touched:
+/// <code>
+/// n varint | n x { index u32 | revision: stamp u64, origin u32 }      sorted by index
+/// </code>
+/// </remarks>
+public sealed class PatchedValue
+{
+    private const int RevisionBytes = 16;
+
+    /// <summary>A value that grows gets room for this part of its length more.</summary>
+    private const int SparePart = 4;
+
+    // Whole blocks; zeros behind the end.
+    private byte[] _bytes;
+    private Dot[] _revisions;
+    private int _length;
+
+    /// <summary>A copy of a value that no patch has touched yet.</summary>
+    internal PatchedValue(ReadOnlySpan<byte> value)
+    {
+        _revisions = new Dot[ValueBlock.CountFor(value.Length)];
+        _bytes = new byte[_revisions.Length * ValueBlock.Size];
+        _length = value.Length;
+        value.CopyTo(_bytes);
+    }
+
+    /// <summary>The value, at the beginning of its array; until the next change.</summary>
+    public ArraySegment<byte> Bytes => new(_bytes, 0, _length);
+
+    /// <summary>Bytes of memory that it takes besides that array.</summary>
+    public int Overhead => _revisions.Length * RevisionBytes;
+
+    /// <summary>A hash of the blocks that were touched.</summary>
+    internal ulong Digest { get; private set; }
+
+    /// <summary>Joins in a patch; nothing has changed when there is no memory for that.</summary>
+    /// <param name="patch">The patch.</param>
+    /// <returns>Takes it back, once all later ones were taken back.</returns>
+    public Undo Apply(Patch patch)
+    {
+        ArgumentNullException.ThrowIfNull(patch);
+        ValueBlock[] blocks = patch.Blocks;
+        var replaced = new ValueBlock[blocks.Length];
+        var undo = new Undo(this, replaced);
+        Grow(patch.Length);
+        for (int i = 0; i < blocks.Length; i++)
+        {
+            replaced[i] = Join(blocks[i]);
+        }
+
+        return undo;
+    }
+
+    /// <summary>Joins two states of one dot, of which one at least is patched or a patch. Neither is changed.</summary>
+    internal static CellDot Join(in CellDot left, in CellDot right)
+    {
+        if (left.Patch is not null && right.Patch is not null)
+        {
+            return left with { Patch = left.Patch.Join(right.Patch) };
+        }
+
+        (CellDot whole, CellDot other) = left.IsLive && (left.Patched is not null || right.Patched is null)
+            ? (left, right)
+            : (right, left);
+        if (!whole.IsLive || !other.HasPatches)
+        {
+            return whole;
+        }
+
+        var joined = new PatchedValue(whole.Payload.Span);
+        joined.Join(whole.Patched);
+        joined.Join(other.Patched);
+        if (other.Patch is not null)
+        {
+            joined.Apply(other.Patch);
+        }
+
+        return whole with { Payload = default, Patched = joined };
+    }
+
+    internal static PatchedValue Read(ReadOnlySpan<byte> payload, ref RecordReader reader)
+    {
+        var value = new PatchedValue(payload);
+        for (int n = reader.ReadLength(), previous = -1; n > 0; n--)
+        {
+            ValueBlock head = ValueBlock.ReadHead(ref reader, previous, payload.Length);
+            value.Join(ValueBlock.Of(payload, head.Index, head.Revision));
+            previous = head.Index;
+        }
+
+        return value;
+    }
+
+    internal void WriteRevisions(RecordWriter writer)
+    {
+        writer.WriteLength(_revisions.Length - _revisions.AsSpan().Count(default(Dot)));
+        for (int index = 0; index < _revisions.Length; index++)
+        {
+            if (_revisions[index] != default)
+            {
+                ValueBlock.WriteHead(writer, index, _revisions[index]);
+            }
+        }
+    }
+
+    internal Dot RevisionOf(int index) => index < _revisions.Length ? _revisions[index] : default;
+
+    private ValueBlock BlockAt(int index) => ValueBlock.Of(_bytes, index, _revisions[index]);
+
+    private void Join(PatchedValue? other)
+    {
+        Grow(other?._length ?? 0);
+        for (int index = 0; index < other?._revisions.Length; index++)
+        {
+            if (other._revisions[index] != default)
+            {
+                Join(other.BlockAt(index));
+            }
+        }
+    }
+
+    /// <returns>What the block was.</returns>
+    private ValueBlock Join(in ValueBlock block)
+    {
+        ValueBlock was = BlockAt(block.Index);
+        ValueBlock joined = was;
+        joined.Join(block);
+        Store(joined);
+        Digest ^= was.Digest ^ joined.Digest;
+        return was;
+    }
+
+    private void Store(in ValueBlock block)
+    {
+        block.Bytes[..].CopyTo(_bytes.AsSpan(block.Index * ValueBlock.Size));
+        _revisions[block.Index] = block.Revision;
+    }
+
+    private void Grow(int length)
+    {
+        if (length > _bytes.Length)
+        {
+            int blocks = ValueBlock.CountFor(
+                Math.Max(length, Math.Min(Limits.ValueBytesMax, _length + (_length / SparePart))));
+            (byte[] bytes, Dot[] revisions) = (_bytes, _revisions);
+            Array.Resize(ref bytes, blocks * ValueBlock.Size);
+            Array.Resize(ref revisions, blocks);
+            (_bytes, _revisions) = (bytes, revisions);
+        }
+
+        _length = Math.Max(_length, length);
+    }
+
+    /// <summary>What a value was before a patch.</summary>
+    public sealed class Undo
+    {
+        private readonly PatchedValue _value;
+        private readonly (byte[] Bytes, Dot[] Revisions, int Length, ulong Digest) _was;
+        private readonly ValueBlock[] _replaced;
+
+        internal Undo(PatchedValue value, ValueBlock[] replaced) =>
+            (_value, _was, _replaced) = (value, (value._bytes, value._revisions, value._length, value.Digest), replaced);
+
+        /// <summary>Makes it so again, in the array that it had.</summary>
+        public void Restore()
+        {
+            foreach (ref readonly ValueBlock block in _replaced.AsSpan())
+            {
+                _value.Store(block);
+            }
+
+            (_value._bytes, _value._revisions, _value._length, _value.Digest) = _was;
+        }
+    }
+}

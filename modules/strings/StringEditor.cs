@@ -1,0 +1,69 @@
+using System.Buffers;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Modules.Strings;
+
+/// <summary>
+/// Changes parts of a string: by patches where the keyspace takes them, else in a copy that is written whole at the end.
+/// A counter's value is frozen into that copy.
+/// </summary>
+/// <param name="key">The key, maybe absent.</param>
+/// <param name="text">What it holds.</param>
+/// <param name="end">Up to where will be written.</param>
+internal ref struct StringEditor(Key key, ReadOnlySpan<byte> text, int end)
+{
+    private readonly Key _key = key;
+    private readonly int _length = Math.Max(text.Length, end);
+    private byte[]? _copy;
+
+    /// <summary>The string as it is now.</summary>
+    internal ReadOnlySpan<byte> Text { get; private set; } = text;
+
+    private readonly bool IsPooled => _length <= Limits.ScratchBytesKept;
+
+    /// <summary>Makes one change.</summary>
+    /// <returns>The new length.</returns>
+    internal static int Overlay(Key key, ReadOnlySpan<byte> text, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    {
+        var editor = new StringEditor(key, text, offset + bytes.Length);
+        editor.Write(offset, bytes, meaning);
+        editor.Complete();
+        return editor._length;
+    }
+
+    /// <summary>Lays bytes over the string, zeros filling a gap between the two.</summary>
+    internal void Write(int offset, scoped ReadOnlySpan<byte> bytes, PatchKind meaning)
+    {
+        if (_copy is null && _key.TryPatch(StringRecord.Kind, offset, bytes, meaning))
+        {
+            Text = StringRecord.Read(_key, scratch: default, out _);
+            return;
+        }
+
+        if (_copy is null)
+        {
+            _copy = IsPooled ? ArrayPool<byte>.Shared.Rent(_length) : GC.AllocateUninitializedArray<byte>(_length);
+            Text.CopyTo(_copy);
+            _copy.AsSpan(Text.Length.._length).Clear();
+            Text = _copy.AsSpan(0, _length);
+        }
+
+        bytes.CopyTo(_copy.AsSpan(offset));
+    }
+
+    /// <summary>Writes the copy, if there is one. The editor is of no use afterwards.</summary>
+    internal readonly void Complete()
+    {
+        if (_copy is null)
+        {
+            return;
+        }
+
+        _key.Put(StringRecord.Kind, default, Text, new PutOptions(keepDeadline: true));
+        if (IsPooled)
+        {
+            ArrayPool<byte>.Shared.Return(_copy);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>Changes a part of a key's single record at the cost of that part, where that can be done.</summary>
+internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, CallEffects effects)
+{
+    /// <summary>Up to here it is as cheap to write the whole, and the record stays a plain one.</summary>
+    private const int WholeBytesMax = 1024;
+
+    /// <summary>So it is when more than this part of the value changes.</summary>
+    private const int PatchedPartMax = 4;
+
+    /// <returns>False when the whole has to be written.</returns>
+    public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    {
+        if (entry.Value.Length <= WholeBytesMax || bytes.Length > entry.Value.Length / PatchedPartMax ||
+            kind is not { Merge: null, Test: null } || !IsSettled(entry) ||
+            (meaning == PatchKind.Text && entry.Value.Origin != deltas.Dot.Origin) ||
+            effects.RefusalOf(KindsInUse.PatchTag) is not null ||
+            !entry.Value.TryGetLive(entry.Value.Dot, out CellDot value) || value.State == DotState.LiveUnion)
+        {
+            return false;
+        }
+
+        var patch = Patch.Of(value, offset, bytes, meaning == PatchKind.Bits ? null : deltas.Dot);
+        deltas.Patch(entry, kind, value.Dot, patch);
+        effects.PatchValue(entry, kind.Tag, value, patch);
+        return true;
+    }
+
+    /// <summary>Whether this node keeps the key, and the key holds nothing but its value: a write replaces what else it
+    /// has seen, which a patch cannot.</summary>
+    private bool IsSettled(KeyEntry entry)
+    {
+        int live = 0;
+        for (int i = 0; i < entry.Value.Cell?.Dots.Count; i++)
+        {
+            live += entry.Value.Cell.Dots[i].IsLive ? 1 : 0;
+        }
+
+        return live <= 1 && entry is { Doubt: null, Value.HasCounter: false, Elements: not { IsVisible: true } } &&
+            context.Presence.IsHere(entry.Partition);
+    }
+}
