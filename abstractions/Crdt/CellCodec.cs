@@ -330,7 +330,7 @@ public static class CellCodec
     /// <summary>Whether the short form holds it all: one live dot without a mark, no deadline but its own.</summary>
     private static bool IsSimple(Cell cell)
     {
-        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 || 
+        if (cell.DotList.Count != 1 || cell.SlotList.Count != 0 ||
             cell.DotList[0] is not { State: DotState.Live, Patched: null })
         {
             return false;

@@ -9,6 +9,7 @@ internal sealed record CompareOptions(
     private const string AllTests =
         "set,get,incr,mset,multi_10,hset,hget,hgetall_100,sadd,spop,smembers_100,zadd,zpopmin,zrange_100," +
         "lpush,rpush,lpop,rpop,lrange_100,lrange_600,xadd,xreadgroup,pfadd,pfcount,publish," +
+        "setbit,getbit,bitcount_1mb,geoadd,geosearch,msetex,increx," +
         "evalsha,limiter,bullmq_add,bullmq_finish";
 
     public static CompareOptions From(Options options)

@@ -43,11 +43,12 @@ internal static class Comparison
     /// <summary>Chooses how many requests last about as long as asked; warms both servers up on the way.</summary>
     private static async Task<int> CalibrateAsync(ServerProcess[] servers, string test, int pipeline, int seconds)
     {
+        int requests = CalibrationRequests * pipeline / (Workload.Find(test)?.Weight ?? 1);
         double fastest = 0;
         foreach (ServerProcess server in servers)
         {
-            await LoadGenerator.RunAsync(server, test, pipeline, CalibrationRequests * pipeline);
-            LoadResult warm = await LoadGenerator.RunAsync(server, test, pipeline, CalibrationRequests * pipeline);
+            await LoadGenerator.RunAsync(server, test, pipeline, requests);
+            LoadResult warm = await LoadGenerator.RunAsync(server, test, pipeline, requests);
             fastest = Math.Max(fastest, warm.RequestsPerSecond);
         }
 

@@ -49,8 +49,14 @@ internal static class LoadGenerator
             return await RunAsync(server, ["-t", test], pipeline, requests, Keys);
         }
 
+        if (workload.Client is { } client)
+        {
+            return await client.RunAsync(server, pipeline, requests);
+        }
+
+        bool isRedis = server.Name.StartsWith("redis", StringComparison.Ordinal);
         using Subscribers listening = await Subscribers.ConnectAsync(server, Workload.Channel, workload.Subscribers);
-        return await RunAsync(server, workload.Command, pipeline, requests, Keys);
+        return await RunAsync(server, (isRedis ? workload.OlderCommand : null) ?? workload.Command, pipeline, requests, Keys);
     }
 
     /// <summary>Runs redis-benchmark.</summary>

@@ -11,7 +11,6 @@ namespace Marekvs.Benchmarks.Compare;
 internal static class TransactionLoad
 {
     private const string Prefix = "multi_";
-    private const int Connections = 50;
 
     private static readonly string Value = new('v', 100);
 
@@ -28,51 +27,9 @@ internal static class TransactionLoad
     /// <param name="commands">Commands in one transaction.</param>
     /// <param name="pipeline">Transactions in flight on each connection.</param>
     /// <param name="requests">Transactions.</param>
-    public static async Task<LoadResult> RunAsync(ServerProcess server, int commands, int pipeline, int requests)
-    {
-        int bursts = Math.Max(1, requests / (Connections * pipeline));
-        TimeSpan before = server.ProcessorTime;
-        long start = TimeProvider.System.GetTimestamp();
-        double[][] latencies = await Task.WhenAll(Enumerable.Range(0, Connections).Select(index => Task.Factory.StartNew(
-            () => RunConnection(server, commands, pipeline, bursts, new Random(index)),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default)));
-        double seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
-        double[] all = [.. latencies.SelectMany(some => some).Order()];
-        int answered = Connections * pipeline * bursts;
-        return new LoadResult(
-            answered / seconds,
-            all[all.Length / 2],
-            all[all.Length * 99 / 100],
-            (server.ProcessorTime - before).TotalMicroseconds / answered);
-    }
-
-    private static double[] RunConnection(ServerProcess server, int commands, int pipeline, int bursts, Random random)
-    {
-        using RespClient client = RespClient.Connect(server.EndPoint);
-        var burst = new CommandBuffer();
-        double[] milliseconds = new double[bursts];
-        for (int i = 0; i < bursts; i++)
-        {
-            burst.Clear();
-            for (int j = 0; j < pipeline; j++)
-            {
-                AddTransaction(burst, commands, random);
-            }
-
-            long sent = TimeProvider.System.GetTimestamp();
-            client.Send(burst.Written);
-            for (int j = 0; j < pipeline; j++)
-            {
-                ReadTransaction(client, commands);
-            }
-
-            milliseconds[i] = TimeProvider.System.GetElapsedTime(sent).TotalMilliseconds;
-        }
-
-        return milliseconds;
-    }
+    public static Task<LoadResult> RunAsync(ServerProcess server, int commands, int pipeline, int requests) =>
+        new ClientLoad((burst, random) => AddTransaction(burst, commands, random), client => ReadTransaction(client, commands))
+            .RunAsync(server, pipeline, requests);
 
     private static void AddTransaction(CommandBuffer burst, int commands, Random random)
     {

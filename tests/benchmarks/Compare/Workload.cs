@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Marekvs.Testing;
 
 namespace Marekvs.Benchmarks.Compare;
 
@@ -20,6 +21,12 @@ internal sealed record Workload(IReadOnlyList<string> Fill, IReadOnlyList<string
     /// <summary>Elements that one command of a fill adds.</summary>
     private const int Batch = 10;
 
+    private const int BitmapBits = 8 * 1024 * 1024;
+
+    /// <summary>Degrees from 0 to 1.</summary>
+    private const string RandomDegrees = "__rand_int__e-5";
+
+    private const string RandomKey = "session:__rand_int__";
     private const string RandomElement = "element:__rand_int__";
 
     /// <summary>A bucket that fills up again with time, as rate limiters have one for each user: five commands.
@@ -40,8 +47,25 @@ internal sealed record Workload(IReadOnlyList<string> Fill, IReadOnlyList<string
 
     private static readonly string Value = new('v', 100);
 
+    private static readonly string[] MakeBitmap = ["SETBIT", "bitmap", $"{BitmapBits - 1}", "1"];
+    private static readonly string[] AddPlace = ["GEOADD", "places", RandomDegrees, RandomDegrees, RandomElement];
+
     private static readonly Dictionary<string, Workload> All = new()
     {
+        ["msetex"] = Newer(
+            ["MSETEX", "10", .. Many(10, _ => [RandomKey, Value]), "EX", "3600"], ["MSET", .. Many(10, _ => [RandomKey, Value])]),
+        ["increx"] = Newer(
+            ["INCREX", "rate:__rand_int__", "UBOUND", "1000000", "EX", "3600", "ENX"], ["INCR", "rate:__rand_int__"]),
+        ["setbit"] = AtRandomBits(static (burst, bit) => burst.Add("SETBIT", "bitmap", bit, "1")),
+        ["getbit"] = AtRandomBits(static (burst, bit) => burst.Add("GETBIT", "bitmap", bit)),
+        ["bitcount_1mb"] = Reading(MakeBitmap, ["BITCOUNT", "bitmap"]) with { Weight = 50 },
+        ["geoadd"] = new(AddPlace, AddPlace),
+        ["geosearch"] = new(AddPlace, ["GEOSEARCH", "places", "FROMLONLAT", RandomDegrees, RandomDegrees, "BYRADIUS", "1", "km", "ASC"])
+        {
+            Prepare = [["DEL", "places"]],
+            FillRequests = 100_000,
+            Weight = 10,
+        },
         ["publish"] = new(["PUBLISH", Channel, Value], ["PUBLISH", Channel, Value]) { Subscribers = 50 },
         ["lpop"] = Taking(["RPUSH", "list:jobs", .. Enumerable.Repeat(Value, Batch)], ["LPOP", "list:jobs"]),
         ["rpop"] = Taking(["LPUSH", "list:jobs", .. Enumerable.Repeat(Value, Batch)], ["RPOP", "list:jobs"]),
@@ -88,6 +112,15 @@ internal sealed record Workload(IReadOnlyList<string> Fill, IReadOnlyList<string
     /// <summary>Other connections that listen to <see cref="Channel"/> meanwhile.</summary>
     public int Subscribers { get; init; }
 
+    /// <summary>The nearest command of Redis 7.0, where that lacks the one that is measured.</summary>
+    public IReadOnlyList<string>? OlderCommand { get; init; }
+
+    /// <summary>Sends the requests in the place of redis-benchmark, or null.</summary>
+    public ClientLoad? Client { get; init; }
+
+    /// <summary>About how many usual requests one of these takes the time of.</summary>
+    public int Weight { get; init; } = 1;
+
     /// <summary>The workload with a name, or null for one of redis-benchmark's own tests.</summary>
     public static Workload? Find(string test) => All.GetValueOrDefault(test);
 
@@ -109,6 +142,19 @@ internal sealed record Workload(IReadOnlyList<string> Fill, IReadOnlyList<string
     {
         Prepare = [["DEL", command[1]], make],
         FillRequests = 0,
+    };
+
+    /// <summary>Measures a command beside an older one, which does less.</summary>
+    private static Workload Newer(IReadOnlyList<string> command, IReadOnlyList<string> older) =>
+        new([], command) { OlderCommand = older, FillRequests = 0 };
+
+    /// <summary>Uses bits anywhere in a megabyte. The random numbers of redis-benchmark begin with zeros, as no offset may.
+    /// </summary>
+    private static Workload AtRandomBits(Action<CommandBuffer, string> add) => new([], [])
+    {
+        Prepare = [["DEL", "bitmap"], MakeBitmap],
+        FillRequests = 0,
+        Client = new ClientLoad((burst, random) => add(burst, $"{random.Next(BitmapBits)}"), static client => _ = client.Read().Integer),
     };
 
     /// <summary>Runs a script that the server knows.</summary>
