@@ -88,7 +88,8 @@ internal static class BoundedCounters
             return false;
         }
 
-        foreach ((int at, string name) in new[] { (options.LowAt, "LBOUND"), (options.HighAt, "UBOUND") })
+        ReadOnlySpan<(int, string)> given = [(options.LowAt, "LBOUND"), (options.HighAt, "UBOUND")];
+        foreach ((int at, string name) in given)
         {
             if (at == 0)
             {

@@ -33,11 +33,11 @@ internal readonly record struct GeoCell(ulong Number, int Step)
     /// <summary>The number as a score.</summary>
     internal double Score => Number;
 
-    /// <summary>The least score of a place in this cell.</summary>
-    internal double FirstScore => Number << (2 * (StepMax - Step));
+    /// <summary>The number of the first of the finest cells in this one.</summary>
+    internal ulong First => Number << (2 * (StepMax - Step));
 
-    /// <summary>The least score behind this cell.</summary>
-    internal double EndScore => (Number + 1) << (2 * (StepMax - Step));
+    /// <summary>That of the last.</summary>
+    internal ulong Last => ((Number + 1) << (2 * (StepMax - Step))) - 1;
 
     internal GeoArea Area
     {

@@ -64,18 +64,24 @@ internal static class GeoSearches
     private static List<Found> Find(Zset zset, GeoShape shape, long most)
     {
         var found = new List<Found>();
-        foreach (GeoCell part in GeoCover.Of(shape))
+        var window = GeoWindow.Around(shape);
+        foreach (GeoCell covering in GeoCover.Of(shape))
         {
+            GeoWindow part = window.Within(covering);
+            if (part.IsEmpty)
+            {
+                continue;
+            }
+
             var range = new IndexRange(
-                IndexRange.Point(Score.OrderOf(part.FirstScore)), IndexRange.Point(Score.OrderOf(part.EndScore)));
+                IndexRange.Point(Score.OrderOf(part.First)), IndexRange.Point(Score.OrderOf(part.Last + 1)));
             var walk = new RangeWalk(zset.Walk(range.Low), long.MaxValue, range);
             while (found.Count < most && walk.MoveNext())
             {
                 var cell = GeoCell.Of(walk.Score);
-                GeoPoint place = cell.Center;
-                if (shape.Has(place, out double distance))
+                if (window.Has(cell.Number) && shape.Has(cell.Center, out double distance))
                 {
-                    found.Add(new Found(walk.Member.ToArray(), cell, place, distance));
+                    found.Add(new Found(walk.Member.ToArray(), cell, distance));
                 }
             }
         }
@@ -107,10 +113,10 @@ internal static class GeoSearches
 
             if (query.WithPoint)
             {
-                GeoText.WritePoint(writer, place.Point);
+                GeoText.WritePoint(writer, place.Cell.Center);
             }
         }
     }
 
-    private sealed record Found(byte[] Member, GeoCell Cell, GeoPoint Point, double Distance);
+    private sealed record Found(byte[] Member, GeoCell Cell, double Distance);
 }
