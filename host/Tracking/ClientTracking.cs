@@ -99,7 +99,9 @@ internal sealed class ClientTracking : KeyspaceObserver
     {
         List<int> indexes = session.Tracking.KeyIndexes;
         indexes.Clear();
-        if (command.Keys.TryFind(args, indexes))
+
+        // Of a script those keys count that its commands read, not those that it names.
+        if (!command.Has(CommandFlags.RunsCommands) && command.Keys.TryFind(args, indexes))
         {
             foreach (int index in indexes)
             {

@@ -34,20 +34,20 @@ public sealed class ListsModule : IModule
         registry.AddKeyType(ListRecord.Type);
         registry.AddCommands(
             "list",
-            Row("BLMOVE", 6, Write | DenyOom | NoScript | Blocking, Moves, ListMoves.WaitAndMove, "6.2.0", "O(1)",
+            Row("BLMOVE", 6, Write | DenyOom | Blocking, Moves, ListMoves.WaitAndMove, "6.2.0", "O(1)",
                 "Moves an element from one list to another, waiting until there is one.").Routed(),
-            Row("BLMOVEM", -6, Write | DenyOom | NoScript | Blocking, Moves, ListBlockMoves.WaitAndMove, "8.10.0", EachTaken,
+            Row("BLMOVEM", -6, Write | DenyOom | Blocking, Moves, ListBlockMoves.WaitAndMove, "8.10.0", EachTaken,
                 "Moves elements from one list to another, waiting until there are some.").Routed(),
             Row("BLMPOP", -5, Write | Blocking | MovableKeys, Counted(2), ManyListPops.Wait, "7.0.0", KeysAndTaken,
                 "Takes elements from the first list that has some, waiting until one has.")
                 .Routed(CommandRouting.FirstWithSome),
-            Row("BLPOP", -3, Write | NoScript | Blocking, TakesFromMany, ManyListPops.WaitLeft, "2.0.0", KeysLookedAt,
+            Row("BLPOP", -3, Write | Blocking, TakesFromMany, ManyListPops.WaitLeft, "2.0.0", KeysLookedAt,
                 "Takes the first element of the first list that has one, waiting until one has.")
                 .Routed(CommandRouting.FirstWithSome),
-            Row("BRPOP", -3, Write | NoScript | Blocking, TakesFromMany, ManyListPops.WaitRight, "2.0.0", KeysLookedAt,
+            Row("BRPOP", -3, Write | Blocking, TakesFromMany, ManyListPops.WaitRight, "2.0.0", KeysLookedAt,
                 "Takes the last element of the first list that has one, waiting until one has.")
                 .Routed(CommandRouting.FirstWithSome),
-            Row("BRPOPLPUSH", 4, Write | DenyOom | NoScript | Blocking, Moves, ListMoves.WaitAndMoveRightToLeft,
+            Row("BRPOPLPUSH", 4, Write | DenyOom | Blocking, Moves, ListMoves.WaitAndMoveRightToLeft,
                 "2.2.0", "O(1)",
                 "Moves the last element of a list to the front of another, waiting until there is one.").Routed(),
             Row("LINDEX", 3, ReadOnly, KeySpec.One, ListReads.At, "1.0.0",

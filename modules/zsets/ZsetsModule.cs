@@ -108,10 +108,10 @@ public sealed class ZsetsModule : IModule
             "Takes the members with the highest scores out of a sorted set.").Routed(),
         Row("ZPOPMIN", -2, Write | Fast, Takes, ZsetPops.PopLowest, "5.0.0", Taking,
             "Takes the members with the lowest scores out of a sorted set.").Routed(),
-        Row("BZPOPMAX", -3, Write | NoScript | Blocking | Fast, TakesFirst, ZsetPops.WaitForHighest, "5.0.0", Search,
+        Row("BZPOPMAX", -3, Write | Blocking | Fast, TakesFirst, ZsetPops.WaitForHighest, "5.0.0", Search,
             "Takes the member with the highest score out of the first sorted set there is, or waits for one.")
             .Routed(CommandRouting.FirstWithSome),
-        Row("BZPOPMIN", -3, Write | NoScript | Blocking | Fast, TakesFirst, ZsetPops.WaitForLowest, "5.0.0", Search,
+        Row("BZPOPMIN", -3, Write | Blocking | Fast, TakesFirst, ZsetPops.WaitForLowest, "5.0.0", Search,
             "Takes the member with the lowest score out of the first sorted set there is, or waits for one.")
             .Routed(CommandRouting.FirstWithSome),
         Row("ZMPOP", -4, Write | MovableKeys, ReadsMany.Used(RW | Access | Delete), ZsetPops.PopFromMany, "7.0.0", Taking,
