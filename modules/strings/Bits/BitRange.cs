@@ -36,17 +36,15 @@ internal readonly record struct BitRange(long Start, long End, bool HasEnd, bool
         }
 
         long end = -1;
-        if (!RedisNumber.TryParseInt64(args[at], out long start) ||
-            (given > 1 && !RedisNumber.TryParseInt64(args[at + 1], out end)))
-        {
-            error = Reply.Error(RespErrors.NotInteger);
-            return false;
-        }
-
+        bool isStart = RedisNumber.TryParseInt64(args[at], out long start);
+        bool isEnd = given == 1 || RedisNumber.TryParseInt64(args[at + 1], out end);
         bool isInBits = given == 3 && Ascii.EqualsIgnoreCase(args[at + 2], "BIT"u8);
-        if (given == 3 && !isInBits && !Ascii.EqualsIgnoreCase(args[at + 2], "BYTE"u8))
+        bool isUnit = given < 3 || isInBits || Ascii.EqualsIgnoreCase(args[at + 2], "BYTE"u8);
+        if (!isStart || !isEnd || !isUnit)
         {
-            error = Reply.SyntaxError;
+            // BITPOS looks at the unit before the end, BITCOUNT after it.
+            bool blamesUnit = isStart && !isUnit && (isEnd || Ascii.EqualsIgnoreCase(args[0], "BITPOS"u8));
+            error = blamesUnit ? Reply.SyntaxError : Reply.Error(RespErrors.NotInteger);
             return false;
         }
 

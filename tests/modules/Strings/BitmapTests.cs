@@ -41,6 +41,7 @@ public sealed class BitmapTests : CommandTests
     [DataRow("BITPOS k 2", "-ERR The bit argument must be 1 or 0.\r\n")]
     [DataRow("BITPOS k x", Resp.NotInteger)]
     [DataRow("BITPOS k 1 0 1 BITS", Resp.SyntaxError)]
+    [DataRow("BITPOS k 1 0 x BITS", Resp.SyntaxError)]
     [DataRow("BITCOUNT k 0 1 BIT 1", Resp.SyntaxError)]
     [DataRow("BITCOUNT k 0 x", Resp.NotInteger)]
     [DataRow("BITCOUNT k 0 1 BITS", Resp.SyntaxError)]
