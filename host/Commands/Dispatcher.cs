@@ -209,6 +209,12 @@ internal sealed class Dispatcher
             if (outcome == ExecuteOutcome.Parked)
             {
                 session.Tally.Pause(_time.GetTimestamp());
+                if (session.Ticket.IsBlocked && _clients.Monitors.HasAny && IsToBeShown(session, entry))
+                {
+                    _clients.Monitors.Show(session, args);
+                    session.Flags |= SessionFlags.Shown;
+                }
+
                 return Step.Parked;
             }
 
@@ -281,11 +287,12 @@ internal sealed class Dispatcher
             _transactions.End(session);
         }
 
+        bool isToBeShown = IsToBeShown(session, entry);
         Step next = Finish(session, entry, mark);
         session.Streamed = session.Ticket.IsStreaming
             ? new StreamedCall(session.Caller, entry.Spec, new KeptArguments(args), ticks) { ReplyBytes = replyBytes }
             : null;
-        if (!entry.Spec.Has(CommandFlags.SkipMonitor | CommandFlags.Admin))
+        if (isToBeShown)
         {
             _clients.Monitors.Show(session, args);
         }
@@ -371,7 +378,7 @@ internal sealed class Dispatcher
             isLate = false;
         }
 
-        flags &= ~(SessionFlags.ReplySkip | SessionFlags.LateReply);
+        flags &= ~(SessionFlags.ReplySkip | SessionFlags.LateReply | SessionFlags.Shown);
         if ((flags & SessionFlags.ReplySkipNext) != 0)
         {
             flags = (flags & ~SessionFlags.ReplySkipNext) | SessionFlags.ReplySkip;
@@ -391,6 +398,9 @@ internal sealed class Dispatcher
 
         return (flags & SessionFlags.CloseAfterReply) != 0 ? Step.Close : isLate ? Step.Send : Step.Next;
     }
+
+    private static bool IsToBeShown(Session session, CommandEntry entry) =>
+        (session.Flags & SessionFlags.Shown) == 0 && !entry.Spec.Has(CommandFlags.SkipMonitor | CommandFlags.Admin);
 
     private static bool IsAboutClient(CommandEntry? entry) =>
         entry?.Spec.Name.StartsWith("CLIENT|", StringComparison.Ordinal) == true;

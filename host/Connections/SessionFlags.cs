@@ -43,6 +43,9 @@ internal enum SessionFlags
     /// <summary>Is told when keys change (CLIENT TRACKING).</summary>
     Tracks = 1 << 10,
 
+    /// <summary>Monitors were shown the command that runs when it began to wait.</summary>
+    Shown = 1 << 11,
+
     /// <summary>Its user may not do everything: each command is checked. Other threads set it when rules change.
     /// </summary>
     Restricted = 1 << 16,

@@ -8,6 +8,24 @@ public sealed class MonitorTests
     private const string Start = "+1735689600.000000 [0 127.0.0.1:40000] ";
 
     [TestMethod]
+    public async Task Monitor_CallThatWaits_IsShownOnce_WhenItBeginsTo()
+    {
+        await using NodeRunner node = new();
+        MemoryConnection monitor = node.Connect();
+        await monitor.AskAsync("monitor", "+OK\r\n");
+        MemoryConnection waiting = node.Connect();
+        await waiting.SendAsync("PROBE.WAIT k 0\r\nECHO after\r\nQUIT\r\n");
+        await Eventually.HoldsAsync("it waits", () => node.Clients.BlockedCount == 1);
+        await node.ConverseAsync("PING\r\nCLIENT UNBLOCK 2\r\n");
+        await waiting.ReceiveToEndAsync();
+        await monitor.SendAsync("QUIT\r\n");
+
+        string[] lines = (await monitor.ReceiveToEndAsync()).Split("\r\n");
+
+        Assert.AreEqual("PROBE.WAIT PING ECHO", string.Join(' ', lines[..3].Select(line => line.Split('"')[1])));
+    }
+
+    [TestMethod]
     public async Task Monitor_OtherClients_SeesTheirCommandsQuoted()
     {
         await using NodeRunner node = new();
