@@ -7,7 +7,8 @@ using Marekvs.Host.Diagnostics;
 namespace Marekvs.Host.Builtins;
 
 /// <summary>CONFIG and its subcommands.</summary>
-internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite)
+internal sealed class ConfigCommands(
+    ServerContext server, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite, ResetCounters counters)
 {
     private readonly OrderedDictionary<string, ConfigParameter> _byName = new(
         parameters.SelectMany(parameter => parameter.Names, (parameter, name) => KeyValuePair.Create(name, parameter))
@@ -92,6 +93,7 @@ internal sealed class ConfigCommands(ServerContext server, IReadOnlyList<ConfigP
     public Reply ResetStatistics(in CommandCall call)
     {
         server.Statistics.Reset();
+        counters.Reset();
         server.Clients.Accounts.Slots?.Reset();
         foreach (Commands.CommandEntry entry in server.Table.All)
         {

@@ -116,7 +116,7 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
                 : $"this server has it as '{value}' and in no other way";
         });
 
-    /// <summary>What Redis changes while it runs and this node does not; what it is can be set.</summary>
+    /// <summary>What does not change while the node runs; what it is can be set.</summary>
     public static ConfigParameter UntilTheEnd(
         string name, Func<string> get, string refusal = "can't set immutable config") => new(
         name,

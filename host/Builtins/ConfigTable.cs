@@ -56,7 +56,7 @@ internal static class ConfigTable
             UntilTheEnd("backupdirname", () => settings.Get(SettingTable.BackupDirectory)),
             new("aclfile", () => settings.AclFile),
             new("databases", () => $"{settings.Get(SettingTable.Databases)}"),
-            new("cluster-databases", () => $"{settings.Get(SettingTable.Databases)}"),
+            UntilTheEnd("cluster-databases", () => $"{settings.Get(SettingTable.Databases)}"),
             Number("acllog-max-len", () => live.AclLogLength, v => live.AclLogLength = v, 0, long.MaxValue)
                 with { Kept = SettingTable.AclLogLength },
             Choice("acl-pubsub-default", ["allchannels", "resetchannels"],

@@ -60,32 +60,33 @@ internal static class FixedParameters
         Fact("tls-session-caching", "no"),
     ];
 
-    /// <summary>What Redis too reads at its start only.</summary>
+    /// <summary>What Redis too reads at its start only. The newer ones may be set to what they are: a tool that
+    /// restores all it has read does not know to leave them out.</summary>
     private static IEnumerable<ConfigParameter> AtStart() =>
     [
         new("always-show-logo", () => "no"),
-        new("aof_rewrite_cpulist", () => "") { Alias = "aof-rewrite-cpulist" },
+        UntilTheEnd("aof_rewrite_cpulist", () => "") with { Alias = "aof-rewrite-cpulist" },
         new("appenddirname", () => "journal"),
         new("appendfilename", () => ""),
-        new("bgsave_cpulist", () => "") { Alias = "bgsave-cpulist" },
-        new("bio_cpulist", () => "") { Alias = "bio-cpulist" },
+        UntilTheEnd("bgsave_cpulist", () => "") with { Alias = "bgsave-cpulist" },
+        UntilTheEnd("bio_cpulist", () => "") with { Alias = "bio-cpulist" },
         new("cluster-config-file", () => ""),
         new("cluster-port", () => "0"),
         new("daemonize", () => "no"),
         new("disable-thp", () => "no"),
         new("enable-module-command", () => "no"),
         new("enable-protected-configs", () => "no"),
-        new("hash-seed", () => ""),
+        UntilTheEnd("hash-seed", () => ""),
         new("io-threads-do-reads", () => "yes"),
         new("logfile", () => ""),
-        new("mptcp", () => "no"),
+        UntilTheEnd("mptcp", () => "no"),
         new("pidfile", () => ""),
         new("rdbchecksum", () => "no"),
-        new("rdma-completion-vector", () => "-1"),
-        new("rdma-rx-size", () => "0"),
-        new("repl-mptcp", () => "no"),
+        UntilTheEnd("rdma-completion-vector", () => "-1"),
+        UntilTheEnd("rdma-rx-size", () => "0"),
+        UntilTheEnd("repl-mptcp", () => "no"),
         new("replicaof", () => ""),
-        new("server_cpulist", () => "") { Alias = "server-cpulist" },
+        UntilTheEnd("server_cpulist", () => "") with { Alias = "server-cpulist" },
         new("set-proc-title", () => "no"),
         new("slaveof", () => ""),
         new("socket-mark-id", () => "0"),
@@ -94,7 +95,7 @@ internal static class FixedParameters
         new("syslog-facility", () => ""),
         new("syslog-ident", () => ""),
         new("unixsocket", () => ""),
-        new("unixsocketgroup", () => ""),
+        UntilTheEnd("unixsocketgroup", () => ""),
         new("unixsocketperm", () => "0"),
     ];
 

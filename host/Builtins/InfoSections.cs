@@ -25,10 +25,11 @@ internal sealed class InfoSections
 
     private readonly ServerContext _server;
     private readonly RateSampler _sampler;
+    private readonly ResetCounters _counters;
 
-    public InfoSections(ServerContext server, RateSampler sampler)
+    public InfoSections(ServerContext server, RateSampler sampler, ResetCounters counters)
     {
-        (_server, _sampler) = (server, sampler);
+        (_server, _sampler, _counters) = (server, sampler, counters);
         All =
         [
             new("server", true, WriteServer),
@@ -59,7 +60,11 @@ internal sealed class InfoSections
         Write = text =>
         {
             section.Write(text);
-            NodeStatus.Read(_server).Write(section.Name, text);
+            foreach ((StatusFact fact, double value) in
+                NodeStatus.Read(_server).Values.Where(v => v.Fact.Section == section.Name))
+            {
+                _counters.Write(text, fact.Name, (long)value);
+            }
         },
     };
 
@@ -206,7 +211,7 @@ internal sealed class InfoSections
         text.Add("instantaneous_output_kbps", rates.OutputBytes / 1024, 2);
         text.Add("rejected_connections", statistics.ConnectionsRejected);
         text.Add("evicted_clients", 0);
-        text.Add("evicted_scripts", _server.Clients.Scripts.Figures().Evicted);
+        _counters.Write(text, ResetCounters.EvictedScripts, _server.Clients.Scripts.Figures().Evicted);
         MessageHub messages = _server.Clients.Messages;
         text.Add("pubsub_channels", messages.Count(SubscriptionKind.Channel));
         text.Add("pubsub_patterns", messages.Count(SubscriptionKind.Pattern));

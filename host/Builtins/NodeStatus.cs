@@ -13,13 +13,4 @@ internal sealed record NodeStatus(ClusterStatus Cluster, IReadOnlyList<(StatusFa
         var source = new StatusSource(server, server.Figures, cluster);
         return new NodeStatus(cluster, [.. StatusFacts.All.Select(fact => (fact, fact.Read(source)))]);
     }
-
-    /// <summary>Writes the numbers that a section of INFO shows under their own names.</summary>
-    public void Write(string section, InfoText text)
-    {
-        foreach ((StatusFact fact, double value) in Values.Where(v => v.Fact.Section == section))
-        {
-            text.Add(fact.Name, (long)value);
-        }
-    }
 }

@@ -24,10 +24,11 @@ internal sealed class ServerModule : IModule
     public ServerModule(
         ServerContext server, RateSampler sampler, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite)
     {
+        var counters = new ResetCounters(server);
         _queries = new CommandQueries(server);
-        _config = new ConfigCommands(server, parameters, rewrite);
+        _config = new ConfigCommands(server, parameters, rewrite, counters);
         _rewrite = rewrite;
-        _info = new InfoCommand(new InfoSections(server, sampler));
+        _info = new InfoCommand(new InfoSections(server, sampler, counters));
         _server = new ServerCommands(server);
         _save = new SaveCommands(server);
         _wait = new WaitCommands(server);

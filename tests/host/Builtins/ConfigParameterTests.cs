@@ -1,4 +1,5 @@
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.Tests;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 using Replies = Marekvs.Testing.Resp;
@@ -52,6 +53,18 @@ public sealed class ConfigParameterTests
 
         // It has more letters since.
         await AssertKnownAsync(redis, [.. all.Except(["notify-keyspace-events"])]);
+    }
+
+    [TestMethod]
+    [TestCategory(RedisServer.Category)]
+    public async Task EveryParameterThatRedis8Added_IsKnown_AndWrongValuesAreRefusedAlike()
+    {
+        using RedisServer redis = Redis8.Start();
+        using var earlier = new RedisServer();
+        IEnumerable<string> added = Names(redis.Run("CONFIG GET *")).Except(Names(earlier.Run("CONFIG GET *")));
+
+        // Vector sets are a module; the other may have a unit here, as its like for hashes has in Redis.
+        await AssertKnownAsync(redis, [.. added.Except(["vset-force-single-threaded-execution", "set-max-listpack-value"])]);
     }
 
     [TestMethod]

@@ -1,0 +1,21 @@
+namespace Marekvs.Host.Builtins;
+
+/// <summary>Counters of the engine and of modules, which only ever grow, as INFO shows them: since CONFIG RESETSTAT.
+/// </summary>
+internal sealed class ResetCounters(ServerContext server)
+{
+    public const string EvictedScripts = "evicted_scripts";
+
+    private static readonly string[] Facts = ["keyspace_hits", "keyspace_misses", "expired_keys", "evicted_keys"];
+
+    private volatile Dictionary<string, long> _atReset = [];
+
+    public void Reset() => _atReset = NodeStatus.Read(server).Values
+        .Where(value => Facts.Contains(value.Fact.Name))
+        .Select(value => (value.Fact.Name, (long)value.Value))
+        .Append((EvictedScripts, server.Clients.Scripts.Figures().Evicted))
+        .ToDictionary();
+
+    /// <summary>Writes a figure; one that is never reset, as it is.</summary>
+    public void Write(InfoText text, string name, long value) => text.Add(name, value - _atReset.GetValueOrDefault(name));
+}
