@@ -24,10 +24,15 @@ internal sealed class BlockNodes : IDisposable
     {
         var data = new TemporaryDirectory();
         _directories.Add(data);
+
+        // Tests rewrite the configuration, which must not be that of the build.
+        Dictionary<string, string> environment = EnvironmentOf(settings);
+        string configuration = environment["MAREKVS_CONFIG"] = data.Combine("modules.json");
+        File.Copy(Path.Combine(Path.GetDirectoryName(BuiltFiles.HostAssembly)!, "modules.json"), configuration);
         NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
         {
-            DataDirectory = data.Path,
-            Environment = EnvironmentOf(settings),
+            DataDirectory = data.Combine("data"),
+            Environment = environment,
         });
         _nodes.Add(node.ProcessId, node);
         return node;
