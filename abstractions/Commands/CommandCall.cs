@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -172,6 +173,14 @@ public interface ISession : IPushTarget
 
     /// <summary>Whether it keeps what it reads, and must be told when that changes (CLIENT TRACKING).</summary>
     bool TracksReads => false;
+
+    /// <summary>What modules keep with the connection until it ends or is reset, each under a type of its own. The values
+    /// are immutable too: a transaction that has to run again finds the state with which it began.</summary>
+    ImmutableDictionary<Type, object> State
+    {
+        get => ImmutableDictionary<Type, object>.Empty;
+        set => throw new InvariantException("only the connections of clients keep state");
+    }
 
     /// <summary>Notes the keys of a command that has read for it, while no other call can change them.</summary>
     /// <param name="command">The row.</param>

@@ -81,4 +81,7 @@ public enum CommandFlags
 
     /// <summary>Runs also while a script keeps the node busy for too long.</summary>
     AllowBusy = 1 << 24,
+
+    /// <summary>Needs <see cref="ISession.State"/>, so neither it nor its transaction runs at another node.</summary>
+    UsesSessionState = 1 << 25,
 }

@@ -327,6 +327,38 @@ public abstract class KeyspaceCall
     /// <param name="name">The key.</param>
     public abstract void Notify(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name);
 
+    /// <summary>Whether any of some classes or channels of notifications is enabled.</summary>
+    /// <param name="events">Which.</param>
+    public virtual bool Notifies(KeyspaceEvents events) => false;
+
+    /// <summary>Tells the <see cref="KeyspaceEvents.Subkeys"/> channels which elements a notification was about.</summary>
+    /// <param name="eventClass">As given to <see cref="Notify"/>.</param>
+    /// <param name="eventName">The same.</param>
+    /// <param name="name">The key.</param>
+    /// <param name="subkeys">Names of elements; kept.</param>
+    public virtual void NotifySubkeys(
+        KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name, IReadOnlyList<byte[]> subkeys)
+    {
+    }
+
+    /// <summary>Tells that a key's whole value is replaced by another, if it had one.</summary>
+    /// <param name="name">The key.</param>
+    /// <param name="before">The type it had, or null.</param>
+    /// <param name="after">The type it gets.</param>
+    public void NotifyReplaced(ReadOnlySpan<byte> name, KeyType? before, KeyType? after)
+    {
+        if (before is null)
+        {
+            return;
+        }
+
+        Notify(KeyspaceEvents.Overwritten, "overwritten", name);
+        if (before != after)
+        {
+            Notify(KeyspaceEvents.TypeChanged, "type_changed", name);
+        }
+    }
+
     /// <summary>Bytes of memory that a key takes now, about; what is on disk only is not among them.</summary>
     /// <param name="key">An existing key.</param>
     public abstract long MemoryBytes(Key key);
@@ -428,4 +460,25 @@ public enum KeyspaceEvents
 
     /// <summary>a: array commands. A stands for this class and <see cref="All"/>.</summary>
     Array = 1 << 14,
+
+    /// <summary>o: a key's whole value was replaced.</summary>
+    Overwritten = 1 << 15,
+
+    /// <summary>c: it was replaced by one of another type.</summary>
+    TypeChanged = 1 << 16,
+
+    /// <summary>S: publish on <c>__subkeyspace@0__:key</c>.</summary>
+    Subkeyspace = 1 << 17,
+
+    /// <summary>T: publish on <c>__subkeyevent@0__:event</c>.</summary>
+    Subkeyevent = 1 << 18,
+
+    /// <summary>I: publish on <c>__subkeyspaceitem@0__:key\nsubkey</c>.</summary>
+    SubkeyspaceItem = 1 << 19,
+
+    /// <summary>V: publish on <c>__subkeyspaceevent@0__:event|key</c>.</summary>
+    SubkeyspaceEvent = 1 << 20,
+
+    /// <summary>The channels that tell which elements of a key have changed.</summary>
+    Subkeys = Subkeyspace | Subkeyevent | SubkeyspaceItem | SubkeyspaceEvent,
 }

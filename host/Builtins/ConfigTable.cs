@@ -132,7 +132,7 @@ internal static class ConfigTable
     {
         bool areLetters = EventLetters.TryParse(value, out Abstractions.Records.KeyspaceEvents events);
         change = () => server.EnabledEvents = events;
-        return areLetters ? null : "Invalid event class character. Use 'Ag$lshzxeKEtmdna'.";
+        return areLetters ? null : "Invalid event class character. Use 'Ag$lshzxeKEtmdnocaSTIV'.";
     }
 
     private static string RedisWordOf(LogLevel level) => level switch

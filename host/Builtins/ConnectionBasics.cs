@@ -67,6 +67,7 @@ internal static class ConnectionBasics
         session.Database = 0;
         session.NoTouch = false;
         session.NoEvict = false;
+        session.State = session.State.Clear();
         session.Transaction.End();
         session.Clients.Messages.Leave(session);
         session.Clients.Tracking.Stop(session);

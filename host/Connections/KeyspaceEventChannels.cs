@@ -1,4 +1,6 @@
 using System.Buffers.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Records;
 
@@ -35,6 +37,56 @@ internal static class KeyspaceEventChannels
         {
             Publish(messages, "__keyevent@"u8, database, name, key);
         }
+    }
+
+    /// <summary>Publishes which elements a notification was about. A channel is left out where a name holds its
+    /// separator, since listeners could not take it apart.</summary>
+    public static void PublishSubkeys(
+        MessageHub messages, KeyspaceEvents enabled, string eventName, int database, ReadOnlySpan<byte> key,
+        IReadOnlyList<byte[]> subkeys)
+    {
+        const byte Bar = (byte)'|';
+        const byte LineFeed = (byte)'\n';
+        ReadOnlySpan<byte> name = System.Text.Encoding.ASCII.GetBytes(eventName);
+        ReadOnlySpan<byte> list = ListOf(subkeys);
+        if ((enabled & KeyspaceEvents.Subkeyspace) != 0 && !name.Contains(Bar))
+        {
+            Publish(messages, "__subkeyspace@"u8, database, key, [.. name, Bar, .. list]);
+        }
+
+        if ((enabled & KeyspaceEvents.Subkeyevent) != 0)
+        {
+            Publish(messages, "__subkeyevent@"u8, database, name, [.. ListOf([key.ToArray()]), Bar, .. list]);
+        }
+
+        if ((enabled & KeyspaceEvents.SubkeyspaceItem) != 0 && !key.Contains(LineFeed))
+        {
+            foreach (byte[] subkey in subkeys)
+            {
+                Publish(messages, "__subkeyspaceitem@"u8, database, [.. key, LineFeed, .. subkey], name);
+            }
+        }
+
+        if ((enabled & KeyspaceEvents.SubkeyspaceEvent) != 0 && !name.Contains(Bar))
+        {
+            Publish(messages, "__subkeyspaceevent@"u8, database, [.. name, Bar, .. key], list);
+        }
+    }
+
+    /// <summary><c>length:name,length:name</c> and so on.</summary>
+    private static ReadOnlySpan<byte> ListOf(IReadOnlyList<byte[]> names)
+    {
+        var list = new RecordWriter();
+        Span<byte> digits = stackalloc byte[NumberBytesMax];
+        foreach (byte[] name in names)
+        {
+            list.WriteBytes(list.Length > 0 ? ","u8 : default);
+            list.WriteBytes(RedisNumber.Format(name.Length, digits));
+            list.WriteByte((byte)':');
+            list.WriteBytes(name);
+        }
+
+        return list.Written;
     }
 
     private static void Publish(

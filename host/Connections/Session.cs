@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
@@ -69,6 +70,9 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
 
     /// <inheritdoc/>
     public Subscriptions Subscriptions { get; } = new();
+
+    /// <inheritdoc/>
+    public ImmutableDictionary<Type, object> State { get; set; } = ImmutableDictionary<Type, object>.Empty;
 
     /// <inheritdoc/>
     public int ProtocolVersion => Writer.ProtocolVersion;

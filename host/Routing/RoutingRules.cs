@@ -192,7 +192,8 @@ internal static class RoutingRules
         }
 
         var keys = new List<int>();
-        return command.Has(CommandFlags.ReadOnly | CommandFlags.Write) && !command.Has(CommandFlags.WholeKeyspace) &&
+        return command.Has(CommandFlags.ReadOnly | CommandFlags.Write) &&
+            !command.Has(CommandFlags.WholeKeyspace | CommandFlags.UsesSessionState) &&
             command.Keys.HasUnnamed?.Invoke(args) != true && command.Keys.TryFind(args, keys) && keys.Count > 0;
     }
 }

@@ -22,15 +22,21 @@ internal static class EventLetters
         ('t', KeyspaceEvents.Stream),
         ('d', KeyspaceEvents.Module),
         ('a', KeyspaceEvents.Array),
+        ('o', KeyspaceEvents.Overwritten),
+        ('c', KeyspaceEvents.TypeChanged),
         ('K', KeyspaceEvents.Keyspace),
         ('E', KeyspaceEvents.Keyevent),
         ('m', KeyspaceEvents.KeyMiss),
         ('n', KeyspaceEvents.New),
+        ('S', KeyspaceEvents.Subkeyspace),
+        ('T', KeyspaceEvents.Subkeyevent),
+        ('I', KeyspaceEvents.SubkeyspaceItem),
+        ('V', KeyspaceEvents.SubkeyspaceEvent),
     ];
 
     /// <summary>The letters as a setting.</summary>
     public static SettingShape<KeyspaceEvents> Shape { get; } = new(
-        "letters of \"Ag$lshzxeKEtmdna\"", JsonForm.Text, TryParse);
+        "letters of \"Ag$lshzxeKEtmdnocaSTIV\"", JsonForm.Text, TryParse);
 
     public static bool TryParse(string text, out KeyspaceEvents events)
     {

@@ -146,6 +146,9 @@ internal sealed class Node : IAsyncDisposable
             EventSink = (_, eventName, key) => KeyspaceEventChannels.Publish(
                 blueprint.Messages, blueprint.Server.Keyspace.EnabledEvents, eventName,
                 blueprint.Server.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name),
+            SubkeySink = (eventName, key, subkeys) => KeyspaceEventChannels.PublishSubkeys(
+                blueprint.Messages, blueprint.Server.Keyspace.EnabledEvents, eventName,
+                blueprint.Server.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name, subkeys),
         };
         try
         {

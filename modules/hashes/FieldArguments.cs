@@ -10,9 +10,8 @@ internal static class FieldArguments
     /// <param name="args">The command.</param>
     /// <param name="at">Where the word FIELDS must stand.</param>
     /// <param name="error">What to answer when the part is wrong.</param>
-    /// <param name="notPositive">The error for a number of fields that is none.</param>
     /// <returns>False when it is wrong; else the fields are all arguments from <paramref name="at"/> + 2 on.</returns>
-    internal static bool TryRead(CommandArgs args, int at, out Reply error, ReadOnlySpan<byte> notPositive)
+    internal static bool TryRead(CommandArgs args, int at, out Reply error)
     {
         error = default;
         if (at >= args.Count || !Ascii.EqualsIgnoreCase(args[at], "FIELDS"u8))
@@ -21,7 +20,7 @@ internal static class FieldArguments
         }
         else if (at + 1 >= args.Count || !RedisNumber.TryParseInt64(args[at + 1], out long count) || count < 1)
         {
-            error = Reply.Error(notPositive);
+            error = Reply.Error("ERR Number of fields must be a positive integer"u8);
         }
         else if (count != args.Count - at - 2)
         {
@@ -30,11 +29,6 @@ internal static class FieldArguments
 
         return !error.IsError;
     }
-
-    /// <summary>As <see cref="TryRead(CommandArgs, int, out Reply, ReadOnlySpan{byte})"/>, with the error that most
-    /// commands have.</summary>
-    internal static bool TryRead(CommandArgs args, int at, out Reply error) =>
-        TryRead(args, at, out error, "ERR Number of fields must be a positive integer"u8);
 
     /// <summary>The answer to a number of arguments that the arity allows but the command does not.</summary>
     internal static Reply ArityError(scoped in CommandCall call) =>

@@ -1,4 +1,3 @@
-using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -13,15 +12,6 @@ internal static class FieldExpiry
     private const long NotAllowed = 0;
     private const long Done = 1;
     private const long Removed = 2;
-
-    private enum Condition
-    {
-        None,
-        IfNone,
-        IfAny,
-        IfGreater,
-        IfLess,
-    }
 
     internal static Reply InSeconds(in CommandCall call) => Expire(call, ExpiryForm.Seconds);
 
@@ -44,20 +34,19 @@ internal static class FieldExpiry
             return error;
         }
 
-        bool hasPersisted = false;
+        var changed = new ChangedFields(call, key);
         call.Writer.Array(call.Args.Count - FieldsAt - 2);
         for (int i = FieldsAt + 2; i < call.Args.Count; i++)
         {
             long result = Persist(key, call.Args[i]);
-            hasPersisted |= result == Done;
             call.Writer.Integer(result);
+            if (result == Done)
+            {
+                changed.Add(call.Args[i]);
+            }
         }
 
-        if (hasPersisted)
-        {
-            call.Keyspace.Notify(KeyspaceEvents.Hash, "hpersist", key.Name);
-        }
-
+        changed.Notify("hpersist");
         return Reply.Written;
     }
 
@@ -84,43 +73,29 @@ internal static class FieldExpiry
             return Reply.WrongType;
         }
 
-        if (!FieldDeadline.TryRead(call, call.Args[2], form, out long deadline, out Reply error))
+        if (!FieldDeadline.TryRead(call, call.Args[2], form, out long deadline, out Reply error) ||
+            !FieldOptions.TryParse(call, FieldWords.OfExpire, out FieldOptions options, out error))
         {
             return error;
         }
 
-        Condition condition = ConditionIn(call.Args[3]);
-        int fieldsAt = condition == Condition.None ? 3 : 4;
-        if (!FieldArguments.TryRead(
-            call.Args, fieldsAt, out error, "ERR Parameter `numFields` should be greater than 0"u8))
+        var changed = new ChangedFields(call, key);
+        call.Writer.Array(options.End - options.First);
+        for (int i = options.First; i < options.End; i++)
         {
-            return error;
-        }
-
-        bool hasExpired = false;
-        bool hasRemoved = false;
-        call.Writer.Array(call.Args.Count - fieldsAt - 2);
-        for (int i = fieldsAt + 2; i < call.Args.Count; i++)
-        {
-            long result = Expire(key, call.Args[i], deadline, condition, call.Now);
-            hasExpired |= result == Done;
-            hasRemoved |= result == Removed;
+            long result = Expire(key, call.Args[i], deadline, options.Words, call.Now);
             call.Writer.Integer(result);
+            if (result is Done or Removed)
+            {
+                changed.Add(call.Args[i]);
+            }
         }
 
-        if (hasRemoved)
-        {
-            HashRecord.NotifyTaken(call, key);
-        }
-        else if (hasExpired)
-        {
-            call.Keyspace.Notify(KeyspaceEvents.Hash, "hexpire", key.Name);
-        }
-
+        changed.NotifyDeadline(key, deadline);
         return Reply.Written;
     }
 
-    private static long Expire(Key key, ReadOnlySpan<byte> field, long deadline, Condition condition, long now)
+    private static long Expire(Key key, ReadOnlySpan<byte> field, long deadline, FieldWords condition, long now)
     {
         if (!key.TryGet(HashRecord.Kind, field, out ElementValue value))
         {
@@ -142,20 +117,13 @@ internal static class FieldExpiry
         return Done;
     }
 
-    private static Condition ConditionIn(ReadOnlySpan<byte> word) =>
-        Ascii.EqualsIgnoreCase(word, "NX"u8) ? Condition.IfNone
-        : Ascii.EqualsIgnoreCase(word, "XX"u8) ? Condition.IfAny
-        : Ascii.EqualsIgnoreCase(word, "GT"u8) ? Condition.IfGreater
-        : Ascii.EqualsIgnoreCase(word, "LT"u8) ? Condition.IfLess
-        : Condition.None;
-
     /// <summary>No deadline counts as one later than any.</summary>
-    private static bool Allows(Condition condition, long current, long wanted) => condition switch
+    private static bool Allows(FieldWords condition, long current, long wanted) => condition switch
     {
-        Condition.IfNone => current == Cell.NoDeadline,
-        Condition.IfAny => current != Cell.NoDeadline,
-        Condition.IfGreater => wanted > current,
-        Condition.IfLess => wanted < current,
+        FieldWords.NX => current == Cell.NoDeadline,
+        FieldWords.XX => current != Cell.NoDeadline,
+        FieldWords.GT => wanted > current,
+        FieldWords.LT => wanted < current,
         _ => true,
     };
 }

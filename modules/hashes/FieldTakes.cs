@@ -1,4 +1,3 @@
-using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -21,19 +20,17 @@ internal static class FieldTakes
             return error;
         }
 
-        bool hasRemoved = false;
+        var removed = new ChangedFields(call, key);
         call.Writer.Array(call.Args.Count - FieldsAt - 2);
         for (int i = FieldsAt + 2; i < call.Args.Count; i++)
         {
-            hasRemoved |= HashFields.TryWriteValue(call, key, call.Args[i]) &&
-                key.Remove(HashRecord.Kind, call.Args[i]);
+            if (HashFields.TryWriteValue(call, key, call.Args[i]) && key.Remove(HashRecord.Kind, call.Args[i]))
+            {
+                removed.Add(call.Args[i]);
+            }
         }
 
-        if (hasRemoved)
-        {
-            HashRecord.NotifyTaken(call, key);
-        }
-
+        removed.NotifyRemoved(key);
         return Reply.Written;
     }
 
@@ -44,35 +41,25 @@ internal static class FieldTakes
             return Reply.WrongType;
         }
 
-        if (!TryParse(call, out long? deadline, out int fieldsAt, out Reply error))
+        if (!FieldOptions.TryParse(call, FieldWords.OfGet, out FieldOptions options, out Reply error))
         {
             return error;
         }
 
-        bool hasExpired = false;
-        bool hasRemoved = false;
-        call.Writer.Array(call.Args.Count - fieldsAt - 2);
-        for (int i = fieldsAt + 2; i < call.Args.Count; i++)
+        var changed = new ChangedFields(call, key);
+        bool isPast = options.Deadline <= call.Now;
+        call.Writer.Array(options.End - options.First);
+        for (int i = options.First; i < options.End; i++)
         {
             ReadOnlySpan<byte> field = call.Args[i];
-            if (HashFields.TryWriteValue(call, key, field) && deadline is long wanted)
+            if (HashFields.TryWriteValue(call, key, field) && options.Words != FieldWords.None &&
+                (isPast ? key.Remove(HashRecord.Kind, field) : TrySetDeadline(key, field, options.Deadline)))
             {
-                bool isPast = wanted <= call.Now;
-                hasRemoved |= isPast && key.Remove(HashRecord.Kind, field);
-                hasExpired |= !isPast && TrySetDeadline(key, field, wanted);
+                changed.Add(field);
             }
         }
 
-        if (hasRemoved)
-        {
-            HashRecord.NotifyTaken(call, key);
-        }
-        else if (hasExpired)
-        {
-            string name = deadline == Cell.NoDeadline ? "hpersist" : "hexpire";
-            call.Keyspace.Notify(KeyspaceEvents.Hash, name, key.Name);
-        }
-
+        changed.NotifyDeadline(key, options.Deadline);
         return Reply.Written;
     }
 
@@ -82,33 +69,5 @@ internal static class FieldTakes
         key.TryGet(HashRecord.Kind, field, out ElementValue value);
         return (deadline != Cell.NoDeadline || value.Deadline != Cell.NoDeadline) &&
             key.SetElementDeadline(HashRecord.Kind, field, deadline);
-    }
-
-    /// <param name="call">The call.</param>
-    /// <param name="deadline">What the fields are to have; null when it stays as it is.</param>
-    /// <param name="fieldsAt">Where the word FIELDS stands.</param>
-    /// <param name="error">What is wrong.</param>
-    private static bool TryParse(
-        scoped in CommandCall call, out long? deadline, out int fieldsAt, out Reply error)
-    {
-        deadline = null;
-        fieldsAt = 2;
-        if (ExpiryForm.TryParse(call.Args[2], out ExpiryForm form))
-        {
-            fieldsAt = 4;
-            if (!FieldDeadline.TryRead(call, call.Args[3], form, out long time, out error))
-            {
-                return false;
-            }
-
-            deadline = time;
-        }
-        else if (Ascii.EqualsIgnoreCase(call.Args[2], "PERSIST"u8))
-        {
-            fieldsAt = 3;
-            deadline = Cell.NoDeadline;
-        }
-
-        return FieldArguments.TryRead(call.Args, fieldsAt, out error);
     }
 }

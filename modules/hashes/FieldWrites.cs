@@ -9,7 +9,7 @@ internal static class FieldWrites
 {
     internal static Reply SetAndExpire(in CommandCall call)
     {
-        if (!FieldSetOptions.TryParse(call, out FieldSetOptions options, out Reply error))
+        if (!FieldOptions.TryParse(call, FieldWords.OfSet, out FieldOptions options, out Reply error))
         {
             return error;
         }
@@ -27,10 +27,12 @@ internal static class FieldWrites
         bool isPast = options.Deadline <= call.Now;
         var put = new PutOptions(
             options.Deadline,
-            options.KeepDeadline,
-            options.IfAbsent ? DotState.LiveIfFirst : DotState.Live);
-        for (int i = options.FirstField; i < call.Args.Count; i += 2)
+            options.Has(FieldWords.KeepTtl),
+            options.Has(FieldWords.Fnx | FieldWords.NX) ? DotState.LiveIfFirst : DotState.Live);
+        var changed = new ChangedFields(call, key);
+        for (int i = options.First; i < options.End; i += 2)
         {
+            changed.Add(call.Args[i]);
             if (isPast)
             {
                 key.Remove(HashRecord.Kind, call.Args[i]);
@@ -41,29 +43,30 @@ internal static class FieldWrites
             }
         }
 
-        call.Keyspace.Notify(KeyspaceEvents.Hash, "hset", key.Name);
-        if (isPast)
+        changed.Notify("hset");
+        if (options.Has(FieldWords.Expiry))
         {
-            HashRecord.NotifyTaken(call, key);
-        }
-        else if (options.Deadline != Cell.NoDeadline)
-        {
-            call.Keyspace.Notify(KeyspaceEvents.Hash, "hexpire", key.Name);
+            changed.NotifyDeadline(key, options.Deadline);
         }
 
         return Reply.Boolean(true);
     }
 
-    private static bool Allows(CommandArgs args, in FieldSetOptions options, Key key)
+    private static bool Allows(CommandArgs args, in FieldOptions options, Key key)
     {
-        if (!options.IfAbsent && !options.IfPresent)
+        if (options.Has(key.Exists ? FieldWords.NX : FieldWords.XX))
+        {
+            return false;
+        }
+
+        if (!options.Has(FieldWords.Fnx | FieldWords.Fxx))
         {
             return true;
         }
 
-        for (int i = options.FirstField; i < args.Count; i += 2)
+        for (int i = options.First; i < options.End; i += 2)
         {
-            if (key.TryGet(HashRecord.Kind, args[i], out _) != options.IfPresent)
+            if (key.TryGet(HashRecord.Kind, args[i], out _) != options.Has(FieldWords.Fxx))
             {
                 return false;
             }

@@ -37,7 +37,7 @@ internal static class HashCounters
         }
 
         key.Increment(HashRecord.Kind, call.Args[2], new CounterSum((Int128)amount));
-        call.Keyspace.Notify(KeyspaceEvents.Hash, "hincrby", key.Name);
+        ChangedFields.NotifyOne(call, key, "hincrby");
         return Reply.Integer((long)total);
     }
 
@@ -72,7 +72,7 @@ internal static class HashCounters
         }
 
         key.Increment(HashRecord.Kind, call.Args[2], amount);
-        call.Keyspace.Notify(KeyspaceEvents.Hash, "hincrbyfloat", key.Name);
+        ChangedFields.NotifyOne(call, key, "hincrbyfloat");
         Span<byte> scratch = stackalloc byte[CounterNumber.TextBytesMax];
         call.Writer.Bulk(CounterNumber.Format(total, scratch));
         return Reply.Written;

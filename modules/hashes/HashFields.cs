@@ -25,7 +25,7 @@ internal static class HashFields
         }
 
         key.Put(HashRecord.Kind, call.Args[2], call.Args[3], new PutOptions(state: DotState.LiveIfFirst));
-        call.Keyspace.Notify(KeyspaceEvents.Hash, "hset", key.Name);
+        ChangedFields.NotifyOne(call, key, "hset");
         return Reply.Boolean(true);
     }
 
@@ -57,18 +57,17 @@ internal static class HashFields
             return Reply.WrongType;
         }
 
-        long removed = 0;
+        var removed = new ChangedFields(call, key);
         for (int i = 2; i < call.Args.Count; i++)
         {
-            removed += key.Remove(HashRecord.Kind, call.Args[i]) ? 1 : 0;
+            if (key.Remove(HashRecord.Kind, call.Args[i]))
+            {
+                removed.Add(call.Args[i]);
+            }
         }
 
-        if (removed > 0)
-        {
-            HashRecord.NotifyTaken(call, key);
-        }
-
-        return Reply.Integer(removed);
+        removed.NotifyRemoved(key);
+        return Reply.Integer(removed.Count);
     }
 
     internal static Reply Contains(in CommandCall call) =>
@@ -124,12 +123,14 @@ internal static class HashFields
             return false;
         }
 
+        var changed = new ChangedFields(call, key);
         for (int i = 2; i < call.Args.Count; i += 2)
         {
             added += key.Put(HashRecord.Kind, call.Args[i], call.Args[i + 1]) ? 1 : 0;
+            changed.Add(call.Args[i]);
         }
 
-        call.Keyspace.Notify(KeyspaceEvents.Hash, "hset", key.Name);
+        changed.Notify("hset");
         return true;
     }
 }

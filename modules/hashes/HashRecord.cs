@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 
@@ -34,22 +33,6 @@ internal static class HashRecord
             RdbValueType.HashMetadata,
             RdbValueType.HashListpackMetadata),
     };
-
-    /// <summary>Tells that fields were taken out of a hash, and that the hash is gone if they were the last.</summary>
-    internal static void NotifyTaken(in CommandCall call, Key key)
-    {
-        call.Keyspace.Notify(KeyspaceEvents.Hash, "hdel", key.Name);
-        NotifyIfGone(call, key);
-    }
-
-    /// <summary>Tells that a hash is gone, if it is.</summary>
-    internal static void NotifyIfGone(in CommandCall call, Key key)
-    {
-        if (!key.Exists)
-        {
-            call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
-        }
-    }
 
     private static string EncodingOf(Key key)
     {

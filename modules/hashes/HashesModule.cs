@@ -19,6 +19,9 @@ public sealed class HashesModule : IModule
     private const string AnyOrder = "nondeterministic_output_order";
     private const string AnyOutput = "nondeterministic_output";
 
+    // A script may run at another node than its client's.
+    private const CommandFlags OfConnection = UsesSessionState | NoScript;
+
     private static readonly KeySpec LooksAt = KeySpec.One.Used(RO);
     private static readonly KeySpec Changes = KeySpec.One.Used(RW | Update);
 
@@ -68,14 +71,26 @@ public sealed class HashesModule : IModule
             Row("HVALS", 2, ReadOnly, KeySpec.One, HashWalks.Values, "2.0.0", EveryField,
                 "Returns the values of all fields of a hash.", AnyOrder));
         RegisterExpiry(registry);
+        RegisterImport(registry);
     }
+
+    private static void RegisterImport(IModuleRegistry registry) => registry.AddCommands(
+        Group,
+        Row("HIMPORT|DISCARD", 3, OfConnection, KeySpec.None, HashImports.Discard, "8.10.0", "O(1)",
+            "Forgets a fieldset of this connection.").Repeatable(),
+        Row("HIMPORT|DISCARDALL", 2, OfConnection, KeySpec.None, HashImports.DiscardAll, "8.10.0", "O(1)",
+            "Forgets all fieldsets of this connection.").Repeatable(),
+        Row("HIMPORT|PREPARE", -4, OfConnection | DenyOom, KeySpec.None, HashImports.Prepare, "8.10.0", EachField,
+            "Gives a list of fields a name in this connection.").Repeatable(),
+        Row("HIMPORT|SET", -5, OfConnection | Write | DenyOom, KeySpec.Range(2, 2).Used(OW | Update), HashImports.Set,
+            "8.10.0", EachField, "Replaces a hash by values for the fields of a fieldset."));
 
     /// <summary>The commands that know of times to live of fields.</summary>
     private static void RegisterExpiry(IModuleRegistry registry) => registry.AddCommands(
         Group,
-        Row("HEXPIRE", -6, Write | DenyOom | Fast, Changes, FieldExpiry.InSeconds, "7.4.0", EachField,
+        Row("HEXPIRE", -6, Write | Fast, Changes, FieldExpiry.InSeconds, "7.4.0", EachField,
             "Gives fields a time to live in seconds."),
-        Row("HEXPIREAT", -6, Write | DenyOom | Fast, Changes, FieldExpiry.AtSeconds, "7.4.0", EachField,
+        Row("HEXPIREAT", -6, Write | Fast, Changes, FieldExpiry.AtSeconds, "7.4.0", EachField,
             "Lets fields expire at a unix time in seconds."),
         Row("HEXPIRETIME", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.Seconds, "7.4.0", EachField,
             "Tells the unix times, in seconds, when fields expire."),
@@ -86,16 +101,16 @@ public sealed class HashesModule : IModule
             "Returns the values of fields and sets or takes away their time to live."),
         Row("HPERSIST", -5, Write | Fast, Changes, FieldExpiry.Persist, "7.4.0", EachField,
             "Takes away the time to live of fields."),
-        Row("HPEXPIRE", -6, Write | DenyOom | Fast, Changes, FieldExpiry.InMilliseconds, "7.4.0", EachField,
+        Row("HPEXPIRE", -6, Write | Fast, Changes, FieldExpiry.InMilliseconds, "7.4.0", EachField,
             "Gives fields a time to live in milliseconds."),
-        Row("HPEXPIREAT", -6, Write | DenyOom | Fast, Changes, FieldExpiry.AtMilliseconds, "7.4.0", EachField,
+        Row("HPEXPIREAT", -6, Write | Fast, Changes, FieldExpiry.AtMilliseconds, "7.4.0", EachField,
             "Lets fields expire at a unix time in milliseconds."),
         Row("HPEXPIRETIME", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.Milliseconds, "7.4.0", EachField,
             "Tells the unix times, in milliseconds, when fields expire."),
         Row("HPTTL", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.MillisecondsLeft, "7.4.0", EachField,
             "Tells how many milliseconds fields have left to live.", AnyOutput),
         Row("HSETEX", -6, Write | DenyOom | Fast, Changes, FieldWrites.SetAndExpire, "8.0.0", EachField,
-            "Sets fields of a hash with a time to live."),
+            "Sets fields of a hash with a time to live.").Routed(CommandRouting.When(FieldOptions.HasCondition)),
         Row("HTTL", -5, ReadOnly | Fast, KeySpec.One, FieldTimes.SecondsLeft, "7.4.0", EachField,
             "Tells how many seconds fields have left to live.", AnyOutput));
 }

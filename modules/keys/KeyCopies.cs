@@ -98,9 +98,10 @@ internal static class KeyCopies
             return Reply.Boolean(false);
         }
 
+        KeyType? before = destination.Type;
         destination.Delete();
         source.CopyTo(destination);
-        NotifyIn(call, database, "copy_to", destination);
+        NotifyIn(call, database, "copy_to", destination, before);
         return Reply.Boolean(true);
     }
 
@@ -113,11 +114,12 @@ internal static class KeyCopies
         return key;
     }
 
-    private static void NotifyIn(in CommandCall call, int database, string eventName, Key key)
+    private static void NotifyIn(in CommandCall call, int database, string eventName, Key key, KeyType? before = null)
     {
         int own = call.Database;
         call.Keyspace.Database = database;
         call.Keyspace.Notify(KeyspaceEvents.Generic, eventName, key.Name);
+        call.Keyspace.NotifyReplaced(key.Name, before, key.Type);
         call.Keyspace.Database = own;
     }
 
@@ -136,11 +138,13 @@ internal static class KeyCopies
             return false;
         }
 
+        KeyType? before = destination.Type;
         destination.Delete();
         source.CopyTo(destination);
         source.Delete();
         call.Keyspace.Notify(KeyspaceEvents.Generic, "rename_from", source.Name);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "rename_to", destination.Name);
+        call.Keyspace.NotifyReplaced(destination.Name, before, destination.Type);
         return true;
     }
 }

@@ -55,6 +55,7 @@ internal static class KeyDumps
             return Reply.Error("ERR DUMP payload version or checksum are wrong"u8);
         }
 
+        KeyType? before = key.Type;
         bool existed = key.Delete();
         if (RdbPayload.HasForeignType(call.Args[3]) || !TryRead(call, payload, key))
         {
@@ -89,6 +90,7 @@ internal static class KeyDumps
 
         call.Keyspace.Touch(key, options.IdleMilliseconds);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "restore", key.Name);
+        call.Keyspace.NotifyReplaced(key.Name, before, key.Type);
         return Reply.Ok;
     }
 

@@ -154,10 +154,12 @@ internal static class KeySorts
         }
 
         Key destination = call.Open(call.Args[options.StoreAt]);
+        KeyType? before = destination.Type;
         bool existed = destination.Delete();
         if (values.Count > 0)
         {
             append(destination, values);
+            call.Keyspace.NotifyReplaced(destination.Name, before, destination.Type);
             call.Keyspace.Notify(KeyspaceEvents.List, "sortstore", destination.Name);
         }
         else if (existed)

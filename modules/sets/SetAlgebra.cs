@@ -102,6 +102,7 @@ internal static class SetAlgebra
 
         MemberBuffer result = Gather(combine(sets));
         Key destination = call.Open(call.Args[1]);
+        KeyType? before = destination.Type;
         bool existed = destination.Delete();
         if (result.Count > 0)
         {
@@ -110,6 +111,7 @@ internal static class SetAlgebra
                 destination.Put(SetRecord.Kind, member, default);
             }
 
+            call.Keyspace.NotifyReplaced(destination.Name, before, destination.Type);
             call.Keyspace.Notify(KeyspaceEvents.Set, eventName, destination.Name);
         }
         else if (existed)

@@ -46,9 +46,15 @@ internal static class StringRecord
     }
 
     /// <summary>Makes room for a string: SET replaces a key of any type.</summary>
-    internal static void DropOtherType(Key key)
+    internal static void MakeRoom(in CommandCall call, Key key)
     {
-        if (key.Type is KeyType type && !ReferenceEquals(type, Type))
+        KeyType? type = key.Type;
+        if (call.Keyspace.Notifies(KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged))
+        {
+            call.Keyspace.NotifyReplaced(key.Name, type, Type);
+        }
+
+        if (type is not null && !ReferenceEquals(type, Type))
         {
             key.Delete();
         }

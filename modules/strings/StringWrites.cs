@@ -158,7 +158,7 @@ internal static class StringWrites
     internal static void Store(
         in CommandCall call, Key key, ReadOnlySpan<byte> text, PutOptions options, bool expires = false)
     {
-        StringRecord.DropOtherType(key);
+        StringRecord.MakeRoom(call, key);
         key.Put(StringRecord.Kind, default, text, options);
         call.Keyspace.Notify(KeyspaceEvents.String, "set", key.Name);
         if (expires)

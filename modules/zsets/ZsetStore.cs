@@ -10,6 +10,7 @@ internal static class ZsetStore
     internal static Reply Replace(in CommandCall call, ReadOnlySpan<byte> name, ScoredMembers members, string eventName)
     {
         var destination = new Zset(call.Open(name));
+        KeyType? before = destination.Key.Type;
         bool existed = destination.Key.Delete();
         for (int i = 0; i < members.Count; i++)
         {
@@ -18,6 +19,7 @@ internal static class ZsetStore
 
         if (members.Count > 0)
         {
+            call.Keyspace.NotifyReplaced(destination.Key.Name, before, destination.Key.Type);
             call.Keyspace.Notify(KeyspaceEvents.SortedSet, eventName, name);
         }
         else if (existed)

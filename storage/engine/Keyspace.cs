@@ -98,7 +98,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.ClockSkewMax);
 
         // Calls.
-        _notifications = new Notifications(options.EventSink);
+        _notifications = new Notifications(options.EventSink, options.SubkeySink);
         _tombstones = new Tombstones(_data, _context, _reader);
         _refusals = new WriteRefusals(journal);
         _waits = new CallWaits(_data, counts);

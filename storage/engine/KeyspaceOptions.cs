@@ -108,4 +108,7 @@ public sealed class KeyspaceOptions
 
     /// <summary>Receives keyspace notifications of enabled classes after their call committed.</summary>
     public KeyspaceEventSink? EventSink { get; init; }
+
+    /// <summary>Receives the elements that they are about, while a channel for those is enabled.</summary>
+    public SubkeyEventSink? SubkeySink { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Messaging;
@@ -53,6 +54,9 @@ public sealed class KeyspaceConnection : ISession
 
     /// <inheritdoc/>
     public Subscriptions Subscriptions { get; } = new();
+
+    /// <inheritdoc/>
+    public ImmutableDictionary<Type, object> State { get; set; } = ImmutableDictionary<Type, object>.Empty;
 
     /// <summary>The ticket of the call under way.</summary>
     public CallTicket Ticket { get; } = new();

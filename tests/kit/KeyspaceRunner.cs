@@ -166,6 +166,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             BackgroundWork = _settings.HasTimers,
             StagesEagerly = _settings.StagesEagerly,
             EventSink = Record,
+            SubkeySink = RecordSubkeys,
             Cluster = Cluster,
         };
         var keyspace = Keyspace.Open(options, _store, Modules.Types, Time, new Random(1), NullLogger.Instance);
@@ -184,6 +185,16 @@ public sealed class KeyspaceRunner : IAsyncDisposable
         }
     }
 
+    /// <summary>In the words of the channel <c>__subkeyevent@0__:event</c>.</summary>
+    private void RecordSubkeys(string eventName, ReadOnlySpan<byte> name, IReadOnlyList<byte[]> subkeys)
+    {
+        static string Sized(byte[] text) => $"{text.Length}:{Encoding.Latin1.GetString(text)}";
+        lock (_events)
+        {
+            _events.Add($"T {eventName} {Sized(name.ToArray())}|{string.Join(',', subkeys.Select(Sized))}");
+        }
+    }
+
     private static char LetterOf(KeyspaceEvents eventClass) => eventClass switch
     {
         KeyspaceEvents.Generic => 'g',
@@ -199,6 +210,8 @@ public sealed class KeyspaceRunner : IAsyncDisposable
         KeyspaceEvents.KeyMiss => 'm',
         KeyspaceEvents.Module => 'd',
         KeyspaceEvents.New => 'n',
+        KeyspaceEvents.Overwritten => 'o',
+        KeyspaceEvents.TypeChanged => 'c',
         _ => throw new ArgumentOutOfRangeException(nameof(eventClass), eventClass, "a notification has one class"),
     };
 }

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Records;
 using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests;
@@ -20,7 +21,7 @@ internal sealed class Redis8Comparison : IAsyncDisposable
         _protocol = protocol;
         Redis = Redis8.Start();
         Redis.Run($"HELLO {protocol}");
-        _events = new RedisEvents(Redis);
+        _events = new RedisEvents(Redis, "EAocT");
         Ours = new KeyspaceRunner(
             new RunnerSettings(Start: TimeProvider.System.GetUtcNow(), ResidentElementsMax: residentElements),
             new SortedStore(),
@@ -78,6 +79,7 @@ internal sealed class Redis8Comparison : IAsyncDisposable
     {
         _history.Add(string.Join(' ', command));
         Ours.Connection.ProtocolVersion = _protocol;
+        Ours.Keyspace.EnabledEvents |= KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged | KeyspaceEvents.Subkeyevent;
         Ours.Time.SetUtcNow(TimeProvider.System.GetUtcNow());
         string expected = Neutral(command, Redis.Connection.RunArguments(command)) + string.Join(", ", _events.Take());
         string actual = Neutral(command, Ours.Connection.RunArguments(command)) +

@@ -6,16 +6,14 @@ namespace Marekvs.Modules.Tests;
 /// <summary>The notifications a redis-server raises.</summary>
 internal sealed class RedisEvents : IDisposable
 {
-    private const string Prefix = "__keyevent@";
-
     private readonly RedisConnection _connection;
 
     /// <summary>Subscribes.</summary>
-    internal RedisEvents(RedisServer server)
+    internal RedisEvents(RedisServer server, string letters = "EA")
     {
-        server.Run("CONFIG SET notify-keyspace-events EA");
+        server.Run($"CONFIG SET notify-keyspace-events {letters}");
         _connection = server.Connect();
-        _connection.RunArguments("PSUBSCRIBE", $"{Prefix}*");
+        _connection.RunArguments("PSUBSCRIBE", "__*keyevent@*");
     }
 
     /// <inheritdoc/>
@@ -33,7 +31,7 @@ internal sealed class RedisEvents : IDisposable
         List<string> message = RespReading.Strings(_connection.RunArguments("PING"));
         while (message[0] != "pong")
         {
-            string[] channel = message[2][Prefix.Length..].Split("__:", 2);
+            string[] channel = message[2].Split('@', 2)[1].Split("__:", 2);
             events.Add($"{channel[1]} {KeyIn(int.Parse(channel[0], CultureInfo.InvariantCulture), message[3])}");
             message = RespReading.Strings(_connection.ReadReply());
         }

@@ -128,7 +128,7 @@ internal static class BitCombinations
         Key destination = call.Open(call.Args[2]);
         if (text.Length > 0)
         {
-            StringRecord.DropOtherType(destination);
+            StringRecord.MakeRoom(call, destination);
             destination.Put(StringRecord.Kind, default, text);
             call.Keyspace.Notify(KeyspaceEvents.String, "set", destination.Name);
         }

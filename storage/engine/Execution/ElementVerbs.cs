@@ -259,6 +259,13 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return tag;
     }
 
+    /// <summary>The names of the elements that <see cref="ReapDue"/> would remove.</summary>
+    public List<byte[]> NamesDue(KeyEntry entry, long now, int atMost) => FindDue(entry, now, atMost, out _).ConvertAll(derived =>
+    {
+        ReadOnlySpan<byte> suffix = StorageKeys.ElementIn(derived);
+        return ElementSuffix.NameIn(types.KindOf(suffix[0])!, suffix).ToArray();
+    });
+
     /// <summary>How many elements are past their own deadline.</summary>
     public int CountDue(KeyEntry entry, Moment now) =>
         entry.Elements!.NextDeadline > now.Now ? 0

@@ -871,6 +871,17 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
+    public override bool Notifies(KeyspaceEvents events) => (_notifications.Enabled & events) != 0;
+
+    public override void NotifySubkeys(
+        KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name, IReadOnlyList<byte[]> subkeys)
+    {
+        if (Notifies(eventClass))
+        {
+            _events.Add(_notifications.OfSubkeys(eventName, NameOf(name).ToArray(), subkeys));
+        }
+    }
+
     /// <summary>As <see cref="Notify"/>, of a key by the name under which it is stored.</summary>
     public void NotifyStored(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> stored)
     {
@@ -986,21 +997,28 @@ internal sealed class EngineCall : KeyspaceCall
     public void ReapElements(KeyEntry entry, int atMost)
     {
         long through = Math.Min(_moment.Passed, _context.ReapedThrough);
-        KeyType? type = entry.Elements!.NextDeadline > through
-            ? null
-            : _types.TypeOf(_elements.ReapDue(entry, through, atMost));
-        if (type is not null)
+        if (entry.Elements!.NextDeadline > through)
         {
-            NoteReaped(entry, type);
+            return;
+        }
+
+        List<byte[]>? subkeys = Notifies(KeyspaceEvents.Subkeys) ? _elements.NamesDue(entry, through, atMost) : null;
+        if (_types.TypeOf(_elements.ReapDue(entry, through, atMost)) is { } type)
+        {
+            NoteReaped(entry, type, subkeys);
         }
     }
 
-    private void NoteReaped(KeyEntry entry, KeyType type)
+    private void NoteReaped(KeyEntry entry, KeyType type, List<byte[]>? subkeys)
     {
         NoteChange(entry.Name);
         if (type.ElementsExpired is (KeyspaceEvents eventClass, string eventName))
         {
             NotifyStored(eventClass, eventName, entry.Name);
+            if (subkeys is not null && Notifies(eventClass))
+            {
+                _events.Add(_notifications.OfSubkeys(eventName, entry.Name, subkeys));
+            }
         }
 
         if (!entry.HasContent)
@@ -1230,6 +1248,9 @@ internal sealed class EngineCall : KeyspaceCall
     {
         bool isExpired = _moment.IsPast(entry.Deadline);
         KeyType? due = !isExpired && entry.IsHollow ? _types.TypeOf(entry) : null;
+        List<byte[]>? subkeys = due is not null && Notifies(KeyspaceEvents.Subkeys)
+            ? _elements.NamesDue(entry, _now, int.MaxValue)
+            : null;
         DeleteContent(entry);
         entry.IsHollow = false;
         if (isExpired)
@@ -1238,7 +1259,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
         else if (due is not null)
         {
-            NoteReaped(entry, due);
+            NoteReaped(entry, due, subkeys);
         }
     }
 

@@ -6,7 +6,8 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <summary>Tells others that keys have changed: clients that keep copies, and those who listen to keyspace
 /// notifications.</summary>
 /// <param name="sink">Receives notifications of enabled classes.</param>
-internal sealed class Notifications(KeyspaceEventSink? sink)
+/// <param name="subkeySink">Receives the elements that they are about.</param>
+internal sealed class Notifications(KeyspaceEventSink? sink, SubkeyEventSink? subkeySink)
 {
     /// <summary>Classes of notifications raised; CONFIG SET notify-keyspace-events.</summary>
     public KeyspaceEvents Enabled { get; set; }
@@ -39,6 +40,10 @@ internal sealed class Notifications(KeyspaceEventSink? sink)
             told.Tell(sink);
         }
     }
+
+    /// <summary>What tells of elements once a call is over.</summary>
+    public CallEvent OfSubkeys(string eventName, byte[] name, IReadOnlyList<byte[]> subkeys) =>
+        new(() => subkeySink?.Invoke(eventName, name, subkeys));
 
     /// <summary>Raises a notification, if its class is enabled.</summary>
     public void Raise(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name)

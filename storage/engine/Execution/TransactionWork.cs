@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
@@ -93,6 +94,7 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
             return Reply.NilArray;
         }
 
+        ImmutableDictionary<Type, object> state = session.State;
         writer.Array(transaction.Count);
         for (int i = 0; i < transaction.Count && call.Needs.IsEmpty; i++)
         {
@@ -104,6 +106,11 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
             {
                 RunStep(call, i, session, writer);
             }
+        }
+
+        if (!call.Needs.IsEmpty && session.State != state)
+        {
+            session.State = state;
         }
 
         return Reply.Written;

@@ -127,7 +127,7 @@ public sealed class ServerCommandTests
         "-ERR CONFIG SET failed (possibly related to argument 'protected-mode') - argument must be 'yes' or 'no'")]
     [DataRow("CONFIG SET notify-keyspace-events q",
         "-ERR CONFIG SET failed (possibly related to argument 'notify-keyspace-events') - " +
-        "Invalid event class character. Use 'Ag$lshzxeKEtmdna'.")]
+        "Invalid event class character. Use 'Ag$lshzxeKEtmdnocaSTIV'.")]
     [DataRow("CONFIG SET client-output-buffer-limit \"foo 1 2 3\"",
         "-ERR CONFIG SET failed (possibly related to argument 'client-output-buffer-limit') - " +
         "Invalid client class specified in buffer limit configuration.")]

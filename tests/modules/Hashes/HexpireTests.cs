@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Records;
 using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests.Hashes;
@@ -6,9 +7,6 @@ namespace Marekvs.Modules.Tests.Hashes;
 [TestClass]
 public sealed class HexpireTests : HashCommandTests
 {
-    private const string Mismatch = "ERR The `numfields` parameter must match the number of arguments";
-    private const string NoFields = "ERR Mandatory argument FIELDS is missing or not at the right position";
-
     [TestMethod]
     public void Hexpire_Fields_LiveThatLong()
     {
@@ -125,12 +123,12 @@ public sealed class HexpireTests : HashCommandTests
     [DataRow("HEXPIRE h 10 FIELDS 0 a", "ERR Parameter `numFields` should be greater than 0")]
     [DataRow("HEXPIRE h 10 FIELDS -1 a", "ERR Parameter `numFields` should be greater than 0")]
     [DataRow("HEXPIRE h 10 FIELDS x a", "ERR Parameter `numFields` should be greater than 0")]
-    [DataRow("HEXPIRE h 10 FIELDS 2 a", Mismatch)]
-    [DataRow("HEXPIRE h 10 FIELDS 1 a b", Mismatch)]
-    [DataRow("HEXPIRE h 10 NX FIELDS 1", Mismatch)]
-    [DataRow("HEXPIRE h 10 1 a b", NoFields)]
-    [DataRow("HEXPIRE h 10 NX XX FIELDS 1 a", NoFields)]
-    [DataRow("HEXPIRE h 10 FOO FIELDS 1 a", NoFields)]
+    [DataRow("HEXPIRE h 10 FIELDS 2 a", "ERR wrong number of arguments")]
+    [DataRow("HEXPIRE h 10 FIELDS 1 a b", "ERR unknown argument: b")]
+    [DataRow("HEXPIRE h 10 NX FIELDS 1", "ERR FIELDS requires at least numfields and one field argument")]
+    [DataRow("HEXPIRE h 10 1 a b", "ERR unknown argument: 1")]
+    [DataRow("HEXPIRE h 10 NX XX FIELDS 1 a", "ERR Multiple condition flags specified")]
+    [DataRow("HEXPIRE h 10 FOO FIELDS 1 a", "ERR unknown argument: FOO")]
     [DataRow("HEXPIRE h 10 FIELDS 1", "ERR wrong number of arguments for 'hexpire' command")]
     [DataRow("HEXPIRE k x FOO 1 a", "WRONGTYPE Operation against a key holding the wrong kind of value")]
     public void Hexpire_Mistakes_ChangeNothing(string line, string error)
@@ -139,5 +137,15 @@ public sealed class HexpireTests : HashCommandTests
         Expect(Resp.Error(error), line);
         Expect(Integers(-1), "HTTL h FIELDS 1 a");
         ExpectEvents();
+    }
+
+    [TestMethod]
+    public void Fields_ThatRunOut_AreNamedToSubkeyChannels()
+    {
+        Given("HSETEX k PX 1 FIELDS 1 a 1", "HSETEX k PX 2 FIELDS 1 bc 1", "HSETEX k PX 9 FIELDS 1 d 1");
+        Keyspace.Keyspace.EnabledEvents |= KeyspaceEvents.Subkeyevent;
+        Keyspace.Advance(5);
+        Expect(Resp.Integer(1), "HLEN k");
+        ExpectEvents("h hexpired k", "T hexpired 1:k|1:a,2:bc");
     }
 }

@@ -50,14 +50,14 @@ public sealed class HgetexTests : HashCommandTests
     }
 
     [TestMethod]
-    [DataRow("HGETEX h FOO 1 a", "ERR Mandatory argument FIELDS is missing or not at the right position")]
-    [DataRow("HGETEX h EX 10 1 a", "ERR Mandatory argument FIELDS is missing or not at the right position")]
-    [DataRow("HGETEX h EX 10 PERSIST FIELDS 1 a", "ERR Mandatory argument FIELDS is missing or not at the right position")]
+    [DataRow("HGETEX h FOO 1 a", "ERR unknown argument: FOO")]
+    [DataRow("HGETEX h EX 10 1 a", "ERR unknown argument: 1")]
+    [DataRow("HGETEX h EX 10 PERSIST FIELDS 1 a", "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified")]
     [DataRow("HGETEX h EX x FIELDS 1 a", "ERR value is not an integer or out of range")]
     [DataRow("HGETEX h EX -1 FIELDS 1 a", "ERR invalid expire time, must be >= 0")]
     [DataRow("HGETEX h EX 70368744178 FIELDS 1 a", "ERR invalid expire time in 'hgetex' command")]
-    [DataRow("HGETEX h FIELDS 0 a", "ERR Number of fields must be a positive integer")]
-    [DataRow("HGETEX h FIELDS 2 a", "ERR The `numfields` parameter must match the number of arguments")]
+    [DataRow("HGETEX h FIELDS 0 a", "ERR invalid number of fields")]
+    [DataRow("HGETEX h FIELDS 2 a", "ERR wrong number of arguments")]
     [DataRow("HGETEX k FIELDS 1 a", "WRONGTYPE Operation against a key holding the wrong kind of value")]
     public void Hgetex_Mistakes_AreReported(string line, string error)
     {

@@ -77,9 +77,9 @@ public sealed class HsetexTests : HashCommandTests
     [DataRow("HSETEX h PX 70368744177663 FIELDS 1 a 1", "ERR invalid expire time in 'hsetex' command")]
     [DataRow("HSETEX h FIELDS 0 a 1", "ERR invalid number of fields")]
     [DataRow("HSETEX h FIELDS x a 1", "ERR invalid number of fields")]
-    [DataRow("HSETEX h FIELDS 2 a 1", "ERR wrong number of arguments for 'hsetex' command")]
-    [DataRow("HSETEX h FIELDS 1 a 1 b", "ERR wrong number of arguments for 'hsetex' command")]
-    [DataRow("HSETEX h EX 10 FIELDS 1", "ERR wrong number of arguments for 'hsetex' command")]
+    [DataRow("HSETEX h FIELDS 2 a 1", "ERR wrong number of arguments")]
+    [DataRow("HSETEX h FIELDS 1 a 1 b", "ERR unknown argument: b")]
+    [DataRow("HSETEX h EX 10 FIELDS 1", "ERR wrong number of arguments")]
     [DataRow("HSETEX k FIELDS 1 a 1", "WRONGTYPE Operation against a key holding the wrong kind of value")]
     public void Hsetex_Mistakes_ChangeNothing(string line, string error)
     {
@@ -87,5 +87,15 @@ public sealed class HsetexTests : HashCommandTests
         Expect(Resp.Error(error), line);
         Expect(Resp.Integer(0), "EXISTS h");
         ExpectEvents();
+    }
+
+    [TestMethod]
+    public void Hsetex_ConditionOnTheKey_IsThatOfValkey()
+    {
+        Expect(Resp.Integer(0), "HSETEX new XX FIELDS 1 a 1");
+        Expect(Resp.Integer(1), "HSETEX new FIELDS 1 a 1 NX");
+        Expect(Resp.Integer(0), "HSETEX new NX FIELDS 1 b 2");
+        Expect(Resp.Integer(1), "HSETEX new XX FNX FIELDS 1 b 2");
+        Expect(Resp.SyntaxError, "HSETEX new NX XX FIELDS 1 a 1");
     }
 }
