@@ -116,7 +116,7 @@ internal sealed class GeoQuery
             return 2;
         }
 
-        return _form.IsSearch && _polygon is null ? ReadShape(args, at, left, zset, out error) : 0;
+        return _form.IsSearch && (_polygon is null || Is(word, "BYPOLYGON"u8)) ? ReadShape(args, at, left, zset, out error) : 0;
     }
 
     private bool TryReadFlag(ReadOnlySpan<byte> word)
@@ -241,11 +241,12 @@ internal sealed class GeoQuery
     private int ReadPolygon(CommandArgs args, int at, out Reply error)
     {
         bool isNumber = RedisNumber.TryParseInt64(args[at], out long number);
-        error = !isNumber ? Reply.Error("ERR invalid number of vertices"u8)
-            : number < CornersMin ? Reply.Error("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices"u8)
-            : default;
         int first = at + 1;
-        if (error.IsError || number > (args.Count - first) / 2)
+        error = !isNumber ? Reply.Error("ERR invalid number of vertices"u8)
+            : number < CornersMin || number > (args.Count - first) / 2
+                ? Reply.Error("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices"u8)
+            : default;
+        if (error.IsError)
         {
             return 0;
         }

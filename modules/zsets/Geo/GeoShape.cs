@@ -62,12 +62,14 @@ internal sealed class GeoBox(GeoPoint center, double width, double height) : Geo
 internal sealed class GeoPolygon : GeoShape
 {
     private readonly GeoPoint[] _corners;
+    private readonly GeoPoint _measuredFrom;
 
     /// <summary>Makes one.</summary>
     /// <param name="corners">Each is joined to the next, and the last to the first.</param>
     internal GeoPolygon(GeoPoint[] corners)
     {
         _corners = corners;
+        _measuredFrom = CentroidOf(corners);
         Center = new GeoPoint(corners.Average(corner => corner.Longitude), corners.Average(corner => corner.Latitude));
         Bounds = new GeoArea(
             corners.Min(corner => corner.Longitude), corners.Min(corner => corner.Latitude),
@@ -98,7 +100,21 @@ internal sealed class GeoPolygon : GeoShape
             from = to;
         }
 
-        distance = isInside ? Center.DistanceTo(place) : 0;
+        distance = isInside ? _measuredFrom.DistanceTo(place) : 0;
         return isInside;
+    }
+
+    /// <summary>The place above the mean of the corners in space. It may lie far outside, so no search begins there.</summary>
+    private static GeoPoint CentroidOf(GeoPoint[] corners)
+    {
+        (double x, double y, double z) = (0, 0, 0);
+        foreach (GeoPoint corner in corners)
+        {
+            (double east, double ahead) = Math.SinCos(double.DegreesToRadians(corner.Longitude));
+            (double up, double across) = Math.SinCos(double.DegreesToRadians(corner.Latitude));
+            (x, y, z) = (x + (across * ahead), y + (across * east), z + up);
+        }
+
+        return new GeoPoint(double.RadiansToDegrees(Math.Atan2(y, x)), double.RadiansToDegrees(Math.Atan2(z, double.Hypot(x, y))));
     }
 }

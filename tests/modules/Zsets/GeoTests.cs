@@ -57,6 +57,24 @@ public sealed class GeoTests : ZsetCommandTests
         ExpectEvents("z geosearchstore near");
     }
 
+    [TestMethod]
+    public void Geosearch_Polygon_MeasuresFromWhereValkeyDoes()
+    {
+        Given("GEOADD p 15 12.1 m");
+        Expect(
+            Resp.Array(Resp.Bulks("m", "92461.0639")), "GEOSEARCH p BYPOLYGON 3 15.146 11.917 12.299 13.482 15.513 12.4 WITHDIST");
+    }
+
+    [TestMethod]
+    [DataRow("-170 -60 170 -60 170 60 -170 60", "0 0")]
+    [DataRow("-80 80 80 80 80 85 -80 85", "0 82")]
+    [DataRow("-179 84 179 84 179 85 -179 85", "0 84.5")]
+    public void Geosearch_PolygonWhoseCenterLiesOutside_FindsWhatIsInside(string corners, string place)
+    {
+        Given($"GEOADD p {place} m");
+        Expect(Resp.Bulks("m"), $"GEOSEARCH p BYPOLYGON 4 {corners}");
+    }
+
     /// <summary>Around it lies the polygon, but it has a bay.</summary>
     [TestMethod]
     public void Geosearch_Polygon_LeavesOutWhatLiesInABay()
@@ -65,7 +83,7 @@ public sealed class GeoTests : ZsetCommandTests
         Expect(Resp.Bulks("cape", "land"), "GEOSEARCH p BYPOLYGON 5 0 0 10 0 10 10 5 2 0 10 ASC");
         Expect("-ERR GEOSEARCH BYPOLYGON must have at least 3 vertices\r\n", "GEOSEARCH p BYPOLYGON 2 0 0 1 1");
         Expect("-ERR invalid number of vertices\r\n", "GEOSEARCH p BYPOLYGON x 0 0 1 1");
-        Expect(Resp.SyntaxError, "GEOSEARCH p BYPOLYGON 4 0 0 1 1 2 2");
+        Expect("-ERR GEOSEARCH BYPOLYGON must have at least 3 vertices\r\n", "GEOSEARCH p BYPOLYGON 4 0 0 1 1 2 2");
         Expect(Resp.SyntaxError, "GEOSEARCH p BYPOLYGON 3 0 0 1 1 2 2 FROMMEMBER bay");
     }
 
