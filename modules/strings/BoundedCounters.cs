@@ -10,19 +10,17 @@ internal static class BoundedCounters
 {
     internal static Reply Increment(in CommandCall call)
     {
-        if (!BoundedOptions.TryParse(call.Args, out BoundedOptions options))
+        // A wrong amount is told before a wrong word behind it.
+        bool isParsed = BoundedOptions.TryParse(call.Args, out BoundedOptions options);
+        if (!TryReadAmount(call.Args, options, out CounterSum amount, out Reply error) || !isParsed ||
+            !TryReadBounds(call.Args, options, out Bounds bounds, out error))
         {
-            return Reply.SyntaxError;
+            return error.IsError ? error : Reply.SyntaxError;
         }
 
         if (options.OnlyFirstExpiry && options.Expiry == ExpiryForm.None)
         {
             return Reply.Error("ERR ENX flag requires an expiration"u8);
-        }
-
-        if (!TryReadBounds(call.Args, options, out CounterSum amount, out Bounds bounds, out Reply error))
-        {
-            return error;
         }
 
         long deadline = Cell.NoDeadline;
@@ -38,12 +36,12 @@ internal static class BoundedCounters
             return error;
         }
 
-        CounterSum target = current + amount;
-        if (options.IsFloat && !double.IsFinite(target.AsDouble) && !options.Saturates)
+        if (!double.IsFinite(current.AsDouble))
         {
             return Reply.Error("ERR value cannot be Infinity"u8);
         }
 
+        CounterSum target = current + amount;
         CounterSum? bound = bounds.PassedBy(target);
         if (bound is not null && !options.Saturates)
         {
@@ -59,20 +57,43 @@ internal static class BoundedCounters
             return Reply.Error("ERR applied increment would overflow"u8);
         }
 
-        key.Increment(StringRecord.Kind, default, applied);
-        call.Keyspace.Notify(KeyspaceEvents.String, options.IsFloat ? "incrbyfloat" : "incrby", key.Name);
-        Expire(call, key, options, deadline);
+        if (!double.IsFinite(applied.AsDouble))
+        {
+            return Reply.Error("ERR applied increment would be Infinity"u8);
+        }
+
+        deadline = options.OnlyFirstExpiry && key.Deadline != Cell.NoDeadline ? Cell.NoDeadline : deadline;
+        if (deadline > call.Now)
+        {
+            Store(key, current, applied, target);
+            call.Keyspace.Notify(KeyspaceEvents.String, options.IsFloat ? "incrbyfloat" : "incrby", key.Name);
+            Expire(call, key, options, deadline);
+        }
+        else if (key.Delete())
+        {
+            call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
+        }
+
         Write(call, options.IsFloat, target, applied);
         return Reply.Written;
     }
 
-    private static bool TryReadBounds(
-        CommandArgs args, BoundedOptions options, out CounterSum amount, out Bounds bounds, out Reply error)
+    /// <summary>Adds; but a bound that rounding would miss, coming from far away, is written as it is.</summary>
+    private static void Store(Key key, CounterSum current, CounterSum applied, CounterSum target)
+    {
+        if (Compare(current + applied, target) == 0)
+        {
+            key.Increment(StringRecord.Kind, default, applied);
+            return;
+        }
+
+        ReadOnlySpan<byte> text = CounterNumber.Format(target, new byte[CounterNumber.TextBytesMax]);
+        key.Put(StringRecord.Kind, default, text, new PutOptions(keepDeadline: true));
+    }
+
+    private static bool TryReadAmount(CommandArgs args, BoundedOptions options, out CounterSum amount, out Reply error)
     {
         amount = new CounterSum((Int128)1);
-        bounds = options.IsFloat
-            ? default
-            : new Bounds(new CounterSum((Int128)long.MinValue), new CounterSum((Int128)long.MaxValue));
         error = default;
         if (options.AmountAt > 0 && !TryRead(args[options.AmountAt], options.IsFloat, out amount))
         {
@@ -88,6 +109,15 @@ internal static class BoundedCounters
             return false;
         }
 
+        return true;
+    }
+
+    private static bool TryReadBounds(CommandArgs args, BoundedOptions options, out Bounds bounds, out Reply error)
+    {
+        bounds = options.IsFloat
+            ? new Bounds(new CounterSum(double.MinValue), new CounterSum(double.MaxValue))
+            : new Bounds(new CounterSum((Int128)long.MinValue), new CounterSum((Int128)long.MaxValue));
+        error = default;
         ReadOnlySpan<(int, string)> given = [(options.LowAt, "LBOUND"), (options.HighAt, "UBOUND")];
         foreach ((int at, string name) in given)
         {
@@ -107,7 +137,7 @@ internal static class BoundedCounters
             bounds = at == options.LowAt ? bounds with { Low = bound } : bounds with { High = bound };
         }
 
-        if (bounds is { Low: { } low, High: { } high } && Compare(low, high) > 0)
+        if (Compare(bounds.Low, bounds.High) > 0)
         {
             error = Reply.Error("ERR LBOUND can't be greater than UBOUND"u8);
             return false;
@@ -159,20 +189,11 @@ internal static class BoundedCounters
             call.Keyspace.Notify(KeyspaceEvents.Generic, "persist", key.Name);
         }
 
-        if (options.Expiry == ExpiryForm.None || (options.OnlyFirstExpiry && key.Deadline != Cell.NoDeadline))
+        if (deadline != Cell.NoDeadline)
         {
-            return;
+            key.SetDeadline(deadline);
+            call.Keyspace.Notify(KeyspaceEvents.Generic, "expire", key.Name);
         }
-
-        if (deadline <= call.Now)
-        {
-            key.Delete();
-            call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
-            return;
-        }
-
-        key.SetDeadline(deadline);
-        call.Keyspace.Notify(KeyspaceEvents.Generic, "expire", key.Name);
     }
 
     private static int Compare(CounterSum left, CounterSum right) =>
@@ -206,12 +227,12 @@ internal static class BoundedCounters
     }
 
     /// <summary>Between what a value may be.</summary>
-    private readonly record struct Bounds(CounterSum? Low, CounterSum? High)
+    private readonly record struct Bounds(CounterSum Low, CounterSum High)
     {
         /// <summary>The bound that a value lies beyond, or null.</summary>
         internal CounterSum? PassedBy(CounterSum value) =>
-            Low is { } low && Compare(value, low) < 0 ? low
-                : High is { } high && Compare(value, high) > 0 ? high
+            Compare(value, Low) < 0 ? Low
+                : Compare(value, High) > 0 ? High
                 : null;
     }
 }

@@ -13,7 +13,7 @@ internal static class ManyWithOptions
     {
         if (!TryCount(call.Args, out int keys))
         {
-            return RedisNumber.TryParseInt64(call.Args[1], out long number) && number > 0
+            return RedisNumber.TryParseInt64(call.Args[1], out long number) && number is > 0 and <= int.MaxValue
                 ? Reply.Error("ERR wrong number of key-value pairs"u8)
                 : Reply.Error("ERR invalid numkeys value"u8);
         }
@@ -48,7 +48,13 @@ internal static class ManyWithOptions
             deadline, options.KeepDeadline, options.IfAbsent ? DotState.LiveIfFirst : DotState.Live);
         for (int i = FirstKey; i < optionsAt; i += 2)
         {
-            StringWrites.Store(call, call.Open(call.Args[i]), call.Args[i + 1], put, expires);
+            Key key = call.Open(call.Args[i]);
+            StringRecord.MakeRoom(call, key);
+            key.Put(StringRecord.Kind, default, call.Args[i + 1], put);
+
+            // Redis tells these in another order than for SET.
+            call.Keyspace.Notify(expires ? KeyspaceEvents.Generic : KeyspaceEvents.None, "expire", key.Name);
+            call.Keyspace.Notify(KeyspaceEvents.String, "set", key.Name);
         }
 
         return Reply.Boolean(true);

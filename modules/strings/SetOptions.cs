@@ -49,8 +49,8 @@ internal struct SetOptions
             {
                 options.IfPresent = true;
             }
-            else if (!options.IfAbsent && !options.IfPresent && options.Condition is null &&
-                ValueCondition.Parse(args, i) is { } condition)
+            else if (!options.IfAbsent && !options.IfPresent && ValueCondition.Parse(args, i) is { } condition &&
+                (options.Condition is not { } earlier || Is(word, args[earlier.OperandAt - 1])))
             {
                 options.Condition = condition;
                 i = condition.OperandAt;

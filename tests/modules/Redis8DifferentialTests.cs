@@ -40,13 +40,13 @@ public sealed class Redis8DifferentialTests
     {
         const string Key = "(k|k|l)";
         const string Value = "(1|1|2|2.5|\"Hello world\")";
-        const string Condition = $"((IFEQ|IFNE) {Value}|(IFDEQ|IFDNE) (b6acb9d84a38ff74|B6ACB9D84A38FF74|zzzzzzzzzzzzzzzz|b6))";
+        const string Condition = $"((IFEQ|IFNE) {Value}|(IFDEQ|IFDNE) (b6acb9d84a38ff74|B6ACB9D84A38FF74|zzzzzzzzzzzzzzzz))";
         const string Large = "(-9223372036854775808|9223372036854775807|-5|5)";
         return CompareAsync(
             seed,
             protocol,
             $"SET {Key} {Value} (|NX|{Condition}|{Condition}) (|GET) (||KEEPTTL|EXAT (4100000000|0))",
-            $"DELEX {Key} (|{Condition}|{Condition})",
+            $"DELEX {Key} (|{Condition}|{Condition}|IFDEQ b6)",
             $"(DIGEST|GET|PEXPIRETIME) {Key}",
             $"MSETEX (1 {Key} 1|2 {Key} 2 {Key} 3|(0|x|3) k 1) (||NX|XX) (||KEEPTTL|EXAT (4100000000|0))",
             $"INCREX {Key} (|BYINT (2|-3|0)|BYFLOAT (0.5|-2|inf)) (||LBOUND (0|3)) (||UBOUND (2|5|2.5)) (|SATURATE) " +
@@ -71,6 +71,8 @@ public sealed class Redis8DifferentialTests
     {
         await using var both = new Redis8Comparison(protocol);
         both.Given("SET text t");
-        await both.RunAsync(new CommandDraws(new Random(seed), patterns) { Unspoiled = ["SORT"] }.Next, Steps);
+
+        // Redis 8.8 answers twice to a SET with GET whose digest is too short.
+        await both.RunAsync(new CommandDraws(new Random(seed), patterns) { Unspoiled = ["SORT", "SET"] }.Next, Steps);
     }
 }

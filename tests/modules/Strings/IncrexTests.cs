@@ -43,7 +43,7 @@ public sealed class IncrexTests : CommandTests
         Expect(Resp.Integer(-1), "TTL k");
         Expect(Resp.Array(Resp.Integer(4), Resp.Integer(1)), "INCREX k PXAT 1");
         Expect(Resp.Integer(0), "EXISTS k");
-        ExpectEvents("$ incrby k", "$ incrby k", "g persist k", "$ incrby k", "g del k");
+        ExpectEvents("$ incrby k", "$ incrby k", "g persist k", "g del k");
     }
 
     [TestMethod]
@@ -65,5 +65,23 @@ public sealed class IncrexTests : CommandTests
         Given("SET k 1", "SET t text", "RPUSH l a");
         Expect(Resp.Error(error), line);
         Expect(Resp.Bulk("1"), "GET k");
+    }
+
+    [TestMethod]
+    [DataRow("inf", "UBOUND 5", "value cannot be Infinity")]
+    [DataRow("1", "LBOUND inf", "LBOUND can't be greater than UBOUND")]
+    [DataRow("1", "LBOUND inf UBOUND inf", "applied increment would be Infinity")]
+    public void Increx_SaturatingWithInfinity_IsRefused(string value, string bounds, string error)
+    {
+        Given($"SET k {value}");
+        Expect(Resp.Error($"ERR {error}"), $"INCREX k BYFLOAT 1 {bounds} SATURATE");
+    }
+
+    [TestMethod]
+    public void Increx_SaturatingFromFarAway_StoresTheBound()
+    {
+        Given("SET k 1e300 EX 9", "INCREX k BYFLOAT 1 UBOUND 4 SATURATE");
+        Expect(Resp.Bulk("4"), "GET k");
+        Expect(Resp.Integer(9), "TTL k");
     }
 }
