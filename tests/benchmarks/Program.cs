@@ -4,6 +4,7 @@ using Marekvs.Benchmarks.Cold;
 using Marekvs.Benchmarks.Compare;
 using Marekvs.Benchmarks.Large;
 using Marekvs.Benchmarks.Micro;
+using Marekvs.Benchmarks.Size;
 
 const string Usage = """
     Usage: dotnet run -c Release --project tests/benchmarks -- <what> [options]
@@ -15,6 +16,13 @@ const string Usage = """
                   --seconds 3            about how long one run lasts
                   --subject node|redis   redis measures the noise: the same server twice
                   --storage rocksdb      the node's store
+      size      small things by the million: memory, rate, pauses and restart, beside redis-server and others
+                  --count 1000000        how many of each shape
+                  --shapes hashes,...    small keys: hashes, sets, zsets, lists, strings, counters; parts of one large
+                                         key: members, fields, elements, entries
+                  --rounds 1             interleaved rounds; the table shows medians
+                  --valkey PROGRAM       valkey-server, if it is to take part
+                  --garnet PROGRAM       garnet-server, the same
       cold      a data set ten times the memory limit: the node against RocksDB behind the same sockets
                   --memory 64            the limit, in megabytes
                   --value 1000           bytes of a value
@@ -54,6 +62,9 @@ try
     {
         case "compare":
             await Comparison.RunAsync(CompareOptions.From(options));
+            return 0;
+        case "size":
+            await SizeRun.RunAsync(SizeOptions.From(options));
             return 0;
         case "cold":
             await ColdRun.RunAsync(ColdOptions.From(options));

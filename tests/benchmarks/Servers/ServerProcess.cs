@@ -10,10 +10,11 @@ namespace Marekvs.Benchmarks.Servers;
 /// <summary>A server under measurement: its own process, a temporary directory, a free port on loopback.</summary>
 internal sealed partial class ServerProcess : IDisposable
 {
-    private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReadyWithin = TimeSpan.FromMinutes(2);
     private const double ClockTicksPerSecond = 100;
 
     private readonly Process _process;
+    private readonly Func<string, int?> _portWhenReady;
     private readonly DirectoryInfo _directory;
     private readonly TaskCompletionSource<int> _port = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<string> _output = [];
@@ -22,7 +23,7 @@ internal sealed partial class ServerProcess : IDisposable
         string name, ProcessStartInfo start, DirectoryInfo directory, Func<string, int?> portWhenReady)
     {
         Name = name;
-        _directory = directory;
+        (_directory, _portWhenReady) = (directory, portWhenReady);
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
         _process = new Process { StartInfo = start };
@@ -40,14 +41,12 @@ internal sealed partial class ServerProcess : IDisposable
 
     public IPEndPoint EndPoint => new(IPAddress.Loopback, Port);
 
-    /// <summary>User and system time the process has used.</summary>
+    /// <summary>User and system time that the process has used, and its children that have ended.</summary>
     public TimeSpan ProcessorTime
     {
         get
         {
-            string[] fields = Stat().Split(' ');
-            long ticks = long.Parse(fields[11], CultureInfo.InvariantCulture) +
-                long.Parse(fields[12], CultureInfo.InvariantCulture);
+            long ticks = Stat().Split(' ')[11..15].Sum(text => long.Parse(text, CultureInfo.InvariantCulture));
             return TimeSpan.FromSeconds(ticks / ClockTicksPerSecond);
         }
     }
@@ -65,19 +64,31 @@ internal sealed partial class ServerProcess : IDisposable
     }
 
     /// <summary>Redis as most people run it when they want to keep their data.</summary>
-    public static Task<ServerProcess> StartRedisAsync(string name)
+    public static Task<ServerProcess> StartRedisAsync(string name, string program = "redis-server")
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory("marekvs-bench-");
         int port = FreePort();
         var start = new ProcessStartInfo(
-            "redis-server",
+            program,
             [
                 "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1",
                 "--dir", directory.FullName, "--appendonly", "yes", "--appendfsync", "everysec", "--save", "",
             ]);
-        var server = new ServerProcess(
-            name, start, directory, line => line.Contains("Ready to accept", StringComparison.Ordinal) ? port : null);
-        return server.WhenReadyAsync();
+        return new ServerProcess(name, start, directory, line => IsReady(line) ? port : null).WhenReadyAsync();
+    }
+
+    /// <summary>Garnet with its append-only file, synced every second.</summary>
+    public static Task<ServerProcess> StartGarnetAsync(string name, string program)
+    {
+        DirectoryInfo directory = Directory.CreateTempSubdirectory("marekvs-bench-");
+        int port = FreePort();
+        var start = new ProcessStartInfo(
+            program,
+            [
+                "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1", "--checkpointdir", directory.FullName,
+                "--aof", "--aof-commit-freq", "1000", "--device-type", "RandomAccess", "--recover",
+            ]);
+        return new ServerProcess(name, start, directory, line => IsReady(line) ? port : null).WhenReadyAsync();
     }
 
     /// <summary>A node with default settings but for those given.</summary>
@@ -110,6 +121,17 @@ internal sealed partial class ServerProcess : IDisposable
             Math.Max(1, Environment.ProcessorCount / 2).ToString(CultureInfo.InvariantCulture);
         return new ServerProcess(name, start, directory, PortInBanner).WhenReadyAsync();
     }
+
+    /// <summary>Ends the process in order.</summary>
+    public async Task StopAsync()
+    {
+        using Process kill = Process.Start("kill", ["-TERM", _process.Id.ToString(CultureInfo.InvariantCulture)]);
+        await _process.WaitForExitAsync().WaitAsync(ReadyWithin);
+    }
+
+    /// <summary>Starts another on the data of one that has ended.</summary>
+    public Task<ServerProcess> StartAgainAsync() =>
+        new ServerProcess(Name, _process.StartInfo, _directory, _portWhenReady).WhenReadyAsync();
 
     public void Dispose()
     {
@@ -170,6 +192,8 @@ internal sealed partial class ServerProcess : IDisposable
         listener.Start();
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
+
+    private static bool IsReady(string line) => line.Contains("Ready to accept", StringComparison.Ordinal);
 
     private static int? PortInBanner(string line) => RespAddress().Match(line) is { Success: true } match
         ? int.Parse(match.Groups["port"].Value, CultureInfo.InvariantCulture)
