@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 
 namespace Marekvs.Abstractions.Crdt;
 
@@ -21,22 +22,23 @@ public readonly struct CounterSum : IEquatable<CounterSum>
     private const byte DecimalTag = 1;
     private const byte DoubleTag = 2;
 
+    // The bits of whichever number it is: every value that is read carries a sum, and is copied with it.
+    private readonly ulong _lower;
+    private readonly ulong _upper;
     private readonly byte _tag;
-    private readonly Int128 _integer;
-    private readonly decimal _decimal;
-    private readonly double _double;
 
     /// <summary>An integer.</summary>
     /// <param name="value">The value.</param>
-    public CounterSum(Int128 value) => _integer = value;
+    public CounterSum(Int128 value) => (_lower, _upper) = ((ulong)value, (ulong)(value >> 64));
 
     /// <summary>A decimal fraction.</summary>
     /// <param name="value">The value.</param>
-    public CounterSum(decimal value) => (_tag, _decimal) = (DecimalTag, value);
+    public CounterSum(decimal value)
+        : this(Unsafe.BitCast<decimal, Int128>(value)) => _tag = DecimalTag;
 
     /// <summary>A binary floating point number.</summary>
     /// <param name="value">The value.</param>
-    public CounterSum(double value) => (_tag, _double) = (DoubleTag, value);
+    public CounterSum(double value) => (_tag, _lower) = (DoubleTag, Unsafe.BitCast<double, ulong>(value));
 
     /// <summary>Whether this is still an integer by construction.</summary>
     public bool IsInteger => _tag == IntegerTag;
@@ -47,10 +49,16 @@ public readonly struct CounterSum : IEquatable<CounterSum>
     /// <summary>The value as a double.</summary>
     public double AsDouble => _tag switch
     {
-        IntegerTag => (double)_integer,
-        DecimalTag => (double)_decimal,
-        _ => _double,
+        IntegerTag => (double)IntegerValue,
+        DecimalTag => (double)DecimalValue,
+        _ => DoubleValue,
     };
+
+    private Int128 IntegerValue => new(_upper, _lower);
+
+    private decimal DecimalValue => Unsafe.BitCast<Int128, decimal>(IntegerValue);
+
+    private double DoubleValue => Unsafe.BitCast<ulong, double>(_lower);
 
     /// <summary>The value as a decimal, when it is one or is an integer that fits.</summary>
     /// <param name="value">The decimal.</param>
@@ -65,16 +73,16 @@ public readonly struct CounterSum : IEquatable<CounterSum>
 
         if (_tag == DecimalTag)
         {
-            value = _decimal;
+            value = DecimalValue;
             return true;
         }
 
-        if (_integer > (Int128)decimal.MaxValue || _integer < (Int128)decimal.MinValue)
+        if (IntegerValue > (Int128)decimal.MaxValue || IntegerValue < (Int128)decimal.MinValue)
         {
             return false;
         }
 
-        value = (decimal)_integer;
+        value = (decimal)IntegerValue;
         return true;
     }
 
@@ -86,13 +94,13 @@ public readonly struct CounterSum : IEquatable<CounterSum>
         switch (_tag)
         {
             case IntegerTag:
-                value = _integer;
+                value = IntegerValue;
                 return true;
-            case DecimalTag when decimal.Truncate(_decimal) == _decimal:
-                value = (Int128)_decimal;
+            case DecimalTag when decimal.Truncate(DecimalValue) == DecimalValue:
+                value = (Int128)DecimalValue;
                 return true;
-            case DoubleTag when Math.Truncate(_double) == _double && Math.Abs(_double) < 1e38:
-                value = (Int128)_double;
+            case DoubleTag when Math.Truncate(DoubleValue) == DoubleValue && Math.Abs(DoubleValue) < 1e38:
+                value = (Int128)DoubleValue;
                 return true;
             default:
                 value = 0;
@@ -105,7 +113,7 @@ public readonly struct CounterSum : IEquatable<CounterSum>
     {
         if (left._tag == IntegerTag && right._tag == IntegerTag)
         {
-            return new CounterSum(left._integer + right._integer);
+            return new CounterSum(left.IntegerValue + right.IntegerValue);
         }
 
         if (left.TryGetDecimal(out decimal a) && right.TryGetDecimal(out decimal b))
@@ -126,9 +134,9 @@ public readonly struct CounterSum : IEquatable<CounterSum>
     /// <summary>Negates.</summary>
     public static CounterSum operator -(CounterSum value) => value._tag switch
     {
-        IntegerTag => new CounterSum(-value._integer),
-        DecimalTag => new CounterSum(-value._decimal),
-        _ => new CounterSum(-value._double),
+        IntegerTag => new CounterSum(-value.IntegerValue),
+        DecimalTag => new CounterSum(-value.DecimalValue),
+        _ => new CounterSum(-value.DoubleValue),
     };
 
     /// <summary>Encodes.</summary>
@@ -140,11 +148,11 @@ public readonly struct CounterSum : IEquatable<CounterSum>
         switch (_tag)
         {
             case IntegerTag:
-                writer.WriteVarint((UInt128)((_integer << 1) ^ (_integer >> 127)));
+                writer.WriteVarint((UInt128)((IntegerValue << 1) ^ (IntegerValue >> 127)));
                 break;
             case DecimalTag:
-                Span<int> bits = stackalloc int[4];
-                decimal.GetBits(_decimal, bits);
+                Span<int> bits = [0, 0, 0, 0];
+                decimal.GetBits(DecimalValue, bits);
                 foreach (int part in bits)
                 {
                     writer.WriteUInt32((uint)part);
@@ -152,7 +160,7 @@ public readonly struct CounterSum : IEquatable<CounterSum>
 
                 break;
             default:
-                BinaryPrimitives.WriteDoubleLittleEndian(writer.Reserve(8), _double);
+                BinaryPrimitives.WriteDoubleLittleEndian(writer.Reserve(8), DoubleValue);
                 break;
         }
     }
@@ -190,8 +198,12 @@ public readonly struct CounterSum : IEquatable<CounterSum>
     }
 
     /// <inheritdoc/>
-    public bool Equals(CounterSum other) =>
-        _tag == other._tag && _integer == other._integer && _decimal == other._decimal && _double.Equals(other._double);
+    public bool Equals(CounterSum other) => _tag == other._tag && _tag switch
+    {
+        IntegerTag => IntegerValue == other.IntegerValue,
+        DecimalTag => DecimalValue == other.DecimalValue,
+        _ => DoubleValue.Equals(other.DoubleValue),
+    };
 
     /// <inheritdoc/>
     public override bool Equals([NotNullWhen(true)] object? obj) => obj is CounterSum other && Equals(other);
@@ -208,8 +220,8 @@ public readonly struct CounterSum : IEquatable<CounterSum>
     /// <inheritdoc/>
     public override string ToString() => _tag switch
     {
-        IntegerTag => _integer.ToString(System.Globalization.CultureInfo.InvariantCulture),
-        DecimalTag => _decimal.ToString(System.Globalization.CultureInfo.InvariantCulture),
-        _ => _double.ToString("R", System.Globalization.CultureInfo.InvariantCulture),
+        IntegerTag => IntegerValue.ToString(System.Globalization.CultureInfo.InvariantCulture),
+        DecimalTag => DecimalValue.ToString(System.Globalization.CultureInfo.InvariantCulture),
+        _ => DoubleValue.ToString("R", System.Globalization.CultureInfo.InvariantCulture),
     };
 }

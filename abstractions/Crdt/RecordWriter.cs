@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Marekvs.Abstractions.Crdt;
 
@@ -74,9 +76,14 @@ public sealed class RecordWriter
     /// <summary>Reserves bytes for the caller to fill.</summary>
     /// <param name="count">How many.</param>
     /// <returns>The span to fill; its content is undefined.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Reserve(int count)
     {
-        Ensure(count);
+        if (_buffer.Length - Length < count)
+        {
+            Grow(count);
+        }
+
         Span<byte> span = _buffer.AsSpan(Length, count);
         Length += count;
         return span;
@@ -111,13 +118,19 @@ public sealed class RecordWriter
     /// <param name="value">The integer.</param>
     public void WriteVarint(UInt128 value)
     {
-        while (value >= 0x80)
+        for (; value > ulong.MaxValue; value >>= 7)
         {
             WriteByte((byte)((byte)value | 0x80));
-            value >>= 7;
         }
 
-        WriteByte((byte)value);
+        ulong rest = (ulong)value;
+        Span<byte> bytes = Reserve((BitOperations.Log2(rest) / 7) + 1);
+        for (int i = 0; i < bytes.Length - 1; i++, rest >>= 7)
+        {
+            bytes[i] = (byte)(rest | 0x80);
+        }
+
+        bytes[^1] = (byte)rest;
     }
 
     /// <summary>Writes a length, the common small varint.</summary>
@@ -150,13 +163,8 @@ public sealed class RecordWriter
         moved.CopyTo(written);
     }
 
-    private void Ensure(int count)
+    private void Grow(int count)
     {
-        if (_buffer.Length - Length >= count)
-        {
-            return;
-        }
-
         long needed = (long)Length + count;
         if (needed > Array.MaxLength)
         {

@@ -6,6 +6,9 @@ namespace Marekvs.Abstractions.Records;
 /// <remarks>Redis Cluster specification, "Keys distribution model" and "Hash tags".</remarks>
 public static class KeyAddress
 {
+    private const int Slices = 4;
+
+    // What each byte adds to the sum when none, one, two or three more follow.
     private static readonly ushort[] Table = BuildTable();
 
     /// <summary>The hash slot of a key, whatever its database.</summary>
@@ -29,9 +32,17 @@ public static class KeyAddress
         }
 
         ushort crc = 0;
+        ushort[] table = Table;
+        for (; name.Length >= Slices; name = name[Slices..])
+        {
+            // Four lookups that do not wait for each other (Kounavis and Berry, "slicing", 2005).
+            crc = (ushort)(table[768 + ((crc >> 8) ^ name[0])] ^ table[512 + ((byte)crc ^ name[1])] ^
+                table[256 + name[2]] ^ table[name[3]]);
+        }
+
         foreach (byte b in name)
         {
-            crc = (ushort)((crc << 8) ^ Table[(crc >> 8) ^ b]);
+            crc = (ushort)((crc << 8) ^ table[(crc >> 8) ^ b]);
         }
 
         return (ushort)(crc % Limits.Slots);
@@ -48,11 +59,11 @@ public static class KeyAddress
     private static ushort[] BuildTable()
     {
         const ushort Polynomial = 0x1021;
-        var table = new ushort[256];
+        var table = new ushort[Slices * 256];
         for (int i = 0; i < table.Length; i++)
         {
-            int crc = i << 8;
-            for (int bit = 0; bit < 8; bit++)
+            int crc = (i % 256) << 8;
+            for (int bit = 0; bit < 8 * (1 + (i / 256)); bit++)
             {
                 crc = (crc & 0x8000) != 0 ? (crc << 1) ^ Polynomial : crc << 1;
             }

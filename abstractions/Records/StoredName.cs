@@ -55,4 +55,20 @@ public static class StoredName
         BinaryPrimitives.WriteUInt16BigEndian(stored[Mark.Length..], (ushort)space);
         name.CopyTo(stored[PrefixBytes..]);
     }
+
+    /// <summary>The name under which a key is stored.</summary>
+    /// <param name="space">Its space of keys.</param>
+    /// <param name="name">What clients call it; the answer may be this very array.</param>
+    public static byte[] Of(int space, byte[] name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (IsPlain(space, name))
+        {
+            return name;
+        }
+
+        byte[] stored = new byte[PrefixBytes + name.Length];
+        Write(space, name, stored);
+        return stored;
+    }
 }

@@ -50,6 +50,7 @@ public sealed class WriteBatch
 {
     private const int FirstBlockBytes = 64 * 1024;
     private const int BlockBytes = 1024 * 1024;
+    private const int TouchedTogether = 32;
     private const int HeaderBytes = (2 * sizeof(int)) + 1;
 
     private readonly List<Block> _blocks = [new(new byte[FirstBlockBytes])];
@@ -146,6 +147,15 @@ public sealed class WriteBatch
         return new BatchRow((BatchOperation)row[HeaderBytes - 1], row.Slice(HeaderBytes, key), row.Slice(HeaderBytes + key, value));
     }
 
+    /// <summary>Reads a byte of rows that lie all over the batch, so that the waits for memory overlap.</summary>
+    private void Touch(ReadOnlySpan<long> places)
+    {
+        foreach (long place in places)
+        {
+            Volatile.Read(ref _blocks[(int)(place >> 32)].Bytes[(int)place]);
+        }
+    }
+
     /// <summary>Moves from the end of a block to the next row.</summary>
     /// <returns>False behind the last.</returns>
     private bool TrySettle(ref long place)
@@ -210,6 +220,11 @@ public sealed class WriteBatch
             if (order is null ? !_batch.TrySettle(ref _next) : _next == _batch._ordered)
             {
                 return false;
+            }
+
+            if (order is not null && _next % TouchedTogether == 0)
+            {
+                _batch.Touch(order.AsSpan((int)_next, Math.Min(TouchedTogether, _batch._ordered - (int)_next)));
             }
 
             Current = _batch.RowAt(order?[_next] ?? _next);
