@@ -225,9 +225,9 @@ internal sealed class ConnectionLoop
             ReadStatus status = _reader.Read(span, ref offset);
             if (status is ReadStatus.Command or ReadStatus.Dropped)
             {
-                if (offset >= _foreseen && offset < span.Length)
+                if (offset >= _foreseen && offset < span.Length && _dispatcher.Keyspace is { } keyspace)
                 {
-                    LookAhead(span, offset);
+                    _foreseen = PipelineKeys.Fetch(keyspace, _session, span, offset);
                 }
 
                 step = status == ReadStatus.Command
@@ -253,29 +253,6 @@ internal sealed class ConnectionLoop
 
         _input.Offset = offset;
         return step;
-    }
-
-    /// <summary>Has the keys of the commands that follow fetched from memory.</summary>
-    private void LookAhead(ReadOnlySpan<byte> span, int from)
-    {
-        _foreseen = from;
-        if (_dispatcher.Keyspace is not { } keyspace)
-        {
-            return;
-        }
-
-        // After a script mostly come more, and their keys stand behind its name and their number.
-        int keyAt = _session.LastCommand?.Spec.Has(CommandFlags.RunsCommands) == true ? 3 : 1;
-        var keys = keyspace.LookAhead();
-        for (int i = 0; i < KeysAhead.Together && RespReader.TryPeek(span, ref _foreseen, out var key, keyAt); i++)
-        {
-            if (!key.IsEmpty)
-            {
-                keys.Add(key);
-            }
-        }
-
-        keys.Fetch();
     }
 
     private void EndBurst()
@@ -325,7 +302,11 @@ internal sealed class ConnectionLoop
     /// <summary>A wait for the disk is short: what was read stays where it is.</summary>
     private async ValueTask<bool> WaitForDiskAsync()
     {
+        Task ahead = _session.Ticket.HasMissedKeys
+            ? PipelineKeys.ReadAsync(_dispatcher.Keyspace!, _session, _input.Segment.Span, _input.Offset)
+            : Task.CompletedTask;
         await _session.Ticket.WhenReady();
+        await ahead;
         if (_session.Ticket.TakesLong && !Thread.CurrentThread.IsThreadPoolThread)
         {
             // This thread has the sockets of others to serve.

@@ -145,7 +145,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _reader, reaper, _scrub);
         _upkeep = new Upkeep(
-            _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, time), options.RunsInline,
+            _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
             logger);
         _sync = options.Sync;
         _syncer = new JournalSyncer(journal, SyncInterval);
@@ -515,6 +515,15 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>Keys that commands will soon ask for.</summary>
     public KeysAhead LookAhead() => new(_data);
+
+    /// <summary>The same for commands that probably write.</summary>
+    public KeysAhead LookAheadOfWrites() => new(_data, areWritten: true);
+
+    /// <summary>Reads keys from the store that the next commands of a client will ask for.</summary>
+    /// <param name="database">The client's database.</param>
+    /// <param name="names">What may be their keys.</param>
+    public Task ReadAheadAsync(int database, IEnumerable<byte[]> names) =>
+        _reader.ReadAhead(names.Select(name => StoredName.Of(_data.Databases.Spaces[database], name)));
 
     /// <summary>Keys that clients watch.</summary>
     public int CountWatchedKeys() => _data.Shards.Sum(shard => shard.Watches.Count);

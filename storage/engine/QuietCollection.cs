@@ -1,3 +1,4 @@
+using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
@@ -10,36 +11,46 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 /// <param name="data">The data.</param>
 /// <param name="journal">Tells whether something is written.</param>
+/// <param name="rounds">The checkpoints.</param>
 /// <param name="time">The clock.</param>
-internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, TimeProvider time)
+internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, CheckpointRounds rounds, TimeProvider time)
 {
     /// <summary>New keys that have gone to rest from which on it is worth its while: about 10 MB. What the others left
     /// is room for what is woken next.</summary>
     private const long RestedMin = 20_000;
 
-    /// <summary>What is alive on the heap may take so much: a collection looks at all of it.</summary>
-    private const long AwakeBytesMax = 64L * 1024 * 1024;
+    /// <summary>The same for large collections, which have to have grown or shrunk by a quarter besides.</summary>
+    private const long GrowthBytesMin = 2L * 1024 * 1024;
+
+    /// <summary>What is alive on the heap may take so much: a collection moves all of it.</summary>
+    private const long AwakeBytesMax = 128L * 1024 * 1024;
+
+    /// <summary>And so many keys: it looks at each.</summary>
+    private const long AwakeKeysMax = 150_000;
 
     private static readonly TimeSpan QuietFor = TimeSpan.FromMilliseconds(400);
 
     private long _rested;
+    private long _awakeBytes;
     private long _seen;
     private long _seenAt = time.GetTimestamp();
 
     /// <summary>Whether there is something to collect.</summary>
-    public bool IsDue => data.Rested - _rested >= RestedMin && data.AwakeBytes <= AwakeBytesMax;
+    public bool IsDue => data.AwakeBytes is <= AwakeBytesMax and long bytes &&
+        (data.Rested - _rested >= RestedMin || Math.Abs(bytes - _awakeBytes) >= Math.Max(GrowthBytesMin, bytes / 4)) &&
+        data.Shards.Sum(static shard => shard.Table.Count) <= AwakeKeysMax;
 
     /// <summary>Collects if there is much, and nobody has done anything for a moment.</summary>
     public void Look()
     {
         long seen = journal.End + data.Reads;
-        if (seen != _seen || data.DirtyKeys > 0)
+        if (seen != _seen || data.DirtyKeys > 0 || rounds.IsRunning)
         {
             (_seen, _seenAt) = (seen, time.GetTimestamp());
         }
         else if (IsDue && time.GetElapsedTime(_seenAt) >= QuietFor)
         {
-            _rested = data.Rested;
+            (_rested, _awakeBytes) = (data.Rested, data.AwakeBytes);
             data.Room.GiveBack();
         }
     }

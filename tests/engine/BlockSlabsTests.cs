@@ -114,7 +114,7 @@ public sealed class BlockSlabsTests
 
     /// <summary>Whoever prefetches keys holds no lock: blocks and slabs may go under its eyes.</summary>
     [TestMethod]
-    public async Task Prefetch_WhileSlabsComeAndGo_DoesNoHarm()
+    public async Task Fetch_WhileSlabsComeAndGo_DoesNoHarm()
     {
         var isOver = new CancellationTokenSource();
         Task prefetcher = Task.Run(() =>
@@ -122,7 +122,7 @@ public sealed class BlockSlabsTests
             var random = new Random(4);
             while (!isOver.IsCancellationRequested)
             {
-                _slabs.Prefetch((uint)random.Next(1 << 21));
+                _slabs.Fetch((uint)random.Next(1 << 21), from: 0, lines: 2);
             }
         });
         for (int round = 0; round < 30; round++)

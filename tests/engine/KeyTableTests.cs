@@ -54,7 +54,7 @@ public sealed class KeyTableTests
 
     /// <summary>Whoever prefetches keys holds no lock: the table may grow, shrink and begin anew under its eyes.</summary>
     [TestMethod]
-    public async Task Touch_WhileTheTableChanges_DoesNoHarm()
+    public async Task Fetch_WhileTheTableChanges_DoesNoHarm()
     {
         const int Rounds = 30;
         var isOver = new CancellationTokenSource();
@@ -63,7 +63,9 @@ public sealed class KeyTableTests
             var random = new Random(3);
             while (!isOver.IsCancellationRequested)
             {
-                _table.Touch((ulong)random.NextInt64());
+                _table.FetchBucket((ulong)random.NextInt64());
+                _table.FetchEntry((ulong)random.NextInt64());
+                _table.FetchContent((ulong)random.NextInt64());
             }
         });
         for (int round = 0; round < Rounds; round++)

@@ -54,6 +54,20 @@ public sealed class RestTests : IAsyncDisposable
         Assert.AreEqual((1, 0), (Resting, Awake));
     }
 
+    [TestMethod]
+    public async Task ReadAhead_OfColdKeysAndOtherWords_SparesTheirCallsTheWait()
+    {
+        _runner.Run("MSET a 1 b 2");
+        await _runner.Keyspace.CheckpointAsync();
+        _runner.Keyspace.Data.Memory.DropClean();
+        await _runner.Keyspace.ReadAheadAsync(0, ["a"u8.ToArray(), "channel"u8.ToArray(), "b"u8.ToArray()]);
+
+        // Off the thread that has read them.
+        await Task.Yield();
+        Assert.AreEqual("*2\r\n$1\r\n1\r\n$1\r\n2\r\n", _runner.Run("MGET a b"));
+        Assert.AreEqual((0, 2), (_runner.Keyspace.Statistics.ColdCalls, Awake));
+    }
+
     /// <summary>The figures of Redis 7.0 are 176, 311, 130, 178, 158 and 134.</summary>
     [TestMethod]
     [DataRow("HSET user:123456 name name123456 email mail123456@example.org age 34 city Berlin score 123456", 144)]

@@ -41,11 +41,11 @@ internal sealed class CheckpointRounds(
 
     /// <summary>The store is made durable while nothing is written once the journal is so far ahead of it: it lets go
     /// of what it holds in memory, and the next start has little to replay.</summary>
-    private const long AheadMaxWhenQuiet = 16L * 1024 * 1024;
+    private const long AheadMaxWhenQuiet = 8L * 1024 * 1024;
 
     /// <summary>For so long nothing has been written then: a load that pauses for a moment should not pay for
     /// it.</summary>
-    private static readonly TimeSpan QuietFor = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan QuietFor = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a round waits at least.</summary>
     private static readonly TimeSpan GrowthInterval = TimeSpan.FromSeconds(1);

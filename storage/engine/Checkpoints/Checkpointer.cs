@@ -233,14 +233,7 @@ internal sealed class Checkpointer
 
         // Before anything written since may leave memory: the store counts again.
         _data.Purge.Done();
-        foreach (Shard shard in _data.Shards)
-        {
-            lock (shard.Lock)
-            {
-                shard.ConfirmStaged();
-            }
-        }
-
+        Array.ForEach(_data.Shards, static shard => shard.ConfirmStaged());
         foreach (Taken taken in _taken)
         {
             lock (taken.Shard.Lock)

@@ -17,6 +17,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
     private const int ChangesKept = 1024;
 
+    /// <summary>Room is asked for whenever a call has filled a collection with so many more elements.</summary>
+    private const int FilledAtOnce = 1024;
+
     private readonly KeyTypeCatalog _types = data.Types;
     private readonly RecordDigests _digests = new(data.Types);
     private readonly RecordWriter _saved = new();
@@ -29,6 +32,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     private readonly RecordWriter _indexIs = new(64);
     private readonly UndoSteps _undo = new();
     private Dictionary<KeyEntry, ulong> _changes = [];
+
+    // The step that takes back all that is done to the elements of a collection from now on; -1 for none.
+    private int _filling = -1;
+    private int _filled;
 
     /// <summary>The records of the entry to be.</summary>
     public RecordWriter Body { get; } = new();
@@ -340,7 +347,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     }
 
     /// <summary>Where the call stands, so that what comes can be taken back alone.</summary>
-    public CallSavepoint Save() => new(_undo.Count, Body.Length, Records, Touched.Count, Events: 0, HasFlushed: false);
+    public CallSavepoint Save()
+    {
+        _filling = -1;
+        return new CallSavepoint(_undo.Count, Body.Length, Records, Touched.Count, Events: 0, HasFlushed: false);
+    }
 
     /// <summary>Takes everything back, newest first.</summary>
     public void Undo()
@@ -352,6 +363,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     /// <summary>Takes back what came after a savepoint, newest first. A digest change is its own opposite.</summary>
     public void UndoTo(CallSavepoint savepoint)
     {
+        _filling = -1;
         for (int i = _undo.Count - 1; i >= savepoint.Steps; i--)
         {
             ref UndoStep step = ref _undo[i];
@@ -388,6 +400,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
                     goto case UndoKind.Element;
                 case UndoKind.Element:
                     entry.Elements!.Set(SuffixOf(step), step.State);
+                    ToggleElement(entry, step.Change);
+                    break;
+                case UndoKind.Filled:
+                    entry.Elements!.RemoveAll();
                     ToggleElement(entry, step.Change);
                     break;
                 case UndoKind.Register:
@@ -467,6 +483,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
         _saved.Clear();
         _savedElements.Clear();
+        _filling = -1;
         Tombstones.Clear();
         Touched.Clear();
         Body.Clear();
@@ -476,6 +493,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
     private void DropElements(KeyEntry entry)
     {
+        _filling = -1;
         ref UndoStep step = ref Remember(entry, UndoKind.Emptied);
         step.Change = entry.Elements!.DigestSum;
         step.Content = entry.Elements.Empty();
@@ -490,14 +508,32 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     private void RememberElement(
         KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, bool wasKnown, in RecordState state)
     {
-        ref UndoStep step = ref RememberElement(entry, suffix, was, wasKnown);
-        step.Change = _digests.ChangeOf(entry, suffix, was, state);
-        ToggleElement(entry, step.Change);
+        ulong change = _digests.ChangeOf(entry, suffix, was, state);
+        RememberElement(entry, suffix, was, wasKnown).Change ^= change;
+        ToggleElement(entry, change);
         Mark(entry, state, suffix);
     }
 
     private ref UndoStep RememberElement(KeyEntry entry, scoped ReadOnlySpan<byte> suffix, in RecordState was, bool wasKnown)
     {
+        if (_filling >= 0 && _undo[_filling].Entry == entry)
+        {
+            if (++_filled % FilledAtOnce == 0)
+            {
+                _undo.Room?.Take(HeapRoom.AskFrom);
+            }
+
+            return ref _undo[_filling];
+        }
+
+        if (entry.Elements is { IsPaged: false, Tree.Count: 0 })
+        {
+            // A copy of a million elements would else need as many steps, each larger than its element.
+            Remember(entry, UndoKind.Filled);
+            (_filling, _filled) = (_undo.Count - 1, 0);
+            return ref _undo[_filling];
+        }
+
         int savedAt = _savedElements.Length;
         _savedElements.WriteBytes(suffix);
         ref UndoStep step = ref Remember(entry, UndoKind.Element);

@@ -63,7 +63,7 @@ internal sealed class CallRunner(
             }
         }
 
-        var ahead = new KeysAhead(data);
+        var ahead = new KeysAhead(data, work.Writes);
         ulong mask = work.FindShards(locks, ticket.KeyIndexes, ref ahead);
         if (mask == 0 && !work.RunsCommands)
         {
@@ -78,7 +78,7 @@ internal sealed class CallRunner(
     {
         ThrowFailure(ticket);
         var work = new TransactionWork(transaction, time);
-        var ahead = new KeysAhead(data);
+        var ahead = new KeysAhead(data, work.Writes);
         ulong mask = work.FindShards(locks, ticket.KeyIndexes, ref ahead);
         ahead.Fetch();
         return Enter(work, mask, session, writer, ticket);
@@ -347,6 +347,7 @@ internal sealed class CallRunner(
         {
             waits.Counts.AddParked(1);
             Interlocked.Increment(ref _coldCalls);
+            ticket.HasMissedKeys = call.Needs.HasKeys;
             reader.Ask(call.Needs.For(ticket));
         }
 

@@ -188,9 +188,13 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     void IKeyWaiter.Resume() => Resume();
 
+    /// <summary>Whether the call was last parked for keys that the store has.</summary>
+    public bool HasMissedKeys { get; internal set; }
+
     /// <summary>Parks the call; <see cref="Resume"/> ends it.</summary>
     internal void Park()
     {
+        HasMissedKeys = false;
         _source.Reset();
         _source.RunContinuationsAsynchronously = true;
         Volatile.Write(ref _state, Armed);

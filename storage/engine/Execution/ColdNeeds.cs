@@ -30,6 +30,9 @@ internal sealed class ColdNeeds
     /// <summary>Whether no data is missing, so that the call may run again at once.</summary>
     public bool IsAtHand => HasNoData && _unleased.Count == 0;
 
+    /// <summary>Whether whole keys have to be read from the store.</summary>
+    public bool HasKeys => _keys.Count > 0;
+
     private bool HasNoData =>
         _keys.Count == 0 && _elements.Count == 0 && _elementPages.Count == 0 && KeyPage is null;
 

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using Marekvs.Storage.Engine.Resident;
 
@@ -5,26 +6,24 @@ namespace Marekvs.Storage.Engine;
 
 /// <summary>
 /// Keys that commands will soon ask for. To find one means to wait for memory several times; of keys that are fetched
-/// together the waits overlap. So all are hashed first, and then looked for: the processor looks ahead only so many
-/// instructions.
+/// together the waits overlap. So each step of the way is taken for all of them before the next.
 /// </summary>
-/// <remarks>Finding a key takes several waits for memory, one after the other. For several keys these waits overlap,
-/// which makes pipelined GET, SET and INCR a quarter to a third faster.</remarks>
 public ref struct KeysAhead
 {
     /// <summary>How many are fetched together; more are fetched in groups.</summary>
     public const int Together = 16;
 
     private readonly KeyspaceData _data;
+    private readonly bool _areWritten;
     private Addresses _addresses;
     private int _count;
 
-    internal KeysAhead(KeyspaceData data) => _data = data;
+    internal KeysAhead(KeyspaceData data, bool areWritten = false) => (_data, _areWritten) = (data, areWritten);
 
     /// <summary>Adds a key.</summary>
     /// <param name="name">The key.</param>
     /// <returns>Its partition.</returns>
-    public ushort Add(ReadOnlySpan<byte> name)
+    public ushort Add(scoped ReadOnlySpan<byte> name)
     {
         if (_count == Together)
         {
@@ -32,7 +31,14 @@ public ref struct KeysAhead
         }
 
         KeyIdentity key = _data.Identify(name);
-        _addresses[_count++] = (key.Hash, key.Partition);
+        Shard shard = _data.ShardOf(key.Partition);
+        _addresses[_count++] = (key.Hash, shard.Index);
+        shard.Table.FetchBucket(key.Hash);
+        if (_areWritten)
+        {
+            _data.Partitions.Fetch(key.Partition, XxHash3.HashToUInt64(name));
+        }
+
         return key.Partition;
     }
 
@@ -40,11 +46,25 @@ public ref struct KeysAhead
     /// comes of it.</summary>
     public void Fetch()
     {
-        foreach ((ulong hash, ushort partition) in _addresses[.._count])
+        Shard[] shards = _data.Shards;
+        int notAwake = 0;
+        foreach ((ulong hash, int shard) in _addresses[.._count])
         {
-            Shard shard = _data.ShardOf(partition);
-            shard.Table.Touch(hash);
-            shard.Resting.Touch(hash);
+            shards[shard].Table.FetchEntry(hash);
+        }
+
+        foreach ((ulong hash, int shard) in _addresses[.._count])
+        {
+            if (!shards[shard].Table.FetchContent(hash))
+            {
+                shards[shard].Resting.FetchPage(hash);
+                _addresses[notAwake++] = (hash, shard);
+            }
+        }
+
+        foreach ((ulong hash, int shard) in _addresses[..notAwake])
+        {
+            shards[shard].Resting.FetchBlock(hash);
         }
 
         _count = 0;
@@ -53,6 +73,6 @@ public ref struct KeysAhead
     [InlineArray(Together)]
     private struct Addresses
     {
-        private (ulong Hash, ushort Partition) _first;
+        private (ulong Hash, int Shard) _first;
     }
 }

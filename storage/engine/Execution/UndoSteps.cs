@@ -13,6 +13,9 @@ internal enum UndoKind : byte
     OverwrittenElement,
     Register,
     Emptied,
+
+    /// <summary>Any number of changes of a collection that had no elements.</summary>
+    Filled,
 }
 
 /// <summary>What was there before a step of a call.</summary>

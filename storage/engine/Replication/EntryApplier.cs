@@ -142,7 +142,7 @@ internal sealed class EntryApplier(
     /// <summary>Has the keys of the next entries fetched from memory; of one with many keys the first.</summary>
     private void LookAhead(ReadOnlySpan<byte> entries)
     {
-        var keys = new KeysAhead(data);
+        var keys = new KeysAhead(data, areWritten: true);
         for (int i = 0; i < KeysAhead.Together && !entries.IsEmpty; i++)
         {
             ReplicatedEntry entry = ReplicatedEntry.Read(entries);

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Runtime.Intrinsics.X86;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -131,16 +130,14 @@ internal sealed unsafe class BlockSlabs
         return new Span<byte>(address, slab.Size);
     }
 
-    /// <summary>Has the processor fetch the beginning of a block. No lock need be held: a block that is gone is no
-    /// harm.
-    /// </summary>
-    public void Prefetch(uint block)
+    /// <summary>Has the processor fetch a part of a block. No lock need be held: a block that is gone is no harm.</summary>
+    public void Fetch(uint block, int from, int lines)
     {
         Slab[] slabs = Volatile.Read(ref _slabs);
         uint index = block >> PlaceBits;
-        if (Sse.IsSupported && index < (uint)slabs.Length)
+        if (index < (uint)slabs.Length)
         {
-            Sse.Prefetch0(slabs[index].Start + ((block & ((1u << PlaceBits) - 1)) << UnitBits));
+            CacheLines.Fetch(slabs[index].Start + ((block & ((1u << PlaceBits) - 1)) << UnitBits) + from, lines);
         }
     }
 

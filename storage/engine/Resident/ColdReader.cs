@@ -17,6 +17,10 @@ internal sealed class ColdReader : IDisposable
     /// <summary>Partition, type order and deadline in a key row, before what it says of elements.</summary>
     private const int KeyRowBytes = 2 + 1 + 8;
 
+    /// <summary>Reading ahead ends at one in so many bytes of the bound of memory: more would be dropped before its turn.
+    /// </summary>
+    private const int ReadAheadShare = 256;
+
     private readonly KeyspaceData _data;
     private readonly IStore _store;
     private readonly ILogger _logger;
@@ -32,7 +36,7 @@ internal sealed class ColdReader : IDisposable
     private volatile bool _cannotLearn;
     private volatile bool _closing;
 
-    /// <param name="data">Where it brings _data.</param>
+    /// <param name="data">Where it brings data.</param>
     /// <param name="store">Where it finds them.</param>
     /// <param name="counts">Counts the calls that wait for it.</param>
     /// <param name="threads">How many threads read.</param>
@@ -81,16 +85,21 @@ internal sealed class ColdReader : IDisposable
     /// <param name="from">The suffix of the first record.</param>
     /// <param name="bytesMax">About how much to read.</param>
     /// <param name="done">Called when that has been done, or has failed.</param>
-    public Task ReadAhead(KeyEntry entry, byte[] from, int bytesMax, Action done)
-    {
-        var read = new TaskCompletionSource();
-        Ask(() => _elements.ReadAhead(entry, from, bytesMax), () =>
+    public Task ReadAhead(KeyEntry entry, byte[] from, int bytesMax, Action done) =>
+        ReadAhead(() => _elements.ReadAhead(entry, from, bytesMax), done);
+
+    /// <summary>Brings in keys that calls will probably miss, as far as the store may have them. Nothing keeps them.</summary>
+    /// <returns>Completes on the thread that has read them, whatever came of it.</returns>
+    public Task ReadAhead(IEnumerable<byte[]> names) => ReadAhead(
+        () =>
         {
-            read.SetResult();
-            done();
-        });
-        return read.Task;
-    }
+            long bytes = 0;
+            foreach (ColdKey key in names.Select(name => new ColdKey(_data.HashOf(name), KeyspaceData.PartitionOf(name), name)))
+            {
+                bytes += bytes < _data.Memory.BytesMax / ReadAheadShare && IsCold(key) ? Load(key).AccountedCost : 0;
+            }
+        },
+        done: null);
 
     /// <summary>Opens a stream over elements of a paged collection; the lock of its key is held.</summary>
     /// <param name="entry">The key.</param>
@@ -150,7 +159,7 @@ internal sealed class ColdReader : IDisposable
     /// <param name="key">The key.</param>
     /// <param name="supplies">Those of the call it is for; it stays in memory until that has run.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public void Load(in ColdKey key, CallSupplies? supplies = null)
+    public KeyEntry Load(in ColdKey key, CallSupplies? supplies = null)
     {
         Shard shard = _data.ShardOf(key.Partition);
         while (true)
@@ -161,7 +170,7 @@ internal sealed class ColdReader : IDisposable
                 if (shard.Find(key.Hash, key.Name) is { } resident)
                 {
                     supplies?.Pin(resident);
-                    return;
+                    return resident;
                 }
 
                 epoch = shard.StoreVersion;
@@ -184,7 +193,7 @@ internal sealed class ColdReader : IDisposable
 
                 supplies?.Pin(entry);
                 _data.Resident.Admit(shard, entry);
-                return;
+                return entry;
             }
         }
     }
@@ -507,6 +516,36 @@ internal sealed class ColdReader : IDisposable
 
         _counts.AddParked(-1);
         request.Resume();
+    }
+
+    /// <summary>Whether a key may be in the store alone. It is not waited for a shard that a script holds.</summary>
+    private bool IsCold(in ColdKey key)
+    {
+        Shard shard = _data.ShardOf(key.Partition);
+        if (!shard.Lock.TryEnter(millisecondsTimeout: 1))
+        {
+            return false;
+        }
+
+        try
+        {
+            return !shard.Has(key.Hash, key.Name) && shard.MayHaveCold(key.Hash);
+        }
+        finally
+        {
+            shard.Lock.Exit();
+        }
+    }
+
+    private Task ReadAhead(Action read, Action? done)
+    {
+        var ended = new TaskCompletionSource();
+        Ask(read, () =>
+        {
+            ended.SetResult();
+            done?.Invoke();
+        });
+        return ended.Task;
     }
 
     private void Ask(Action read, Action done)

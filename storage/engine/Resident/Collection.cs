@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -124,7 +123,7 @@ internal sealed class Collection
         !IsPaged && Tree.IsPacked && !HasRuns && NextDeadline == Cell.NoDeadline &&
         (Register.IsEmpty || Register.IsDeadline);
 
-    public ElementCounts Counts => _visible;
+    public ref readonly ElementCounts Counts => ref _visible;
 
     /// <summary>A collection of which nothing is in memory yet.</summary>
     public static Collection Paged(in CollectionRow row)
@@ -166,23 +165,6 @@ internal sealed class Collection
 
         packed.Tree = new ElementTree(elements, count);
         return packed;
-    }
-
-    /// <summary>Whether it has an element of a type, be it only one beside those that are counted: of a stream deleted
-    /// on one node and added to on another, entries are left without a head.</summary>
-    public bool Holds(KeyType type)
-    {
-        // By index: every command comes by, and an enumerator behind the interface may be an object.
-        IReadOnlyList<RecordKind> kinds = type.Kinds;
-        for (int i = 0; i < kinds.Count; i++)
-        {
-            if (CountOf(kinds[i].Tag) > 0)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     public long CountOf(byte tag) => _visible.Of(tag);
@@ -269,6 +251,9 @@ internal sealed class Collection
         _ends = null;
         Tree.Remove(Tree.Find(suffix));
     }
+
+    /// <summary>Takes back all that was added to a resident collection without elements.</summary>
+    public void RemoveAll() => (Tree, _visible, NextDeadline) = (new ElementTree(), default, Cell.NoDeadline);
 
     /// <summary>Puts in what the store has; in a paged collection that may be nothing, for which an empty record
     /// stands.</summary>

@@ -14,28 +14,22 @@ internal struct ElementCounts
     private byte _taken;
 
     /// <summary>Of all kinds.</summary>
-    public readonly long Total
-    {
-        get
-        {
-            long total = _first + _second;
-            foreach ((_, long count) in _others.AsSpan())
-            {
-                total += count;
-            }
+    public long Total { get; private set; }
 
-            return total;
-        }
-    }
+    /// <summary>How many kinds there are or were.</summary>
+    public readonly int Kinds => _taken + (_others?.Length ?? 0);
+
+    /// <summary>One of these, in the order in which they came.</summary>
+    public readonly (byte Tag, long Count) this[int index] =>
+        index == 0 ? (_firstTag, _first) : index == 1 ? (_secondTag, _second) : _others![index - 2];
 
     /// <summary>The least tag from one on of which there are some; null when there is none.</summary>
     public readonly byte? FirstFrom(int tag)
     {
-        int least = _first > 0 && _firstTag >= tag ? _firstTag : int.MaxValue;
-        least = _second > 0 && _secondTag >= tag ? Math.Min(least, _secondTag) : least;
-        foreach ((byte other, long count) in _others.AsSpan())
+        int least = int.MaxValue;
+        for (int i = 0; i < Kinds; i++)
         {
-            least = count > 0 && other >= tag ? Math.Min(least, other) : least;
+            least = this[i].Count > 0 && this[i].Tag >= tag ? Math.Min(least, this[i].Tag) : least;
         }
 
         return least == int.MaxValue ? null : (byte)least;
@@ -66,6 +60,7 @@ internal struct ElementCounts
 
     public void Add(byte tag, long change)
     {
+        Total += change;
         if (_taken == 0 || tag == _firstTag)
         {
             (_firstTag, _first, _taken) = (tag, _first + change, Math.Max(_taken, (byte)1));

@@ -15,6 +15,9 @@ internal abstract class ElementNode(byte first)
 {
     public const int Fanout = 64;
 
+    /// <summary>Cache lines that a leaf lies in.</summary>
+    public const int Lines = 8;
+
     private const int HeadBits = 16;
     private const int NumberBytes = 16;
 

@@ -63,6 +63,7 @@ internal sealed partial class ElementTree
         while (node is ElementInner inner)
         {
             node = inner.ChildFor(suffix, number);
+            CacheLines.Fetch(node, ElementNode.Lines);
         }
 
         return new Position((ElementLeaf)node, node.Search(suffix, number));

@@ -38,6 +38,8 @@ internal sealed class KeyStaging(KeyTypeCatalog types)
             (entry.IsUnwritten || shard.Table.Count > MemoryBound.AwakeMax)))
         {
             _written.Enqueue(entry);
+            shard.Staged.Fetch(entry.Partition);
+            shard.StoredFilter.Fetch(entry.Hash);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -8,13 +9,13 @@ namespace Marekvs.Storage.Engine.Resident;
 /// split one at a time, so growth never stops the shard for long, and pages stand in the order of their hashes, which
 /// makes SCAN a walk.
 /// <code>
-/// hash (63 bits):  [ directory index: depth bits ][ bucket in page: 5 bits ][ rest ]
+/// hash (63 bits):  [ directory index: depth bits ][ rest ][ bucket in page: 7 bits ]
 /// </code>
 /// </summary>
 internal sealed class KeyTable
 {
     private const int HashBits = 63;
-    private const int BucketBits = 5;
+    private const int BucketBits = 7;
     private const int SplitAbove = 64;
     private const int DepthMax = 30;
     private const int ShrinkFrom = 64;
@@ -33,8 +34,7 @@ internal sealed class KeyTable
 
     public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name)
     {
-        Page page = PageOf(hash);
-        for (KeyEntry? entry = page.Buckets[page.BucketOf(hash)]; entry is not null; entry = entry.Next)
+        for (KeyEntry? entry = PageOf(hash)?.BucketOf(hash); entry is not null; entry = entry.Next)
         {
             if (entry.Hash == hash && name.SequenceEqual(entry.Name))
             {
@@ -45,20 +45,28 @@ internal sealed class KeyTable
         return null;
     }
 
-    /// <summary>Reads what <see cref="Find"/> is going to read, so that it is in the processor's cache by then. The lock
-    /// need not be held: what is seen may be out of date, and nothing comes of it.</summary>
-    public void Touch(ulong hash)
+    /// <summary>Has the processor fetch what <see cref="Find"/> reads first. The lock need not be held: what is seen may be
+    /// out of date, and nothing comes of it.</summary>
+    public void FetchBucket(ulong hash)
     {
-        Page page = PageOf(hash);
-        for (KeyEntry? entry = page.Buckets[page.BucketOf(hash)]; entry is not null; entry = entry.Next)
+        // Else the page itself would be read, to see that it is there.
+        if (PageOf(hash) is { } page)
         {
-            if (entry.Hash == hash)
-            {
-                Touch(entry.Name);
-                Touch(entry.Value.Payload);
-                return;
-            }
+            CacheLines.Fetch(ref page.BucketOf(hash));
         }
+    }
+
+    /// <summary>And what it reads then.</summary>
+    public void FetchEntry(ulong hash) => CacheLines.Fetch(PageOf(hash)?.BucketOf(hash), lines: 4);
+
+    /// <summary>And what a command reads of the key.</summary>
+    /// <returns>False when there is no such key.</returns>
+    public bool FetchContent(ulong hash)
+    {
+        KeyEntry? entry = FirstWith(hash);
+        CacheLines.Fetch(entry?.Name, lines: 1);
+        CacheLines.Fetch((object?)entry?.Value.Payload ?? entry?.Elements, lines: 3);
+        return entry is not null;
     }
 
     public void Add(KeyEntry entry)
@@ -94,7 +102,7 @@ internal sealed class KeyTable
     public void Remove(KeyEntry entry)
     {
         Page page = PageOf(entry.Hash);
-        ref KeyEntry? link = ref page.Buckets[page.BucketOf(entry.Hash)];
+        ref KeyEntry? link = ref page.BucketOf(entry.Hash);
         while (!ReferenceEquals(link, entry))
         {
             link = ref link!.Next;
@@ -123,17 +131,7 @@ internal sealed class KeyTable
     }
 
     /// <summary>The name of a key that has a hash, or null.</summary>
-    public byte[]? NameOf(ulong hash)
-    {
-        Page page = PageOf(hash);
-        KeyEntry? entry = page.Buckets[page.BucketOf(hash)];
-        while (entry is not null && entry.Hash != hash)
-        {
-            entry = entry.Next;
-        }
-
-        return entry?.Name;
-    }
+    public byte[]? NameOf(ulong hash) => FirstWith(hash)?.Name;
 
     /// <summary>Collects entries of whole pages, in hash order within the result, from a hash on.</summary>
     /// <returns>The first hash not looked at, or null at the end.</returns>
@@ -245,15 +243,18 @@ internal sealed class KeyTable
         Pages = 1;
     }
 
-    private static void Touch(byte[]? bytes)
+    private KeyEntry? FirstWith(ulong hash)
     {
-        if (bytes is { Length: > 0 })
+        KeyEntry? entry = PageOf(hash)?.BucketOf(hash);
+        while (entry is not null && entry.Hash != hash)
         {
-            Volatile.Read(ref bytes[0]);
+            entry = entry.Next;
         }
+
+        return entry;
     }
 
-    /// <summary>The page of a hash, by the directory alone: <see cref="Touch(ulong)"/> may see it while it
+    /// <summary>The page of a hash, by the directory alone: <see cref="FetchBucket"/> may see it while it
     /// doubles.</summary>
     private Page PageOf(ulong hash)
     {
@@ -296,9 +297,16 @@ internal sealed class KeyTable
         Pages++;
     }
 
+    /// <summary>Twice as many as a page has keys at most: each step along a chain waits for memory.</summary>
+    [InlineArray(1 << BucketBits)]
+    private struct Chains
+    {
+        private KeyEntry? _first;
+    }
+
     private sealed class Page(ulong prefix, int depth)
     {
-        public readonly KeyEntry?[] Buckets = new KeyEntry?[1 << BucketBits];
+        public Chains Buckets;
 
         public int Count;
 
@@ -309,11 +317,11 @@ internal sealed class KeyTable
         /// <summary>The first hash beyond the page.</summary>
         public ulong End => (prefix + 1) << (HashBits - depth);
 
-        public int BucketOf(ulong hash) => (int)(hash >> (HashBits - BucketBits - depth)) & ((1 << BucketBits) - 1);
+        public ref KeyEntry? BucketOf(ulong hash) => ref Buckets[(int)hash & ((1 << BucketBits) - 1)];
 
         public void Add(KeyEntry entry)
         {
-            ref KeyEntry? head = ref Buckets[BucketOf(entry.Hash)];
+            ref KeyEntry? head = ref BucketOf(entry.Hash);
             entry.Next = head;
             head = entry;
             Count++;

@@ -132,18 +132,19 @@ public sealed class KeyTypeCatalog
             return Single;
         }
 
-        if (entry.Elements is { } elements)
+        // Any element tells of its type, not only those that are counted: of a stream deleted on one node and added to on
+        // another, entries are left without a head.
+        KeyType? first = null;
+        for (int i = 0; i < entry.Elements?.Counts.Kinds; i++)
         {
-            foreach (KeyType type in Collections)
+            (byte tag, long count) = entry.Elements.Counts[i];
+            if (count > 0 && !_isDerived[tag] && _typeOfTag[tag] is { } type && !(first?.Order <= type.Order))
             {
-                if (elements.Holds(type))
-                {
-                    return type;
-                }
+                first = type;
             }
         }
 
-        return null;
+        return first;
     }
 
     /// <summary>The type with an order, or null.</summary>

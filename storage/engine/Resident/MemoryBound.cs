@@ -18,8 +18,8 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>The same where a shard has more than <see cref="AwakeMax"/>.</summary>
     private const int AwakeSecondsOfMany = 2;
 
-    /// <summary>So many take some 20 MB.</summary>
-    public const int AwakeMax = 50_000;
+    /// <summary>So many take some 25 MB.</summary>
+    public const int AwakeMax = 64 * 1024;
 
     /// <summary>Keys that are laid to rest while a lock is held.</summary>
     private const int RestedAtOnce = 500;
@@ -124,7 +124,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             int left;
             lock (shard.Lock)
             {
-                left = shard.Awake.Count;
+                // A look at each key waits for memory: it is taken when one may be due, or when most have left the table.
+                bool isDue = shard.AwakeUsedSince <= now - AwakeSecondsIn(shard) || shard.Awake.Count > 2 * shard.Table.Count;
+                (left, shard.AwakeUsedSince) = isDue ? (shard.Awake.Count, uint.MaxValue) : (0, shard.AwakeUsedSince);
             }
 
             while (left > 0)
@@ -155,10 +157,12 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         }
     }
 
+    private static int AwakeSecondsIn(Shard shard) => shard.Table.Count > AwakeMax ? AwakeSecondsOfMany : AwakeSeconds;
+
     private static void LayToRest(Shard shard, int from, int end, long now)
     {
         List<KeyEntry> awake = shard.Awake;
-        long usedBefore = now - (shard.Table.Count > AwakeMax ? AwakeSecondsOfMany : AwakeSeconds);
+        long usedBefore = now - AwakeSecondsIn(shard);
         int kept = from;
         for (int i = from; i < end; i++)
         {
@@ -166,6 +170,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             if (!entry.IsDropped && !entry.IsDirty && entry.LastUsedSeconds > usedBefore)
             {
                 awake[kept++] = entry;
+                shard.AwakeUsedSince = Math.Min(shard.AwakeUsedSince, entry.LastUsedSeconds);
                 continue;
             }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -15,7 +16,7 @@ internal sealed class PartitionTable
     private static readonly ulong[] EmptyDigest = new ulong[Limits.DigestBuckets];
 
     /// <summary>Null where nothing has ever been: a node with little data touches few partitions.</summary>
-    private readonly ulong[]?[] _digests = new ulong[Limits.Partitions][];
+    private readonly PartitionDigest?[] _digests = new PartitionDigest[Limits.Partitions];
     private readonly long[] _versions = new long[Limits.Partitions];
 
     public readonly KeyEntry?[] DirtyKeys = new KeyEntry?[Limits.Partitions];
@@ -23,7 +24,7 @@ internal sealed class PartitionTable
     public readonly long[] Keys = new long[Limits.Partitions];
     public readonly long[] KeysWithDeadline = new long[Limits.Partitions];
 
-    public ReadOnlySpan<ulong> Digest(ushort partition) => _digests[partition] ?? EmptyDigest;
+    public ReadOnlySpan<ulong> Digest(ushort partition) => _digests[partition] is { } digest ? digest.Sums : EmptyDigest.AsSpan();
 
     /// <summary>Grows with every change of a digest.</summary>
     public long VersionOf(ushort partition) => Volatile.Read(ref _versions[partition]);
@@ -32,6 +33,17 @@ internal sealed class PartitionTable
     {
         Buckets(partition)[(int)(keyHash % Limits.DigestBuckets)] ^= contribution;
         _versions[partition]++;
+    }
+
+    /// <summary>Has the processor fetch what a change of a key writes here. No lock need be held.</summary>
+    public void Fetch(ushort partition, ulong keyHash)
+    {
+        if (_digests[partition] is { } digest)
+        {
+            CacheLines.Fetch(ref digest.Sums[(int)(keyHash % Limits.DigestBuckets)]);
+        }
+
+        CacheLines.Fetch(ref _versions[partition]);
     }
 
     /// <summary>Forgets everything.</summary>
@@ -65,12 +77,24 @@ internal sealed class PartitionTable
         Keys[partition] = BinaryPrimitives.ReadInt64LittleEndian(row);
         KeysWithDeadline[partition] = BinaryPrimitives.ReadInt64LittleEndian(row[8..]);
         _versions[partition]++;
-        ulong[] digest = Buckets(partition);
+        Span<ulong> digest = Buckets(partition);
         for (int i = 0; i < digest.Length; i++)
         {
             digest[i] = BinaryPrimitives.ReadUInt64LittleEndian(row[(16 + (i * 8))..]);
         }
     }
 
-    private ulong[] Buckets(ushort partition) => _digests[partition] ??= new ulong[Limits.DigestBuckets];
+    private Span<ulong> Buckets(ushort partition) => (_digests[partition] ??= new PartitionDigest()).Sums;
+
+    [InlineArray(Limits.DigestBuckets)]
+    private struct BucketSums
+    {
+        private ulong _first;
+    }
+
+    /// <summary>No array, whose length would be another wait for memory.</summary>
+    private sealed class PartitionDigest
+    {
+        public BucketSums Sums;
+    }
 }

@@ -35,9 +35,11 @@ internal sealed class RestingElements(KeyTypeCatalog types)
         int from = writer.Length;
         writer.WriteBytes(packed[..PackedElements.First]);
         ReadOnlySpan<byte> before = default;
+        bool derives = false;
         for (int at = PackedElements.First; at < packed.Length; at = PackedElements.Next(packed, at))
         {
             ReadOnlySpan<byte> suffix = PackedElements.SuffixAt(packed, at);
+            derives |= types.IsDerived(suffix[0]) || types.KindOf(suffix[0])?.Index is not null;
             if (!types.IsDerived(suffix[0]))
             {
                 Write(writer, PackedElements.FormAt(packed, at), before, suffix, PackedElements.ContentAt(packed, at));
@@ -45,7 +47,8 @@ internal sealed class RestingElements(KeyTypeCatalog types)
             }
         }
 
-        if (Read(writer.Written[from..]).AsSpan().SequenceEqual(packed))
+        // Only what a module derives can come back otherwise.
+        if (!derives || Read(writer.Written[from..]).AsSpan().SequenceEqual(packed))
         {
             return true;
         }
@@ -99,8 +102,8 @@ internal sealed class RestingElements(KeyTypeCatalog types)
             ElementSuffix.HashIn(suffix) == ElementSuffix.HashOf(suffix[HashedNameAt..]);
         int shared = Math.Min(isHashed ? 1 : SharedMax, before.CommonPrefixLength(suffix));
         writer.WriteByte((byte)(form | shared | (isHashed ? HashedBit : 0)));
-        writer.WriteVarint((UInt128)(suffix.Length - shared - (isHashed ? sizeof(uint) : 0)));
-        writer.WriteVarint((UInt128)content.Length);
+        writer.WriteLength(suffix.Length - shared - (isHashed ? sizeof(uint) : 0));
+        writer.WriteLength(content.Length);
         writer.WriteBytes(isHashed ? suffix[shared..1] : suffix[shared..]);
         writer.WriteBytes(isHashed ? suffix[HashedNameAt..] : default);
         writer.WriteBytes(content);

@@ -78,14 +78,17 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
         return null;
     }
 
-    /// <summary>Has the processor fetch what <see cref="Find"/> is going to read. The lock need not be held.</summary>
-    public void Touch(ulong hash)
+    /// <summary>Has the processor fetch what <see cref="Find"/> reads first. The lock need not be held.</summary>
+    public void FetchPage(ulong hash) => PageOf(hash).Fetch();
+
+    /// <summary>And what it reads then.</summary>
+    public void FetchBlock(ulong hash)
     {
         Page page = PageOf(hash);
         int at = page.Tags.IndexOf((byte)hash);
         if (at >= 0)
         {
-            _blocks.Prefetch(page.Places[at]);
+            _blocks.Fetch(page.Places[at], from: 0, lines: 3);
         }
     }
 
@@ -157,6 +160,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
         while (true)
         {
             Page page = PageOf(at);
+            FetchAll(page);
             foreach (uint block in page.Blocks)
             {
                 if (HashOf(block) is var hash && hash >= from)
@@ -209,6 +213,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
     {
         Page page = PageOf(_hand);
         _hand = page.End > ulong.MaxValue >> 1 ? 0 : page.End;
+        FetchAll(page);
         foreach (uint block in page.Blocks)
         {
             Span<byte> bytes = _blocks.At(block);
@@ -259,6 +264,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
             _directory = doubled;
         }
 
+        FetchAll(page);
         var low = Page.New(page.Prefix << 1, page.Depth + 1);
         var high = Page.New((page.Prefix << 1) | 1, page.Depth + 1);
         foreach (uint block in page.Blocks)
@@ -272,6 +278,14 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
         Put(low);
         Put(high);
         Pages++;
+    }
+
+    private void FetchAll(Page page)
+    {
+        foreach (uint block in page.Blocks)
+        {
+            _blocks.Fetch(block, from: 0, lines: 2);
+        }
     }
 
     /// <summary>Puts a page where its range is.</summary>
@@ -288,7 +302,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
     {
         private const int HeaderBytes = 16;
         private const int PlaceBytes = sizeof(byte) + sizeof(uint);
-        private const int Growth = 8;
+        private const int Growth = 16;
 
         public int Count => MemoryMarshal.Read<int>(bytes);
 
@@ -308,19 +322,21 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
         /// <summary>The places of all blocks, in use or not.</summary>
         public Span<uint> Places => MemoryMarshal.Cast<byte, uint>(bytes.AsSpan(HeaderBytes + Capacity));
 
+        private Span<byte> Bytes => bytes;
+
         private int Capacity => (bytes.Length - HeaderBytes) / PlaceBytes;
 
-        public static Page New(ulong prefix, int depth) => New(prefix, depth, Growth);
+        public static Page New(ulong prefix, int depth) => New(prefix, depth, SplitAbove - Growth);
+
+        public void Fetch() => CacheLines.Fetch(bytes, lines: 6);
 
         /// <summary>The same with more room.</summary>
         public Page Grow()
         {
             Page grown = New(Prefix, Depth, Count + Growth);
-            for (int i = 0; i < Count; i++)
-            {
-                grown.Add(Tags[i], Blocks[i]);
-            }
-
+            Tags.CopyTo(grown.Bytes[HeaderBytes..]);
+            Blocks.CopyTo(grown.Places);
+            grown.SetCount(Count);
             return grown;
         }
 

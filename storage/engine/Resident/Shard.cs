@@ -36,6 +36,9 @@ internal sealed class Shard
     /// <summary>Keys that are to rest once nobody uses them any more.</summary>
     public readonly List<KeyEntry> Awake = [];
 
+    /// <summary>All of them were used at this time or later: unix seconds.</summary>
+    public uint AwakeUsedSince;
+
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
 
@@ -216,13 +219,19 @@ internal sealed class Shard
         CountBytes(cost + Staged.Bytes - before);
     }
 
-    /// <summary>The store has the staged rows that a checkpoint took.</summary>
+    /// <summary>The store has the staged rows that a checkpoint took; the lock is not held.</summary>
     public void ConfirmStaged()
     {
-        long before = Staged.Bytes;
-        Staged.Confirm();
-        StoreVersion += Staged.Bytes < before ? 1 : 0;
-        ResidentBytes += Staged.Bytes - before;
+        for (bool hasMore = true; hasMore;)
+        {
+            lock (Lock)
+            {
+                long before = Staged.Bytes;
+                hasMore = Staged.ConfirmSome();
+                StoreVersion += hasMore ? 1 : 0;
+                ResidentBytes += Staged.Bytes - before;
+            }
+        }
     }
 
     /// <summary>Whether the store may not have a key at rest as it is.</summary>
@@ -236,6 +245,7 @@ internal sealed class Shard
         {
             entry.IsListed = true;
             Awake.Add(entry);
+            AwakeUsedSince = Math.Min(AwakeUsedSince, entry.LastUsedSeconds);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
@@ -9,7 +10,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// The rows of a shard's staged keys, from when the keys went to rest until the store has them. They lie outside the
 /// collected heap, those of each partition in order in blocks of their own.
 /// <code>
-/// block:  8 bytes unused, for BlockSlabs tells a free block by them | rows, of which the last may go on in the next
+/// block:  number of the next u32 | 4 bytes by which BlockSlabs tells a free one | rows; the last may go on in the next
 /// row:    operation u8 | key length u16 | value length u16 | key | value
 /// </code>
 /// </summary>
@@ -21,6 +22,7 @@ internal sealed class StagedRows
     /// <summary>The greatest number of a lot; 0 stands for none.</summary>
     public const int LotMax = 15;
 
+    private const int ConfirmedAtOnce = 32;
     private const int BlockBytes = 1024;
     private const int RowsAt = 8;
     private const int RoomInBlock = BlockBytes - RowsAt;
@@ -29,9 +31,10 @@ internal sealed class StagedRows
     private readonly BlockSlabs _blocks = new();
     private readonly RecordWriter _rows = new();
 
-    // Oldest first. A checkpoint has taken all of a partition, or none.
+    // Lots that take no more keys, oldest first, and how many of them the batch on its way has.
     private readonly Dictionary<ushort, List<Lot>> _closed = [];
-    private Lot?[] _open = [];
+    private readonly Dictionary<ushort, int> _taken = [];
+    private Lot[] _open = [];
     private int _number = 1;
     private long _keys;
     private long _bytes;
@@ -43,11 +46,21 @@ internal sealed class StagedRows
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>The number of the lot that the next key of a partition comes into.</summary>
-    public int NextLotOf(ushort partition) => OpenOf(partition)?.Number ?? _number;
+    public int NextLotOf(ushort partition) => OpenOf(partition) is { Number: not 0 and var number } ? number : _number;
 
     /// <summary>Whether the store may lack a key of a lot.</summary>
     public bool Has(ushort partition, int lot) =>
-        _keys > 0 && lot != 0 && (OpenOf(partition)?.Number == lot || HasClosed(partition, lot));
+        _keys > 0 && lot != 0 && (OpenOf(partition).Number == lot || HasClosed(partition, lot));
+
+    /// <summary>Has the processor fetch where the next rows of a partition go.</summary>
+    public void Fetch(ushort partition)
+    {
+        if (OpenOf(partition) is { Last: not 0 } lot)
+        {
+            _blocks.Fetch(lot.Last, from: 0, lines: 1);
+            _blocks.Fetch(lot.Last, RowsAt + (lot.Length % RoomInBlock), lines: 4);
+        }
+    }
 
     /// <summary>Adds the rows of a key.</summary>
     /// <returns>False when there is no memory for them.</returns>
@@ -69,28 +82,27 @@ internal sealed class StagedRows
             _open = new Lot[Limits.Partitions];
         }
 
-        Lot lot = _open[partition] ??= new Lot(_number);
-        while ((long)lot.Blocks.Count * RoomInBlock < lot.Length + _rows.Length)
+        ref Lot lot = ref _open[partition];
+        if (lot.Length > Limits.EntryBytesMax || (lot.First == 0 && (lot.First = lot.Last = TryAllocate()) == 0))
         {
-            uint block = lot.Length < Limits.EntryBytesMax ? _blocks.TryAllocate(BlockBytes) : 0;
-            if (block == 0)
+            return false;
+        }
+
+        lot.Number = (byte)NextLotOf(partition);
+        (uint last, int at) = (lot.Last, RowsAt + (lot.Length % RoomInBlock));
+        ReadOnlySpan<byte> rest = _rows.Written;
+        for (; rest.Length >= BlockBytes - at; (last, at) = (NextOf(last), RowsAt))
+        {
+            rest[..(BlockBytes - at)].CopyTo(_blocks.At(last)[at..]);
+            rest = rest[(BlockBytes - at)..];
+            if (NextOf(last) == 0 && (NextOf(last) = TryAllocate()) == 0)
             {
                 return false;
             }
-
-            lot.Blocks.Add(block);
         }
 
-        for (ReadOnlySpan<byte> rest = _rows.Written; !rest.IsEmpty;)
-        {
-            (int block, int at) = Math.DivRem(lot.Length, RoomInBlock);
-            int part = Math.Min(rest.Length, RoomInBlock - at);
-            rest[..part].CopyTo(_blocks.At(lot.Blocks[block])[(RowsAt + at)..]);
-            rest = rest[part..];
-            lot.Length += part;
-        }
-
-        lot.Keys++;
+        rest.CopyTo(_blocks.At(last)[at..]);
+        (lot.Last, lot.Length, lot.Keys) = (last, lot.Length + _rows.Length, lot.Keys + 1);
         _keys++;
         _bytes += _rows.Length;
         return true;
@@ -99,68 +111,52 @@ internal sealed class StagedRows
     /// <summary>Hands the rows of a partition to a checkpoint, but for those that it has.</summary>
     public void Take(ushort partition, WriteBatch batch)
     {
-        if (OpenOf(partition) is { } open)
+        if (OpenOf(partition) is { First: not 0 } open)
         {
             _closed[partition] = [.. _closed.GetValueOrDefault(partition) ?? [], open];
-            _open[partition] = null;
+            _open[partition] = default;
         }
 
-        if (!_closed.TryGetValue(partition, out List<Lot>? lots))
+        if (_closed.TryGetValue(partition, out List<Lot>? lots))
         {
-            return;
-        }
-
-        foreach (Lot lot in lots.Where(static lot => !lot.IsTaken))
-        {
-            lot.IsTaken = true;
-            Read(lot, batch);
+            lots[_taken.GetValueOrDefault(partition)..].ForEach(lot => Read(lot, batch));
+            _taken[partition] = lots.Count;
         }
     }
 
-    /// <summary>The store has what was taken.</summary>
-    public void Confirm()
+    /// <summary>The store has what was taken; this lets go of a part of it.</summary>
+    /// <returns>False when nothing was left.</returns>
+    public bool ConfirmSome()
     {
-        _number = _closed.Count > 0 ? (_number % LotMax) + 1 : _number;
-        foreach ((ushort partition, List<Lot> lots) in _closed)
+        if (_taken.Count == 0)
         {
-            if (!lots[0].IsTaken)
-            {
-                continue;
-            }
-
-            _closed.Remove(partition);
-            foreach (Lot lot in lots)
-            {
-                lot.Blocks.ForEach(_blocks.Free);
-                _keys -= lot.Keys;
-                _bytes -= lot.Length;
-            }
+            return false;
         }
+
+        foreach (ushort partition in _taken.Keys.Take(ConfirmedAtOnce))
+        {
+            _closed[partition].ForEach(Free);
+            _closed.Remove(partition);
+            _taken.Remove(partition);
+        }
+
+        _number = _taken.Count == 0 ? (_number % LotMax) + 1 : _number;
+        return true;
     }
 
     /// <summary>The store refused what was taken.</summary>
     /// <param name="again">Is told the partitions that have to be taken again.</param>
     public void GiveBack(Action<ushort> again)
     {
-        foreach ((ushort partition, List<Lot> lots) in _closed)
-        {
-            lots.ForEach(static lot => lot.IsTaken = false);
-            again(partition);
-        }
+        _taken.Keys.ToList().ForEach(again);
+        _taken.Clear();
     }
 
     /// <summary>The names of a partition's staged keys.</summary>
     public IEnumerable<byte[]> NamesOf(ushort partition)
     {
-        List<Lot>? closed = _closed.GetValueOrDefault(partition);
-        Lot? open = OpenOf(partition);
-        if (closed is null && open is null)
-        {
-            return [];
-        }
-
         var names = new HashSet<byte[]>(SuffixComparer.Instance);
-        foreach (Lot lot in (closed ?? []).Append(open).OfType<Lot>())
+        foreach (Lot lot in (_closed.GetValueOrDefault(partition) ?? []).Append(OpenOf(partition)))
         {
             Read(lot, (_, key, _) =>
             {
@@ -179,11 +175,37 @@ internal sealed class StagedRows
     {
         _blocks.Clear();
         _closed.Clear();
+        _taken.Clear();
         _open = [];
         _keys = _bytes = 0;
     }
 
-    private Lot? OpenOf(ushort partition) => partition < _open.Length ? _open[partition] : null;
+    private Lot OpenOf(ushort partition) => partition < _open.Length ? _open[partition] : default;
+
+    private ref uint NextOf(uint block) => ref MemoryMarshal.AsRef<uint>(_blocks.At(block));
+
+    private uint TryAllocate()
+    {
+        uint block = _blocks.TryAllocate(BlockBytes);
+        if (block != 0)
+        {
+            NextOf(block) = 0;
+        }
+
+        return block;
+    }
+
+    private void Free(Lot lot)
+    {
+        for (uint block = lot.First, next; block != 0; block = next)
+        {
+            next = NextOf(block);
+            _blocks.Free(block);
+        }
+
+        _keys -= lot.Keys;
+        _bytes -= lot.Length;
+    }
 
     private bool HasClosed(ushort partition, int number) =>
         _closed.TryGetValue(partition, out List<Lot>? lots) && lots.Exists(lot => lot.Number == number);
@@ -203,7 +225,7 @@ internal sealed class StagedRows
     private void Read(Lot lot, Action<BatchOperation, ReadOnlySpan<byte>, ReadOnlySpan<byte>> visit)
     {
         _rows.Clear();
-        foreach (uint block in lot.Blocks)
+        for (uint block = lot.First; block != 0; block = NextOf(block))
         {
             _rows.WriteBytes(_blocks.At(block)[RowsAt..]);
         }
@@ -219,13 +241,10 @@ internal sealed class StagedRows
         _rows.Clear();
     }
 
-    private sealed class Lot(int number)
-    {
-        public readonly List<uint> Blocks = [];
-        public int Length;
-        public int Keys;
-        public bool IsTaken;
-
-        public int Number => number;
-    }
+    /// <param name="First">Its first block; 0 for no lot.</param>
+    /// <param name="Last">The one that the next row begins in.</param>
+    /// <param name="Length">Bytes of its rows.</param>
+    /// <param name="Keys">Keys that they are of.</param>
+    /// <param name="Number">What these keys bear.</param>
+    private record struct Lot(uint First, uint Last, int Length, int Keys, byte Number);
 }

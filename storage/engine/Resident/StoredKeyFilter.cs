@@ -49,6 +49,17 @@ internal sealed class StoredKeyFilter(int roomAtFirst = 16 * 1024)
         }
     }
 
+    /// <summary>Has the processor fetch where a key is going to be added.</summary>
+    public void Fetch(ulong hash)
+    {
+        if (_stages is [.., ulong[] words])
+        {
+            int block = Place(hash, words).Block;
+            CacheLines.Fetch(ref words[block]);
+            CacheLines.Fetch(ref words[block + WordsPerBlock - 1]);
+        }
+    }
+
     public bool MayContain(ulong hash)
     {
         if (!IsComplete)

@@ -1,0 +1,47 @@
+using Marekvs.Abstractions.Commands;
+using Marekvs.Host.Resp;
+using Marekvs.Storage.Engine;
+
+namespace Marekvs.Host.Connections;
+
+/// <summary>Has the keys of commands brought near that a client has sent behind the one that runs. They are taken to be
+/// like the last, as those of a pipeline mostly are; a wrong guess costs only time.</summary>
+internal static class PipelineKeys
+{
+    /// <summary>Fetches them from memory.</summary>
+    /// <returns>Where the commands end that were looked at.</returns>
+    public static int Fetch(Keyspace keyspace, Session session, ReadOnlySpan<byte> received, int at)
+    {
+        bool writes = IsLast(session, CommandFlags.Write) || IsLast(session, CommandFlags.RunsCommands);
+        KeysAhead keys = writes ? keyspace.LookAheadOfWrites() : keyspace.LookAhead();
+        int keyAt = KeyAt(session);
+        for (int i = 0; i < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, keyAt); i++)
+        {
+            if (!key.IsEmpty)
+            {
+                keys.Add(key);
+            }
+        }
+
+        keys.Fetch();
+        return at;
+    }
+
+    /// <summary>Reads them from the store: each command would else be parked by itself, and have its reply sent by itself.
+    /// </summary>
+    public static Task ReadAsync(Keyspace keyspace, Session session, ReadOnlySpan<byte> received, int at)
+    {
+        List<byte[]> names = [];
+        while (names.Count < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, KeyAt(session)))
+        {
+            names.Add(key.ToArray());
+        }
+
+        return names.Count > 0 ? keyspace.ReadAheadAsync(session.Database, names) : Task.CompletedTask;
+    }
+
+    /// <summary>The keys of a script stand behind its name and their number.</summary>
+    private static int KeyAt(Session session) => IsLast(session, CommandFlags.RunsCommands) ? 3 : 1;
+
+    private static bool IsLast(Session session, CommandFlags flag) => session.LastCommand?.Spec.Has(flag) == true;
+}
