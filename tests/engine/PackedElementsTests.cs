@@ -41,6 +41,25 @@ public sealed class PackedElementsTests
     }
 
     [TestMethod]
+    public void Overwrite_ByAnotherOriginThanThatOfTheBlock_KeepsItsDot()
+    {
+        var first = new RecordState { Payload = [], Stamp = new Stamp(1), Origin = new Origin(1, 2) };
+        RecordState head = first with { Origin = new Origin(3, 4) };
+        byte[] block = PackedElements.Insert(PackedElements.Empty, PackedElements.First, "b"u8, first, default);
+        block = PackedElements.Insert(block, PackedElements.First, "a"u8, head with { Payload = [1, 2, 3], Length = 3 }, default);
+
+        // The stamp takes up what the payload leaves, so the origin between them moves.
+        foreach (byte[] payload in new byte[][] { [4], [5, 6], [], [7, 8, 9] })
+        {
+            head.Stamp = new Stamp(head.Stamp.Value + 1);
+            Assert.IsTrue(PackedElements.TryOverwrite(block, PackedElements.First, head, payload));
+            RecordState read = PackedElements.StateAt(block, PackedElements.First);
+            Assert.AreEqual(head.Dot, read.Dot);
+            CollectionAssert.AreEqual(payload, read.Visible.ToArray());
+        }
+    }
+
+    [TestMethod]
     public void TakeDirty_OfPacked_GivesEachChangeOnce()
     {
         _packed.Add([1, 1], Value(new Dot(new Stamp(7), new Origin(1)), []), ElementMarks.Dirty);

@@ -247,7 +247,13 @@ internal static class PackedElements
 
         Span<byte> rest = block[frame.Content..];
         Append(ref rest, distance[..length]);
-        rest = rest[originLength..];
+        if (originLength > 0)
+        {
+            // The distance may have another length than before.
+            BinaryPrimitives.WriteUInt32LittleEndian(rest, head.Origin.Value);
+            rest = rest[originLength..];
+        }
+
         Append(ref rest, facts[..factsLength]);
         Append(ref rest, payload);
         return true;
