@@ -140,4 +140,8 @@ public static class Limits
 
     /// <summary>Shared maps that peers may make known to a node.</summary>
     public const int SharedMapsMax = 64;
+
+    /// <summary>Swaps of databases that are remembered one by one at least. One that becomes known after more later
+    /// ones may be without effect.</summary>
+    public const int SwapsKept = 256;
 }

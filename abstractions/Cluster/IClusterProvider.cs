@@ -38,6 +38,10 @@ public sealed record ClusterContext(
 
     /// <summary>Runs commands that came to other nodes; null where none are taken.</summary>
     public ICommandExecutor? Executor { get; init; }
+
+    /// <summary>Lets the host learn from the connected nodes what is no data. A node that has caught up with them calls
+    /// it, and serves once it has ended.</summary>
+    public Func<Task> CatchUp { get; init; } = static () => Task.CompletedTask;
 }
 
 /// <summary>The cluster cannot be opened.</summary>

@@ -21,6 +21,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     private int _isLeaving;
     private string? _refusal;
     private string? _writeRefusal;
+    private Task? _hostCatchUp;
 
     /// <exception cref="ClusterException">An address cannot be bound.</exception>
     public GossipCluster(ClusterContext context, GossipSettings settings)
@@ -167,7 +168,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
             _replication.Follow(View, _membership.IsSettled, _membership.Refusal is not null);
             bool isJoining = View.Self.State == MemberState.Joining;
             if (isJoining && _membership.IsSettled && _membership.Refusal is null &&
-                _replication.ClockError is null && Volatile.Read(ref _isAnnounced) != 0 && _replication.IsCaughtUp)
+                _replication.ClockError is null && Volatile.Read(ref _isAnnounced) != 0 && _replication.IsCaughtUp &&
+                HasHostCaughtUp())
             {
                 _context.Logger.LogInformation("Joined the cluster with {Count} other members", View.Members.Count - 1);
                 _membership.Enter(MemberState.Active);
@@ -193,6 +195,25 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         }
 
         Volatile.Write(ref _writeRefusal, error);
+    }
+
+    private bool HasHostCaughtUp()
+    {
+        if (_hostCatchUp is null)
+        {
+            _hostCatchUp = _context.CatchUp();
+            _hostCatchUp.ContinueWith(_ => AdvanceIfJoining(), TaskScheduler.Default);
+        }
+
+        return _hostCatchUp.IsCompleted;
+    }
+
+    private void AdvanceIfJoining()
+    {
+        if (View.Self.State == MemberState.Joining)
+        {
+            Advance();
+        }
     }
 
     private string? Reason() =>

@@ -45,6 +45,10 @@ internal sealed class MapExchange : IDisposable
     public Task SpreadAsync(SharedMap map, MapState changes) =>
         Task.WhenAll(_router.Peers.Where(peer => !IsAlike(peer, map)).Select(peer => TellAsync(peer, map, changes)));
 
+    /// <summary>Takes in what all connected nodes have of a map. One that is slow to answer is waited for as long as it is
+    /// connected.</summary>
+    public Task CatchUpAsync(SharedMap map) => Task.WhenAll(_router.Peers.Select(peer => ReadAsync(peer, map, insists: true)));
+
     /// <summary>Compares all maps with the nodes that are connected, if it is not known that they are alike. Others may
     /// have been connected meanwhile; from any thread.</summary>
     public void Compare()
@@ -140,10 +144,15 @@ internal sealed class MapExchange : IDisposable
 
     /// <summary>Takes in all that a node has of a map.</summary>
     /// <returns>Whether both are alike now.</returns>
-    private async Task<bool> ReadAsync(ushort peer, SharedMap map)
+    private async Task<bool> ReadAsync(ushort peer, SharedMap map, bool insists = false)
     {
-        RoutedReply reply = await Ask(peer, "read"u8.ToArray(), Encoding.ASCII.GetBytes(map.Name))
-            .ConfigureAwait(false);
+        RoutedReply reply;
+        do
+        {
+            reply = await Ask(peer, "read"u8.ToArray(), Encoding.ASCII.GetBytes(map.Name)).ConfigureAwait(false);
+        }
+        while (insists && reply.End == RoutedEnd.InDoubt && !_hasEnded);
+
         if (reply.End != RoutedEnd.Answered)
         {
             return false;

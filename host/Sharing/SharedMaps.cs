@@ -67,6 +67,9 @@ internal sealed class SharedMaps(TimeProvider time, ILogger logger) : ISharedMap
     /// <summary>Other nodes may be connected now; from any thread.</summary>
     public void Compare() => Volatile.Read(ref _exchange)?.Compare();
 
+    /// <summary>Ends when a map has all that the connected nodes had of it.</summary>
+    public Task CatchUpAsync(string name) => Volatile.Read(ref _exchange)?.CatchUpAsync(Find(name)) ?? Task.CompletedTask;
+
     Task<byte[]?> IPeerQuestions.AnswerAsync(IReadOnlyList<byte[]> arguments) =>
         Volatile.Read(ref _exchange)?.AnswerAsync(arguments) ?? Task.FromResult<byte[]?>(null);
 

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -7,14 +5,11 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Host.Sharing;
 
 /// <summary>
-/// Which space of keys each database stands for, the same on all nodes: what SWAPDB changes. It is one value, so that
-/// of two swaps that did not know of each other the later one stays, and no space is ever lost.
-/// <code>{ space u16 } for each database, little-endian; those beyond the end stand for the space of their
-/// number</code>
+/// Which space of keys each database stands for, the same on all nodes: what SWAPDB changes. See <see cref="SwapLog"/>.
 /// </summary>
 internal sealed class SwappedDatabases
 {
-    private static readonly byte[] Key = [.. "spaces"u8];
+    public const string MapName = "databases";
 
     private readonly ISharedMap _map;
     private readonly ILogger _logger;
@@ -22,7 +17,7 @@ internal sealed class SwappedDatabases
 
     public SwappedDatabases(ISharedMaps maps, ILogger logger)
     {
-        (_map, _logger) = (maps.Open("databases"), logger);
+        (_map, _logger) = (maps.Open(MapName), logger);
         _map.OnChange(Follow);
     }
 
@@ -38,20 +33,13 @@ internal sealed class SwappedDatabases
     /// <exception cref="SharedMapException">Nothing has changed.</exception>
     public Task Swap(int first, int second)
     {
-        int[] spaces = Swapped(first, second);
-        byte[] value = new byte[spaces.Length * sizeof(ushort)];
-        for (int i = 0; i < spaces.Length; i++)
-        {
-            BinaryPrimitives.WriteUInt16LittleEndian(value.AsSpan(i * sizeof(ushort)), (ushort)spaces[i]);
-        }
-
-        Task known = _map.Change(new Dictionary<byte[], byte[]?>(BytesComparer.Instance) { [Key] = value });
-        _keyspace!.MapDatabases(spaces);
+        Task known = _map.Change(ReadLog().Append(first, second, _keyspace!.Clock.NowMilliseconds, _keyspace.Origin.Node));
+        Follow();
         return known;
     }
 
     /// <summary>As <see cref="Swap"/>, for a transaction that has happened: when the disk refuses, the databases are
-    /// swapped on this node until it stops.</summary>
+    /// swapped on this node until it stops or the next swap comes.</summary>
     public Task SwapAtLast(int first, int second)
     {
         try
@@ -60,8 +48,8 @@ internal sealed class SwappedDatabases
         }
         catch (SharedMapException e)
         {
-            _logger.LogError("Databases are swapped on this node only, until it stops: {Reason}", e.Message);
-            _keyspace!.MapDatabases(Swapped(first, second));
+            _logger.LogError("Databases are swapped on this node only, and not for good: {Reason}", e.Message);
+            _keyspace!.MapDatabases(() => Swapped(first, second));
             return Task.CompletedTask;
         }
     }
@@ -73,26 +61,7 @@ internal sealed class SwappedDatabases
         return spaces;
     }
 
-    private void Follow()
-    {
-        if (Volatile.Read(ref _keyspace) is not { } keyspace || !_map.Entries.TryGetValue(Key, out byte[]? value))
-        {
-            return;
-        }
+    private SwapLog ReadLog() => new(_map.Entries, _keyspace!.Databases);
 
-        int[] spaces = [.. Enumerable.Range(0, Math.Max(keyspace.Databases, value.Length / sizeof(ushort)))];
-        for (int i = 0; i < value.Length / sizeof(ushort); i++)
-        {
-            spaces[i] = BinaryPrimitives.ReadUInt16LittleEndian(value.AsSpan(i * sizeof(ushort)));
-        }
-
-        if (spaces.Distinct().Count() == spaces.Length)
-        {
-            keyspace.MapDatabases(spaces);
-        }
-        else
-        {
-            _logger.LogError("Two databases would be the same; they stay as they are");
-        }
-    }
+    private void Follow() => Volatile.Read(ref _keyspace)?.MapDatabases(() => ReadLog().Spaces);
 }

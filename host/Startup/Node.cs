@@ -8,6 +8,7 @@ using Marekvs.Host.Builtins;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Routing;
 using Marekvs.Host.Settings;
+using Marekvs.Host.Sharing;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 
@@ -175,6 +176,7 @@ internal sealed class Node : IAsyncDisposable
             {
                 Messages = blueprint.Messages,
                 Executor = executor,
+                CatchUp = () => blueprint.Shared.CatchUpAsync(SwappedDatabases.MapName),
             });
         }
         catch

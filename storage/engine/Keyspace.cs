@@ -562,12 +562,15 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>Lets databases stand for other spaces of keys. Who watches keys of a database that changes sees a
     /// change, and who waits for one looks again.</summary>
-    /// <param name="spaces">One for each database, no two the same.</param>
-    public void MapDatabases(int[] spaces)
+    /// <param name="map">Gives one for each database, no two the same. It is asked while all shards are entered, so no
+    /// swap overtakes its answer.</param>
+    public void MapDatabases(Func<int[]> map)
     {
+        ArgumentNullException.ThrowIfNull(map);
         _locks.Enter(_locks.All);
         try
         {
+            int[] spaces = map();
             int[] before = _data.Databases.Spaces;
             if (before.AsSpan().SequenceEqual(spaces))
             {

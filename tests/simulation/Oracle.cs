@@ -45,7 +45,7 @@ internal sealed class Oracle
 
         // The same for one that comes after the flush and has not seen it.
         operation.IsDoubtful = kind == OperationKind.Count &&
-            _operations.Exists(flush => flush.Kind == OperationKind.Flush && !Knows(node, flush));
+            _operations.Exists(flush => flush.Kind == OperationKind.Flush && flush.Removes(operation) && !Knows(node, flush));
         _operations.Add(operation);
     }
 
@@ -91,10 +91,7 @@ internal sealed class Oracle
 
     /// <summary>Whether everything was deleted once. Whoever deletes a sketch takes along what is added to it meanwhile, and a
     /// group that is made again delivers again.</summary>
-    public bool HasFlushed => HasFlushedDatabase || _operations.Exists(o => o.Kind == OperationKind.Flush);
-
-    /// <summary>Whether everything in one of several databases was.</summary>
-    public bool HasFlushedDatabase { get; set; }
+    public bool HasFlushed => _operations.Exists(o => o.Kind == OperationKind.Flush);
 
     /// <summary>Whether nodes stopped waiting for one that came back later: what it took to remove what that one wrote
     /// unheard is forgotten by then.</summary>
@@ -168,7 +165,7 @@ internal sealed class Operation(OperationKind kind, string key, string element, 
         OperationKind.Write => other.Key == Key && Element.Length == 0,
         OperationKind.Remove => other.Key == Key && other.Element == Element,
         OperationKind.Delete => other.Key == Key,
-        OperationKind.Flush => true,
+        OperationKind.Flush => Key.Length == 0 || other.Key == Key,
         _ => false,
     };
 

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine.Causality;
@@ -11,15 +12,22 @@ namespace Marekvs.Storage.Engine.Causality;
 /// <code>
 /// vector | n u16 x { vector | m u16 x partition u16 }       little-endian; partitions ascend within a vector
 /// </code>
+/// The highest bit of n says that space u16 follows n: only keys of that space are deleted. To versions that do not know
+/// this it does not decode.
 /// </summary>
 /// <remarks>A FLUSHALL that named only what is applied in all partitions would spare what repair had put ahead in
 /// some; those keys would survive on other nodes.</remarks>
 internal sealed class ClearVector(VersionVector common)
 {
+    private const int HasSpace = 0x8000;
+
     private readonly SortedDictionary<ushort, VersionVector> _own = [];
 
     /// <summary>The vector of all partitions that have no other, and of a key.</summary>
     public VersionVector Common => common;
+
+    /// <summary>The one space of keys that it empties (FLUSHDB); null when it is not confined to one.</summary>
+    public int? Space { get; set; }
 
     /// <summary>All vectors, each with its partition, or that which stands for all.</summary>
     public IEnumerable<(ushort Partition, VersionVector Vector)> All =>
@@ -43,13 +51,15 @@ internal sealed class ClearVector(VersionVector common)
     /// <summary>The newest stamp in it.</summary>
     public Stamp Newest => All.SelectMany(of => of.Vector.Entries).Select(entry => entry.Value).DefaultIfEmpty().Max();
 
+    public bool Reaches(ReadOnlySpan<byte> stored) => Space is null || Space == StoredName.SpaceOf(stored);
+
     public VersionVector In(ushort partition) => _own.GetValueOrDefault(partition, common);
 
     /// <summary>Gives a partition a vector that says more than the common one.</summary>
     public void Put(ushort partition, VersionVector vector) => _own[partition] = vector;
 
     /// <summary>Whether it deletes all that another does.</summary>
-    public bool Includes(ClearVector other) =>
+    public bool Includes(ClearVector other) => (Space is null || Space == other.Space) &&
         Includes(common, other.Common) && other._own.All(own => Includes(In(own.Key), own.Value));
 
     public void Write(RecordWriter writer)
@@ -71,7 +81,12 @@ internal sealed class ClearVector(VersionVector common)
             }
         }
 
-        writer.WriteUInt16((ushort)groups.Count);
+        writer.WriteUInt16((ushort)(groups.Count | (Space is null ? 0 : HasSpace)));
+        if (Space is { } space)
+        {
+            writer.WriteUInt16((ushort)space);
+        }
+
         foreach ((byte[] vector, List<ushort> partitions) in groups)
         {
             writer.WriteBytes(vector);
@@ -87,7 +102,9 @@ internal sealed class ClearVector(VersionVector common)
     public static ClearVector Read(ref RecordReader reader, ReadOnlySpan<byte> source)
     {
         var clear = new ClearVector(PartitionVectors.ReadVector(ref reader, source));
-        for (int groups = reader.ReadUInt16(); groups > 0; groups--)
+        int count = reader.ReadUInt16();
+        clear.Space = (count & HasSpace) == 0 ? null : reader.ReadUInt16();
+        for (int groups = count & ~HasSpace; groups > 0; groups--)
         {
             VersionVector vector = PartitionVectors.ReadVector(ref reader, source);
             for (int n = reader.ReadUInt16(); n > 0; n--)

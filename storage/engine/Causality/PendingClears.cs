@@ -64,7 +64,10 @@ internal sealed class PendingClears
         {
             foreach (PendingClear clear in Of(JournalEntry.EveryPartition))
             {
-                cell.Clear(clear.Vector.In(partition), withCounters: true);
+                if (clear.Vector.Reaches(name))
+                {
+                    cell.Clear(clear.Vector.In(partition), withCounters: true);
+                }
             }
 
             foreach (PendingClear clear in Of(partition))

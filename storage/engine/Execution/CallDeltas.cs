@@ -241,9 +241,11 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Deletes everything this node has applied, up to and with this write.</summary>
     /// <returns>What is to be remembered of it once it is committed.</returns>
-    public PendingClear ClearEverything()
+    /// <param name="space">The one space of keys that is meant, if not all are.</param>
+    public PendingClear ClearEverything(int? space = null)
     {
         ClearVector clear = context.AppliedEverywhere(Dot);
+        clear.Space = space;
         int token = JournalEntry.BeginRecord(
             effects.Body, JournalEntry.EveryPartition, default, JournalEntry.ClearTag, default);
         clear.Write(effects.Body);

@@ -23,6 +23,10 @@ internal sealed class EngineCall : KeyspaceCall
     /// background, or the next call, gets to it.</summary>
     private const int ReapedPerCallMax = 10_000;
 
+    /// <summary>A database of fewer keys, beside more of others, is flushed by naming them: given a vector, every peer
+    /// would have to look for the few among the many.</summary>
+    private const int FlushedByNameMax = 100_000;
+
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;
     private readonly Presence _presence;
@@ -191,7 +195,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     public bool IsFlushRequested { get; private set; }
 
-    /// <summary>The space of a database that was flushed key by key, or null.</summary>
+    /// <summary>The space of a database that was flushed beside others, or null.</summary>
     public int? FlushedSpace { get; private set; }
 
     /// <summary>What a flush deletes, once it is committed.</summary>
@@ -783,15 +787,21 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void FlushDatabase()
     {
-        if (_space == 0 && !_data.Databases.HasSeveral)
+        // A node with a part of the data cannot tell that no other database has keys, nor name all of this one.
+        bool mayUseVector = _data.Kinds.RefusalOf(KindsInUse.SpaceFlushTag) is null;
+        bool needsVector = mayUseVector && _presence.IsPartial;
+        if (CountKeys(_database) == KeyCount && (IsAlone || (_space == 0 && !_data.Databases.HasSeveral && !needsVector)))
         {
-            // There is nothing else, and never was.
             FlushAll();
             return;
         }
 
-        FlushedSpace = _space;
-        DeleteListed();
+        var keys = new SpaceKeys(_data, _space);
+        if (HasFlushedInPlace || TryBring(keys))
+        {
+            bool areFew = keys.Count < FlushedByNameMax && _data.Keys - keys.Count > FlushedByNameMax;
+            FlushSpace(keys.Awake(), byVector: needsVector || (mayUseVector && !areFew));
+        }
     }
 
     public override void FlushAll()
@@ -1349,24 +1359,50 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
-    /// <summary>Deletes the keys of the database one by one, those past their deadline too.</summary>
-    private void DeleteListed()
+    /// <summary>Makes entries of all keys of a space, or notes what is missing.</summary>
+    private bool TryBring(SpaceKeys keys)
     {
-        var names = new List<byte[]>();
-        ulong cursor = 0;
-        do
+        if (keys.FindStored() is { } rows)
         {
-            (cursor, Needs.KeyPage) = _walk.Visit(
-                _space, cursor, long.MaxValue, Moment.At(0), Pages, (name, _) => names.Add(name.ToArray()));
+            // A page of any age names keys to bring; only a fresh one says that there are no more.
+            KeyPage? page = Pages!.FindNewest(rows);
+            List<ColdKey> stored = page is null ? [] : keys.In(page);
+            if (stored.Exists(key => !_data.ShardOf(key.Partition).Has(key.Hash, key.Name)))
+            {
+                stored.ForEach(key => Needs.Add(key));
+            }
+            else if (page?.StoreVersion != _data.StoreVersion)
+            {
+                Needs.KeyPage = rows;
+            }
         }
-        while (cursor != 0);
 
-        foreach (byte[] name in Needs.IsEmpty ? names : [])
+        if (Needs.IsEmpty)
         {
-            if (Find(Open(name)) is { HasContent: true } entry)
+            keys.Wake();
+        }
+
+        return Needs.IsEmpty;
+    }
+
+    /// <summary>Deletes the keys of the database: as FLUSHALL does, or each by its name.</summary>
+    private void FlushSpace(List<KeyEntry> entries, bool byVector)
+    {
+        FlushedSpace = _space;
+        var isNamed = new bool?[Limits.Partitions];
+        foreach (KeyEntry entry in entries.Where(static entry => entry.HasContent))
+        {
+            if (isNamed[entry.Partition] ??= _presence.IsHere(entry.Partition) && !(byVector && _context.IsTidy(entry.Partition)))
             {
                 DeleteContent(entry);
             }
+        }
+
+        if (byVector && Needs.IsEmpty)
+        {
+            PendingClear clear = _deltas.ClearEverything(_space);
+            entries.ForEach(_effects.Vanish);
+            AfterCommit(() => _context.Clears.Add(clear));
         }
     }
 

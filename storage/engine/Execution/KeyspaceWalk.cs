@@ -15,6 +15,9 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
     private const int PageRows = 1000;
     private const int Draws = 200;
 
+    /// <summary>Keys of other databases that one step may pass.</summary>
+    private const int LookedAtMax = 10_000;
+
     /// <summary>Draws from one table; nearly all hit something long before.</summary>
     private const int DrawsOfTable = 64;
 
@@ -34,12 +37,13 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
 
         KeyPage? page = null;
         int wanted = (int)Math.Clamp(count, 1, int.MaxValue / 2);
+        int looked = data.Databases.HasSeveral ? Math.Max(wanted, CountToLookAt(space, cursor, wanted)) : wanted;
         if (pages is not null && data.HasColdKeys)
         {
             page = pages.Find(cursor, data.StoreVersion);
             if (page is null)
             {
-                return (0, new KeyPageRequest(cursor, Math.Max(wanted, PageRows), last));
+                return (0, new KeyPageRequest(cursor, Math.Max(looked, PageRows), last));
             }
         }
 
@@ -47,10 +51,10 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
         ulong? bound = page?.To;
         foreach (Shard shard in data.Shards)
         {
-            bound = Least(bound, Collect(shard, space, cursor, wanted, now));
+            bound = Least(bound, Collect(shard, space, cursor, looked, now));
             if (pages is not null)
             {
-                bound = Least(bound, CollectResting(shard, space, cursor, wanted, now));
+                bound = Least(bound, CollectResting(shard, space, cursor, looked, now));
             }
         }
 
@@ -115,6 +119,16 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
         }
 
         return (name, needed);
+    }
+
+    /// <summary>Among how many keys of a shard some of a space are to be expected, so that a small database beside a
+    /// large one takes few steps.</summary>
+    private int CountToLookAt(int space, ulong cursor, int wanted)
+    {
+        double ofFirst = (double)new SpaceKeys(data, 0).Count / Databases.Ranges;
+        double own = space == 0 ? ofFirst : new SpaceKeys(data, space).Count;
+        double expected = wanted * (ofFirst + data.Databases.CountNumberedAt(cursor)) / Math.Max(1, own);
+        return (int)(Math.Min(LookedAtMax, expected) / data.Shards.Length);
     }
 
     private static ulong? Least(ulong? left, ulong? right) =>

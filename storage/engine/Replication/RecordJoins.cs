@@ -126,43 +126,60 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
         }
     }
 
-    /// <summary>FLUSHALL: what the vectors cover goes, wherever it is; what came after stays. All locks are held, or
+    /// <summary>A flush: what the vectors cover goes, wherever it is; what came after stays. All locks are held, or
     /// nobody else is there yet.</summary>
     public void ClearEverything(ClearVector clear, Stamp stamp)
     {
         context.Clears.Add(new PendingClear(JournalEntry.EveryPartition, [], clear, stamp));
         var supplies = new CallSupplies();
-        var request = new KeyPageRequest(0, int.MaxValue);
-        foreach (StoredKey stored in data.Purge.IsPending ? [] : reader.ReadPage(request).Keys)
+        foreach (KeyEntry entry in clear.Space is { } space ? Bring(new SpaceKeys(data, space), supplies) : BringAll(supplies))
         {
-            lock (data.ShardOf(stored.Partition).Lock)
+            lock (data.ShardOf(entry.Partition).Lock)
             {
-                reader.Load(new ColdKey(stored.Hash, stored.Partition, stored.Name), supplies);
+                VersionVector vector = clear.In(entry.Partition);
+                if (!entry.Value.IsEmpty)
+                {
+                    Effects.SetValue(
+                        entry, data.Types.Single!.Kind.Tag, Cleared(entry.Value, vector, withCounters: true));
+                }
+
+                ClearKey(entry, vector, withCounters: true);
             }
         }
 
+        supplies.Release();
+    }
+
+    private List<KeyEntry> Bring(SpaceKeys keys, CallSupplies supplies)
+    {
+        if (keys.FindStored() is { } rows)
+        {
+            keys.In(reader.ReadPage(rows)).ForEach(key => reader.Load(key, supplies));
+        }
+
+        keys.Wake();
+        return keys.Awake();
+    }
+
+    private List<KeyEntry> BringAll(CallSupplies supplies)
+    {
+        var request = new KeyPageRequest(0, int.MaxValue);
+        foreach (StoredKey stored in data.Purge.IsPending ? [] : reader.ReadPage(request).Keys)
+        {
+            reader.Load(new ColdKey(stored.Hash, stored.Partition, stored.Name), supplies);
+        }
+
+        var all = new List<KeyEntry>();
         foreach (Shard shard in data.Shards)
         {
             lock (shard.Lock)
             {
                 shard.WakeAll();
-                var all = new List<KeyEntry>();
                 shard.Table.Collect(0, int.MaxValue, all);
-                foreach (KeyEntry entry in all)
-                {
-                    VersionVector vector = clear.In(entry.Partition);
-                    if (!entry.Value.IsEmpty)
-                    {
-                        Effects.SetValue(
-                            entry, data.Types.Single!.Kind.Tag, Cleared(entry.Value, vector, withCounters: true));
-                    }
-
-                    ClearKey(entry, vector, withCounters: true);
-                }
             }
         }
 
-        supplies.Release();
+        return all;
     }
 
     /// <summary>Joins a patch without copying any value. It makes nothing new that an old deadline could attach to, and

@@ -17,6 +17,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <param name="count">How many databases there are.</param>
 internal sealed class Databases(int count)
 {
+    /// <summary>Into so many parts the order of hashes is divided for numbered spaces.</summary>
+    public const int Ranges = 1 << RangeBits;
+
     private const int RangeBits = 4;
     private const int HashBits = 63;
     private const int RowBytes = sizeof(ushort) + (2 * sizeof(long));
@@ -47,7 +50,7 @@ internal sealed class Databases(int count)
 
     /// <summary>Where in the order of hashes a key of a numbered space lies.</summary>
     public static ulong Place(ulong hash, int space) =>
-        (hash >> RangeBits) | ((ulong)(space % (1 << RangeBits)) << (HashBits - RangeBits));
+        (hash >> RangeBits) | ((ulong)(space % Ranges) << (HashBits - RangeBits));
 
     /// <summary>The first hash that a key of a space can have, and the last.</summary>
     public static (ulong First, ulong Last) RangeOf(int space)
@@ -67,6 +70,11 @@ internal sealed class Databases(int count)
         SpaceCounts?[] counts = Volatile.Read(ref _counts);
         return space < counts.Length ? counts[space] : null;
     }
+
+    /// <summary>The keys of the numbered spaces in whose range a hash lies.</summary>
+    public long CountNumberedAt(ulong hash) => Volatile.Read(ref _counts)
+        .Where((_, space) => space % Ranges == (int)(hash >> (HashBits - RangeBits)))
+        .Sum(static counts => counts?.All.Keys ?? 0);
 
     /// <summary>What is counted of all spaces but 0.</summary>
     public IEnumerable<SpaceCounts> Counts => Volatile.Read(ref _counts).OfType<SpaceCounts>();

@@ -19,6 +19,9 @@ internal sealed class KeyPageCache
 
     public void Add(KeyPage page) => _pages.Add(page);
 
+    /// <summary>The newest page that covers the whole range of a request.</summary>
+    public KeyPage? FindNewest(KeyPageRequest rows) => _pages.FindLast(page => page.From <= rows.From && !(page.To <= rows.Last));
+
     public KeyPage? Find(ulong from, long storeVersion) =>
         _pages.Find(page => page.From == from && page.StoreVersion == storeVersion);
 }

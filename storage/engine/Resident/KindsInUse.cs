@@ -22,6 +22,9 @@ internal sealed class KindsInUse : IRecordKinds
     /// 0. It has a tag that no module can have.</summary>
     public const byte NumberedTag = 31;
 
+    /// <summary>Stands for the flush of one space by a vector, in the same way.</summary>
+    public const byte SpaceFlushTag = 30;
+
     private const string NumberedName = "numbered database";
 
     /// <summary>Stands for patches, which nodes of earlier versions cannot read: until it is in use, whole values are
@@ -105,9 +108,12 @@ internal sealed class KindsInUse : IRecordKinds
     }
 
     private IEnumerable<KnownRecordKind> All =>
-        _types.Kinds
-            .Prepend(new KnownRecordKind(NumberedTag, NumberedName, Hash: 0, IsInUse: false))
-            .Prepend(new KnownRecordKind(PatchTag, PatchName, Hash: 0, IsInUse: false));
+    [
+        new(PatchTag, PatchName, Hash: 0, IsInUse: false),
+        new(SpaceFlushTag, "database flush", Hash: 0, IsInUse: false),
+        new(NumberedTag, NumberedName, Hash: 0, IsInUse: false),
+        .. _types.Kinds,
+    ];
 
     private static bool IsLater(byte tag) => tag < ThirdParties && !FirstTags.Contains(tag);
 

@@ -14,7 +14,8 @@ public sealed class DatabaseTests
     [Timeout(180_000)]
     public async Task SeveralDatabases_AnyNode_AnswersOfTheOneSelected()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        await cluster.WaitAsync("an empty start", node => ProcessCluster.Ask(node, "FLUSHALL") == "OK");
         RespClient[] clients = [.. cluster.Nodes.Select(node => node.Connect())];
 
         // Keys of many owners, and each command at each node: counters, locks and pops run at the owner.
@@ -54,10 +55,22 @@ public sealed class DatabaseTests
             Assert.AreEqual("0 80 80", Sizes(node), "it is swapped everywhere when it answers");
         }
 
+        // Swaps at one moment on two nodes, while the third is down. Together they move the keys of 2 to 0, and of 1 to 2.
         cluster.Nodes[2].Kill();
+        clients[0].Send("SWAPDB", "0", "3");
+        clients[1].Send("SWAPDB", "2", "4");
+        Assert.AreEqual(("OK", "OK"), (clients[0].Read().Text, clients[1].Read().Text));
+        clients[0].Send("SWAPDB", "0", "4");
+        clients[1].Send("SWAPDB", "1", "2");
+        Assert.AreEqual(("OK", "OK"), (clients[0].Read().Text, clients[1].Read().Text));
         await cluster.Nodes[2].RestartAsync();
         await cluster.WaitForMembersAsync(3);
-        Assert.AreEqual("0 80 80", Sizes(cluster.Nodes[2]), "and after a restart");
+        if (!cluster.Nodes[2].Log.Contains("Joined the cluster with 0", StringComparison.Ordinal))
+        {
+            Assert.AreEqual("80 0 80", Sizes(cluster.Nodes[2]), "a node that has found others knows their swaps when it serves");
+        }
+
+        await cluster.WaitAsync("all four swaps everywhere", node => Sizes(node) is "80 0 80");
         Array.ForEach(clients, client => client.Dispose());
     }
 

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Reads;
 
@@ -365,6 +366,25 @@ public sealed class ReadThroughTests
         Assert.AreEqual("*2\r\n$-1\r\n$-1\r\n", sites.Run("MGET a b"));
         Assert.AreEqual("*2\r\n$-1\r\n$-1\r\n", sites.First.Runner.Run("MGET a b"));
         Assert.AreEqual("*2\r\n$-1\r\n$-1\r\n", sites.Second.Runner.Run("MGET a b"));
+    }
+
+    [TestMethod]
+    public async Task FlushDatabase_WhereNothingIsHeld_EmptiesItAtTheOwners_AndNoOther()
+    {
+        await using var sites = new Sites();
+        KeyspaceConnection other = sites.First.Runner.Connect();
+        other.Database = 1;
+        other.Run("SET a 1");
+        sites.First.Runner.Run("MSET a 1 b 2");
+        sites.Advance(100);
+        sites.Run("GET a");
+
+        sites.Run("FLUSHDB");
+
+        Assert.AreEqual("$-1\r\n", sites.Run("GET a"));
+        sites.Advance(100);
+        Assert.AreEqual(":0\r\n", sites.First.Runner.Run("DBSIZE"));
+        Assert.AreEqual(":1\r\n", other.Run("DBSIZE"));
     }
 
     [TestMethod]

@@ -50,6 +50,45 @@ public sealed class DatabaseTests : CommandTests
     }
 
     [TestMethod]
+    public async Task FlushDatabase_OfManyKeys_IsOneSmallEntryThatACrashReplays()
+    {
+        In(0, "SET k 0");
+        In(1, [.. Enumerable.Range(0, 500).Select(i => $"INCRBY k{i} 5")]);
+        await Keyspace.Keyspace.ReloadAsync();
+        long before = Keyspace.Keyspace.Statistics.JournalBytes;
+
+        Keyspace.Connection.RunTransaction([["SET", "early", "1"], ["FLUSHDB"], ["INCR", "k1"]]);
+
+        Assert.IsLessThan(500, Keyspace.Keyspace.Statistics.JournalBytes - before);
+        await Keyspace.CrashAsync();
+        Expect(":1\r\n", "DBSIZE");
+        Keyspace.Connection.Database = 1;
+        Expect(":1\r\n", "DBSIZE");
+        Expect(":2\r\n", "INCR k1");
+    }
+
+    [TestMethod]
+    public void FlushDatabase_BehindTheFirstWriteToAnother_LeavesIt()
+    {
+        Keyspace.Connection.RunTransaction([["SET", "k", "v"], ["MOVE", "k", "1"], ["FLUSHDB"]]);
+        Assert.AreEqual((1L, 0L), Keyspace.Keyspace.CountKeys(1));
+    }
+
+    [TestMethod]
+    public void Scan_SmallDatabaseBesideALargeOne_TakesFewSteps()
+    {
+        In(1, [.. Enumerable.Range(0, 5000).Select(i => $"SET k{i} v")]);
+        In(0, "SET k v");
+        int steps = 1;
+        for (string cursor = "0"; (cursor = Run($"SCAN {cursor}").Split("\r\n")[2]) != "0";)
+        {
+            steps++;
+        }
+
+        Assert.IsLessThan(4, steps);
+    }
+
+    [TestMethod]
     public async Task FlushDatabase_OneOfSeveral_LeavesTheOthers()
     {
         In(0, "SET k 0", "SET l 0");

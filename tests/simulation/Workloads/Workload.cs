@@ -217,7 +217,6 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         client.Flush(
             () =>
             {
-                oracle.HasFlushedDatabase = true;
                 if (isAll)
                 {
                     client.Note(OperationKind.Flush, "", shown: [.. shown.SelectMany(key => key.Writes)]);
@@ -226,7 +225,7 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
 
                 foreach ((string key, string[] writes) in shown)
                 {
-                    client.Note(OperationKind.Delete, key, shown: writes);
+                    client.Note(OperationKind.Flush, key, shown: writes);
                 }
             },
             database);
