@@ -15,8 +15,13 @@ public interface IKeyLeases
     /// <param name="name">The key; it need not exist.</param>
     bool IsLeased(ushort partition, ReadOnlySpan<byte> name);
 
-    /// <summary>Brings keys in. Afterwards they are leased; where no owner can be reached, for a moment only, and
-    /// answered from what is here.</summary>
+    /// <summary>Whether no owner could answer for a key just now, and what is here must not be taken for it: it may
+    /// be written, and not looked at.</summary>
+    /// <param name="name">A key that is not leased.</param>
+    bool IsOutOfReach(ReadOnlySpan<byte> name) => false;
+
+    /// <summary>Brings keys in. Afterwards they are leased. Where no owner can be reached they are for a moment out of
+    /// reach, or leased and answered from what is here.</summary>
     /// <param name="keys">The keys.</param>
     /// <param name="done">Called once, by any thread, while the caller may hold locks.</param>
     void Bring(IReadOnlyList<KeyName> keys, Action done);

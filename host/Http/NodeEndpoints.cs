@@ -36,7 +36,7 @@ internal sealed class NodeEndpoints
         ("/metrics", "GET") => WriteMetricsAsync(context.Response),
         ("/status", "GET" or "HEAD") => WriteAsync(context, 200, StatusDocument.Write(_server), "application/json"),
         ("/alive", "GET" or "HEAD") => WriteAsync(context, 200, "alive\n"),
-        ("/ready", "GET" or "HEAD") when _server.Lifetime.IsReady => WriteAsync(context, 200, "ready\n"),
+        ("/ready", "GET" or "HEAD") when _server.Lifetime.IsReady => WriteAsync(context, 200, DescribeReady()),
         ("/ready", "GET" or "HEAD") => WriteAsync(context, 503, "not ready\n"),
         ("/drain", "POST") when _access.CheckChange(context, "SHUTDOWN") is { } refusal => RefuseAsync(context, refusal),
         ("/drain", "POST") => DrainAsync(context),
@@ -45,6 +45,12 @@ internal sealed class NodeEndpoints
             WriteAsync(context, 405, "method not allowed\n"),
         _ => WriteAsync(context, 404, "not found; there are /metrics, /status, /alive, /ready and /drain\n"),
     };
+
+    /// <summary>What is out of reach here is so at the neighbours too: sending clients there would help nobody.</summary>
+    private string DescribeReady() =>
+        _server.Cluster.ReadFigures().Any(figure => figure is { Name: "partitions_out_of_reach", Value: > 0 })
+            ? "ready, but some partitions are out of reach\n"
+            : "ready\n";
 
     private async Task WriteMetricsAsync(HttpResponse response)
     {

@@ -32,6 +32,8 @@ internal static class OwnershipFigures
         yield return new("partitions_held", "Partitions of which this node has a complete copy.", holding.Held.Count);
         yield return new("partitions_kept", "Partitions of which this node has a copy, complete or left over.", holding.Kept.Count);
         yield return new("partitions_missing", "Partitions this node shall keep and has not got yet.", missing);
+        yield return new("partitions_out_of_reach", "Partitions that only nodes may have which cannot be reached.",
+            keeper.OutOfReach);
         yield return new("partitions_detached", "Held partitions with an applied vector of their own.",
             holding.Held.Count - holding.Attached.Count);
         yield return new("partitions_taken_over_total", "Partitions brought in since the start.", keeper.TakenOver);

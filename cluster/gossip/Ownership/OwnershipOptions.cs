@@ -6,6 +6,10 @@ internal sealed record OwnershipOptions
     /// <summary>Whether a node keeps only the partitions it owns; else every node keeps all.</summary>
     public bool IsPartial { get; init; }
 
+    /// <summary>Whether a partition that only absent members may have waits for them, and who looks at its keys is
+    /// refused; else it begins anew, and its keys seem not to exist.</summary>
+    public bool AwaitsOwners { get; init; }
+
     /// <summary>A partition is taken over when it has been this node's to keep for so long: a view that is on the move is
     /// not followed at every step.</summary>
     public long TakeOverMilliseconds { get; init; } = 1000;

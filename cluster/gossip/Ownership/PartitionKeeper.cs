@@ -32,6 +32,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private PartitionSet _wanted = PartitionSet.None;
     private HolderMap _holders;
     private bool _hasBegun;
+    private bool _isAnyDown;
     private bool _isStale = true;
     private long _lookAt;
     private long _tellAt;
@@ -92,8 +93,16 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Partitions handed over since the start.</summary>
     public long Dropped => _handOver.Dropped;
 
-    /// <summary>Whether this node has all it shall keep.</summary>
-    public bool HasAll => !IsPartial || (_hasBegun && _wanted.IsWithin(_holdings.Held));
+    /// <summary>Whether this node has all it shall keep, as far as that can be had.</summary>
+    public bool HasAll => !IsPartial || (_hasBegun && (_wanted.IsWithin(_holdings.Held) ||
+        _wanted.Members.All(partition => _holdings.IsHeld(partition) || _takeOver.AwaitsOwners(partition))));
+
+    /// <summary>See <see cref="OwnershipOptions.AwaitsOwners"/>.</summary>
+    public bool AwaitsOwners => _options.AwaitsOwners;
+
+    /// <summary>Partitions whose keys are refused, or may seem not to exist, since who has them is absent.</summary>
+    public int OutOfReach =>
+        IsPartial ? PartitionSet.All.Members.Count(p => IsOutOfReach(p) || _takeOver.WasBegunAnew(p)) : 0;
 
     /// <summary>Whether all that this node wrote at copies was with the owners when it looked last.</summary>
     public bool HasDelivered => _deliveries.Count == 0;
@@ -110,6 +119,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>How many members that can be reached have a complete copy of a partition, this node included.</summary>
     public int CopiesOf(ushort partition) =>
         (_holdings.IsHeld(partition) ? 1 : 0) + _peers.Values.Count(peer => peer.Holds(partition));
+
+    /// <summary>Whether nobody who can be reached has a partition, while somebody is down who may.</summary>
+    public bool IsOutOfReach(ushort partition) => _isAnyDown && CopiesOf(partition) == 0;
 
     /// <summary>Finds out what the owners of the partitions not held here have of what this node wrote there.</summary>
     /// <param name="now">Milliseconds.</param>
@@ -188,6 +200,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         _wanted = wanted;
+        _isAnyDown = view.Unmet.Count > 0 || view.Members.Any(m => m.State == MemberState.Down);
         _takeOver.Follow(view);
         (_lookAt, _isStale) = (now, true);
     }
@@ -245,6 +258,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         ForgetLeft(now);
+        _takeOver.Look(_peers.Values);
         if (!IsAtRest())
         {
             _isStale = true;

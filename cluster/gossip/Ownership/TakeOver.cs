@@ -7,12 +7,28 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
 {
     private readonly Entering?[] _entering = new Entering?[Limits.Partitions];
+    private readonly HashSet<ushort> _begunAnew = [];
     private ClusterView? _view;
     private HashSet<ushort> _serving = [];
 
     public int Count { get; private set; }
 
     public bool Contains(ushort partition) => _entering[partition] is not null;
+
+    /// <summary>Whether a partition cannot come before an absent member does.</summary>
+    public bool AwaitsOwners(ushort partition) => _entering[partition] is { AwaitsOwners: true };
+
+    /// <summary>Whether a partition was taken for empty though a member that is still absent may have it.</summary>
+    public bool WasBegunAnew(ushort partition) => _begunAnew.Contains(partition);
+
+    /// <summary>Notes whether the absent members are back.</summary>
+    public void Look(IReadOnlyCollection<PeerHoldings> peers)
+    {
+        if (_begunAnew.Count > 0 && !IsAnyAbsent(peers))
+        {
+            _begunAnew.Clear();
+        }
+    }
 
     public void Follow(ClusterView view)
     {
@@ -58,6 +74,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         PartitionSet wanted, IReadOnlyCollection<PeerHoldings> peers, long now, List<ushort> abandoned)
     {
         var complete = new List<ushort>();
+        bool isAnyAbsent = IsAnyAbsent(peers);
         for (ushort partition = 0; partition < _entering.Length && Count > 0; partition++)
         {
             if (_entering[partition] is not { } entering)
@@ -71,6 +88,14 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
             bool isComplete = donors.Length > 0
                 ? IsComplete(partition, entering, peers, now)
                 : IsNobodys(entering, peers, now);
+            bool isOutOfReach = isComplete && donors.Length == 0 && isAnyAbsent;
+            entering.AwaitsOwners = isOutOfReach && options.AwaitsOwners;
+            isComplete &= !entering.AwaitsOwners;
+            if (isOutOfReach && isComplete)
+            {
+                _begunAnew.Add(partition);
+            }
+
             if (isComplete || !wanted.Contains(partition))
             {
                 _entering[partition] = null;
@@ -109,7 +134,14 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         now - entering.Since >= options.UnreachedMilliseconds ||
         _view!.Members
             .Where(m => !m.IsSelf && (m.State is MemberState.Active or MemberState.Leaving or MemberState.Joining))
-            .All(m => peers.Any(peer => peer.Node == m.Origin.Node && peer is { IsConnected: true, Holding: not null }));
+            .All(m => HasTold(m, peers));
+
+    /// <summary>Whether it is not known of some member what it has. Who left has handed everything over.</summary>
+    private bool IsAnyAbsent(IReadOnlyCollection<PeerHoldings> peers) =>
+        _view!.Unmet.Count > 0 || _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
+
+    private static bool HasTold(ClusterMember member, IReadOnlyCollection<PeerHoldings> peers) =>
+        peers.Any(peer => peer.Node == member.Origin.Node && peer is { IsConnected: true, Holding: not null });
 
     /// <summary>Who serves is up to date; of those who do not, all that hold a partition are as good.</summary>
     private ushort[] DonorsOf(ushort partition, IEnumerable<PeerHoldings> peers)
@@ -124,6 +156,8 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         public long Since => since;
 
         public ushort Donor { get; set; }
+
+        public bool AwaitsOwners { get; set; }
 
         public bool IsCompared { get; set; }
 

@@ -56,6 +56,9 @@ internal sealed class LeaseSource(ushort node, long now)
 /// <param name="Until">Up to when.</param>
 internal sealed record Grant(LeaseSource? Source, int Epoch, long Since, long Until)
 {
+    /// <summary>Whether nobody could be reached, and the key may only be written.</summary>
+    public bool IsBlind { get; init; }
+
     /// <summary>Whether it counts, apart from its time.</summary>
     public bool IsKept(long now, long silence) => Source is null || Source.Keeps(Epoch, now, silence);
 }

@@ -37,7 +37,7 @@ internal sealed class LeaseHolder
         _keeper = new CopyKeeper(replica, options, table, partitions, wake);
     }
 
-    /// <summary>Keys answered from what was here, because no owner could be reached.</summary>
+    /// <summary>Keys that calls needed and for which no owner could be reached.</summary>
     public long AnsweredAlone { get; private set; }
 
     /// <summary>Questions to owners.</summary>
@@ -211,8 +211,9 @@ internal sealed class LeaseHolder
         _questions.Finish(fetch);
     }
 
-    /// <summary>No owner can be reached: what is here counts for a moment. This node may have dropped what it wrote of
-    /// the key, and must not add to sums it does not know: it goes on under a new incarnation.</summary>
+    /// <summary>No owner can be reached: for a moment what is here counts, or the key is only written. This node may
+    /// have dropped what it wrote of the key, and must not add to sums it does not know: it goes on under a new
+    /// incarnation.</summary>
     private void GoOnAlone(KeyFetch fetch, long now)
     {
         if (fetch is { Lease: { } lease, Waiting.Count: > 0 })
@@ -223,7 +224,10 @@ internal sealed class LeaseHolder
                 _replica.TakeIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
             }
 
-            lease.Grant = new Grant(Source: null, Epoch: 0, now, now + _options.AloneMilliseconds);
+            lease.Grant = new Grant(Source: null, Epoch: 0, now, now + _options.AloneMilliseconds)
+            {
+                IsBlind = _partitions.AwaitsOwners,
+            };
         }
 
         if (fetch.Lease is { } copy)

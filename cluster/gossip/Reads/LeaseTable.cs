@@ -45,17 +45,9 @@ internal sealed class LeaseTable : IKeyLeases
 
     public IEnumerable<KeyLease> All => _keys.Values;
 
-    public bool IsLeased(ushort partition, ReadOnlySpan<byte> name)
-    {
-        long now = Now;
-        if (!_lookup.TryGetValue(name, out KeyLease? lease) || !IsValid(lease, now))
-        {
-            return false;
-        }
+    public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => Use(name) is { IsBlind: false };
 
-        lease.Use(now);
-        return true;
-    }
+    public bool IsOutOfReach(ReadOnlySpan<byte> name) => Use(name) is { IsBlind: true };
 
     public void Bring(IReadOnlyList<KeyName> keys, Action done)
     {
@@ -101,8 +93,7 @@ internal sealed class LeaseTable : IKeyLeases
     public void SetWhole(ushort partition, Grant? grant) => Volatile.Write(ref _wholes[partition], grant);
 
     /// <summary>Whether a key may be answered from here.</summary>
-    public bool IsValid(KeyLease lease, long now) =>
-        lease.Grant is { } grant && grant.IsKept(now, _options.SilenceMilliseconds) && now < EndOf(lease.Key.Partition, grant);
+    public bool IsValid(KeyLease lease, long now) => ValidGrantOf(lease, now) is not null;
 
     /// <summary>When a lease ends: as it was given, or with that on the whole partition, if it lasted until that began.
     /// </summary>
@@ -111,6 +102,24 @@ internal sealed class LeaseTable : IKeyLeases
         grant.Until >= whole.Since
             ? Math.Max(grant.Until, whole.Until)
             : grant.Until;
+
+    private Grant? ValidGrantOf(KeyLease lease, long now) =>
+        lease.Grant is { } grant && grant.IsKept(now, _options.SilenceMilliseconds) && now < EndOf(lease.Key.Partition, grant)
+            ? grant
+            : null;
+
+    /// <summary>What is granted of a key now, or null; that it is used is noted.</summary>
+    private Grant? Use(ReadOnlySpan<byte> name)
+    {
+        long now = Now;
+        if (Find(name) is not { } lease || ValidGrantOf(lease, now) is not { } grant)
+        {
+            return null;
+        }
+
+        lease.Use(now);
+        return grant;
+    }
 }
 
 /// <summary>Keys that a call waits for.</summary>

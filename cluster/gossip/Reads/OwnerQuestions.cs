@@ -149,6 +149,12 @@ internal sealed class OwnerQuestions(
             return;
         }
 
+        if (partitions.AwaitsOwners && partitions.IsOutOfReach(fetch.Key.Partition))
+        {
+            GiveUp(fetch, now);
+            return;
+        }
+
         while (fetch.Owners.TryDequeue(out ushort node))
         {
             if (sources.Of(node) is { IsConnected: true } owner)
@@ -158,11 +164,13 @@ internal sealed class OwnerQuestions(
             }
         }
 
-        if (now < fetch.NextAt && fetch.Asked.Exists(_asked.ContainsKey))
+        // Who is connected and has not answered is busy.
+        bool isOpen = fetch.Asked.Exists(_asked.ContainsKey);
+        if (now < fetch.NextAt && isOpen)
         {
             Wait(fetch, fetch.NextAt);
         }
-        else if (now < fetch.PatientUntil)
+        else if (now < fetch.PatientUntil || (isOpen && now < fetch.HopefulUntil))
         {
             fetch.Owners = sources.ToAsk(fetch.Key.Partition);
             Wait(fetch, now + options.RetryMilliseconds);

@@ -25,7 +25,7 @@ internal sealed record ReadOptions
     /// and who has just come back needs a moment. Owners that are gone for so long already are not looked for.</summary>
     public long PatienceMilliseconds { get; init; } = 1500;
 
-    /// <summary>So long owners are waited for that are there and say that they cannot answer: one takes the partition
+    /// <summary>So long owners are waited for that are there and do not answer: one is busy, takes the partition
     /// over, or has yet to hear what this node wrote there.</summary>
     public long AnswerMilliseconds { get; init; } = 10_000;
 

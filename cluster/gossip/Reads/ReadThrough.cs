@@ -96,7 +96,7 @@ internal sealed class ReadThrough : IPeerProtocol
         new("fetches_waiting", "Keys that calls wait for.", Holder.Waiting),
         new("fetches_total", "Questions to owners, for keys and for whether copies are still good.", Holder.Asked),
         new("fetches_served_total", "Keys that other nodes asked for.", Giver.Fetches),
-        new("fetches_alone_total", "Keys answered from what was here, because no owner could be reached.", Holder.AnsweredAlone),
+        new("fetches_alone_total", "Keys that calls needed and for which no owner could be reached.", Holder.AnsweredAlone),
         new("copies_told_total", "Changes of copied keys that owners told of.", Holder.Told),
     ];
 }

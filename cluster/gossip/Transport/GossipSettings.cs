@@ -56,6 +56,12 @@ internal sealed record GossipSettings
         {
             Variable = "MAREKVS_PARTIAL",
         },
+        new("outOfReach", SettingKind.Text, "refuse",
+            "What partial nodes do about a key for which no owner answers: refuse, or answer from what is here.")
+        {
+            Variable = "MAREKVS_OUT_OF_REACH",
+            Form = new("refuse or answer", text => text is "refuse" or "answer"),
+        },
         new("dropSeconds", SettingKind.Number, "60", "How long a partition stays after it has gone to other owners.")
         {
             Variable = "MAREKVS_DROP_SECONDS",
@@ -108,6 +114,9 @@ internal sealed record GossipSettings
 
     public required bool IsPartial { get; init; }
 
+    /// <summary>Whether keys are refused for which no owner answers.</summary>
+    public bool AwaitsOwners { get; init; }
+
     public required TimeSpan DropAfter { get; init; }
 
     public required long BulkBytesPerSecond { get; init; }
@@ -142,6 +151,7 @@ internal sealed record GossipSettings
             Advertise = advertise == Auto ? null : advertise,
             Replicas = (int)settings.Number("replicas"),
             IsPartial = settings.Boolean("partial"),
+            AwaitsOwners = settings.Text("outOfReach") == "refuse",
             DropAfter = TimeSpan.FromSeconds(settings.Number("dropSeconds")),
             BulkBytesPerSecond = settings.Number("bulkMiBPerSecond") * 1024 * 1024,
             Secret = settings.Text("secret"),

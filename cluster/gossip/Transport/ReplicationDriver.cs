@@ -74,6 +74,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new OwnershipOptions
             {
                 IsPartial = settings.IsPartial,
+                AwaitsOwners = settings.AwaitsOwners,
                 DropMilliseconds = (long)settings.DropAfter.TotalMilliseconds,
             },
             outbox);

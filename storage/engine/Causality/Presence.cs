@@ -24,6 +24,9 @@ internal sealed class Presence(
     public bool IsHere(ushort partition, ReadOnlySpan<byte> name) =>
         cluster.Leases is not { } leases || held.Contains(partition) || leases.IsLeased(partition, name);
 
+    /// <summary>Whether a key that cannot be answered from here cannot be brought either.</summary>
+    public bool IsOutOfReach(ReadOnlySpan<byte> name) => cluster.Leases!.IsOutOfReach(name);
+
     /// <summary>Whether single keys may have to be fetched from other nodes.</summary>
     public bool IsPartial => cluster.Leases is not null;
 

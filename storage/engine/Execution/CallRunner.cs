@@ -35,6 +35,9 @@ internal sealed class CallRunner(
     /// <summary>Calls that had to be put aside because another node had to be asked.</summary>
     public long FetchingCalls => Volatile.Read(ref _fetchingCalls);
 
+    private static ReadOnlySpan<byte> OutOfReach =>
+        "CLUSTERDOWN no node that has this key can be reached: the command was not executed"u8;
+
     public ExecuteOutcome Execute(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
     {
@@ -219,7 +222,9 @@ internal sealed class CallRunner(
             {
                 call.TakeBack();
                 writer.RollBackTo(mark);
-                return call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply) : ParkForData(call, ticket);
+                return call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply)
+                    : call.Needs.IsOutOfReach ? Refuse(OutOfReach, writer, ticket)
+                    : ParkForData(call, ticket);
             }
 
             if (reply.IsError)

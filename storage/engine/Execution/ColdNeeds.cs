@@ -25,6 +25,9 @@ internal sealed class ColdNeeds
     /// </summary>
     public bool IsOfThread { get; set; }
 
+    /// <summary>Whether the call has looked at a key for which no owner answers: it is refused.</summary>
+    public bool IsOutOfReach { get; set; }
+
     public bool IsEmpty => Shards == 0 && !IsOfThread && HasNoData && _unleased.Count == 0;
 
     /// <summary>Whether no data is missing, so that the call may run again at once.</summary>
@@ -54,7 +57,7 @@ internal sealed class ColdNeeds
             _unleased.Clear();
             KeyPage = null;
             Shards = 0;
-            IsOfThread = false;
+            IsOfThread = IsOutOfReach = false;
         }
     }
 

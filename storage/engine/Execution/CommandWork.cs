@@ -32,8 +32,12 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         // Each is noted when the handler opens it, which a blind write does not wait for.
     }
 
-    public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry) =>
-        command.Run(new CommandCall(command, _args, call, writer, session, retry));
+    public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)
+    {
+        Reply reply = command.Run(new CommandCall(command, _args, call, writer, session, retry));
+        call.EndCommand(command, _args);
+        return reply;
+    }
 
     public void FindQueues(KeyspaceData data, EngineCall call, List<int> indexes, List<WaitQueue> queues)
     {

@@ -78,6 +78,9 @@ internal sealed class EngineCall : KeyspaceCall
     private CallTicket? _ticket;
     private ElementStream? _stream;
 
+    /// <summary>Keys that the running command has opened and for which no owner answers; null for none.</summary>
+    private List<KeyName>? _outOfReach;
+
     /// <param name="data">The data.</param>
     /// <param name="context">What is applied.</param>
     /// <param name="reader">Reads the store.</param>
@@ -233,6 +236,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         Session = session;
         _swapped = null;
+        _outOfReach = null;
         FlushedSpace = null;
         Database = session?.Database;
         _effects.Room = session is null ? null : _data.Room;
@@ -336,6 +340,7 @@ internal sealed class EngineCall : KeyspaceCall
         CallRetry retry = command.Has(CommandFlags.Blocking) ? CallRetry.TimedOut : CallRetry.None;
         reply = command.Run(new CommandCall(command, args, this, writer, session, retry));
         Invariant.That(reply.Kind != ReplyKind.Wait, "a command that another runs does not wait");
+        EndCommand(command, args);
         if (!Needs.IsEmpty)
         {
             return false;
@@ -367,6 +372,16 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         return true;
+    }
+
+    /// <summary>The handler of a command has returned.</summary>
+    public void EndCommand(CommandSpec command, CommandArgs args)
+    {
+        if (_outOfReach is { } keys)
+        {
+            _outOfReach = null;
+            RequireBlindWrites(keys, command, args);
+        }
     }
 
     public override void RunElsewhere() => Needs.IsOfThread = true;
@@ -1116,9 +1131,33 @@ internal sealed class EngineCall : KeyspaceCall
 
     private void RequireLease(ushort partition, ReadOnlySpan<byte> name)
     {
-        if (!_presence.IsHere(partition, name))
+        if (_presence.IsHere(partition, name))
         {
-            Needs.Add(new KeyName(partition, name.ToArray()));
+            return;
+        }
+
+        var key = new KeyName(partition, name.ToArray());
+        if (_presence.IsOutOfReach(name))
+        {
+            (_outOfReach ??= []).Add(key);
+        }
+        else
+        {
+            Needs.Add(key);
+        }
+    }
+
+    /// <summary>Keys for which no owner answers may be written blindly. Who looks first, or leaves nothing in one, has
+    /// taken it for what is here.</summary>
+    private void RequireBlindWrites(List<KeyName> keys, CommandSpec command, CommandArgs args)
+    {
+        bool isBlind = command.Has(CommandFlags.Write) && command.Routing?.AppliesTo(args) != true &&
+            keys.TrueForAll(key => _data.ShardOf(key.Partition).Table.Find(_data.HashOf(key.Name), key.Name) is
+            { IsTouched: true, HasContent: true });
+        if (!isBlind && Needs.IsEmpty)
+        {
+            keys.ForEach(Needs.Add);
+            Needs.IsOutOfReach = true;
         }
     }
 

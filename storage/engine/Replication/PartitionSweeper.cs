@@ -121,7 +121,8 @@ internal sealed class PartitionSweeper(
     }
 
     private bool IsKept(KeyEntry entry) =>
-        (context.Cluster.Leases is { } leases && leases.IsLeased(entry.Partition, entry.Name)) ||
+        (context.Cluster.Leases is { } leases &&
+            (leases.IsLeased(entry.Partition, entry.Name) || leases.IsOutOfReach(entry.Name))) ||
         IsNew(entry.Value) ||
         (entry.Elements is { } elements &&
             (IsNew(elements.Register) || reader.ElementsOf(entry).Any(element => IsNew(element.State))));

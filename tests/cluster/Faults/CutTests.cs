@@ -16,7 +16,7 @@ public sealed class CutTests
             network.Isolate(3);
             await FaultRun.PassAsync(FaultRun.UntilDown);
         },
-        isPartial ? ProcessCluster.Partial : null);
+        isPartial ? ProcessCluster.PartialAndAvailable : null);
 
     [TestMethod]
     [Timeout(180_000)]

@@ -22,7 +22,7 @@ public sealed class LostOwnersTests
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
             Nodes.Length,
-            settings: new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_REPLICAS"] = "1" });
+            settings: new Dictionary<string, string>(ProcessCluster.PartialAndAvailable) { ["MAREKVS_REPLICAS"] = "1" });
         await cluster.WaitAsync("each node holds what it owns and keeps nothing else", KeepsWhatItOwns);
         using RespClient client = cluster.Nodes[1].Connect();
         string[][] counts =
@@ -47,6 +47,37 @@ public sealed class LostOwnersTests
             }
         }
     }
+
+    [TestMethod]
+    [Timeout(180_000)]
+    public async Task Key_WhoseOwnersAreDown_IsRefusedUntilTheyAreBack()
+    {
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(
+            Nodes.Length,
+            settings: new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_REPLICAS"] = "1" });
+        await cluster.WaitAsync("each node holds what it owns and keeps nothing else", KeepsWhatItOwns);
+        (NodeProcess owner, NodeProcess other, string key) = (cluster.Nodes[0], cluster.Nodes[1], KeyOfFirst("s"));
+        ProcessCluster.Ask(owner, "SADD", key, "old");
+        owner.Kill();
+
+        // It serves again once it has all that it shall keep and can get, and it shall keep everything now.
+        other.Kill();
+        await other.RestartAsync();
+        await cluster.WaitAsync("it takes a blind write", node => ProcessCluster.Ask(node, "SADD", key, "new") == "1");
+        Assert.StartsWith("CLUSTERDOWN no node", ProcessCluster.Ask(other, "SCARD", key));
+        Assert.StartsWith(
+            "CLUSTERDOWN no node", ProcessCluster.Ask(other, "EVAL", "return redis.pcall('scard', ARGV[1])", "0", key));
+        await cluster.WaitAsync("it tells what it lacks", node => OutOfReach(node) > 0);
+        using HttpClient http = new();
+        Assert.Contains("out of reach", await http.GetStringAsync(new Uri($"http://{other.Http}/ready")));
+
+        await owner.RestartAsync();
+        await cluster.WaitAsync(
+            "both have both", node => ProcessCluster.Ask(node, "SCARD", key) == "2" && OutOfReach(node) == 0);
+    }
+
+    private static long OutOfReach(NodeProcess node) =>
+        Figure(ProcessCluster.Ask(node, "INFO", "cluster"), "cluster_partitions_out_of_reach");
 
     /// <summary>A node does not learn at once that another is gone. What it sends there meanwhile is in doubt, and as the
     /// other was dead already, nothing has been counted.</summary>

@@ -197,6 +197,21 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
+    public async Task Owners_ThatAreConnectedAndBusy_AreWaitedFor()
+    {
+        await using var sites = new Sites();
+        sites.First.Runner.Run("SET k v");
+        sites.Advance(50);
+        sites.Loses = static (_, message) => message.Bytes[0] == (byte)MessageKind.Fetch;
+        Task<string> reply = sites.Copier.Runner.Connection.Start("GET k");
+        sites.Advance(4000);
+        Assert.AreEqual(0, sites.Copier.Reads.Holder.AnsweredAlone);
+        sites.Loses = static (_, _) => false;
+        sites.WaitFor(reply);
+        Assert.AreEqual("$1\r\nv\r\n", await reply);
+    }
+
+    [TestMethod]
     public async Task Message_ThatWasLost_EndsTheLeasesOfItsSender()
     {
         await using var sites = new Sites();
@@ -256,6 +271,32 @@ public sealed class ReadThroughTests
         long began = sites.Now;
         Assert.AreEqual("$1\r\n2\r\n", sites.Run("GET n"));
         Assert.IsLessThan(100, sites.Now - began, "who is long gone is not waited for");
+    }
+
+    [TestMethod]
+    public async Task Nobody_CanBeReached_WhoLooksIsRefused_AndBlindWritesAreJoinedLater()
+    {
+        await using var sites = new Sites(awaitsOwners: true);
+        sites.First.Runner.Run("SET k 1");
+        sites.First.Runner.Run("SADD s old");
+        sites.Advance(50);
+        sites.Part(sites.Copier, sites.First);
+        sites.Part(sites.Copier, sites.Second);
+        Assert.AreEqual(":1\r\n", sites.Run("SADD s new"));
+        string[] looking =
+        [
+            "GET k", "EXISTS k", "INCR k", "SET k 2 NX", "SET k 2 GET", "DEL k", "EXPIRE k 1", "RENAME k other",
+            "BLPOP list 0", "SCARD s", "SUNIONSTORE other s",
+        ];
+        Array.ForEach(looking, line => Assert.StartsWith("-CLUSTERDOWN ", sites.Run(line), line));
+        KeyspaceConnection client = sites.Copier.Runner.Connection;
+        Assert.StartsWith("-CLUSTERDOWN ", client.RunTransaction([["SADD", "s", "never"], ["SCARD", "s"]]));
+        Assert.AreEqual("*1\r\n:1\r\n", client.RunTransaction([["SADD", "s", "too"]]));
+
+        sites.Rejoin(sites.Copier, sites.First);
+        sites.Advance(1100);
+        Assert.AreEqual("$1\r\n1\r\n", sites.Run("GET k"));
+        Assert.AreEqual(":3\r\n", sites.Run("SCARD s"));
     }
 
     /// <summary>What a client has seen here it still sees when the partition has gone to others and they are out of

@@ -20,7 +20,7 @@ namespace Marekvs.Cluster.Tests.Reads;
 /// <summary>A node that keeps the partitions it owns and copies keys of the others.</summary>
 internal sealed class Site : IAsyncDisposable
 {
-    public Site(ushort number, ReadOptions options)
+    public Site(ushort number, ReadOptions options, bool awaitsOwners)
     {
         Runner = new KeyspaceRunner(
             new RunnerSettings { Node = number }, new SortedStore(), new KeysModule(), new StringsModule(), new HashesModule(),
@@ -34,6 +34,7 @@ internal sealed class Site : IAsyncDisposable
             new OwnershipOptions
             {
                 IsPartial = true,
+                AwaitsOwners = awaitsOwners,
                 TakeOverMilliseconds = 0,
                 DropMilliseconds = 0,
                 UntidyMilliseconds = 500,

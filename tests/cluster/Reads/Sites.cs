@@ -14,9 +14,9 @@ internal sealed class Sites : IAsyncDisposable
     private readonly HashSet<(ushort, ushort)> _apart = [];
     private long _view;
 
-    public Sites(ReadOptions? options = null)
+    public Sites(ReadOptions? options = null, bool awaitsOwners = false)
     {
-        _all = [.. Enumerable.Range(1, 3).Select(n => new Site((ushort)n, options ?? new ReadOptions()))];
+        _all = [.. Enumerable.Range(1, 3).Select(n => new Site((ushort)n, options ?? new ReadOptions(), awaitsOwners))];
         Follow(1, 2);
         foreach (Site one in _all)
         {

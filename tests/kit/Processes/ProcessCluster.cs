@@ -31,6 +31,9 @@ public sealed class ProcessCluster : IDisposable
         ["MAREKVS_DROP_SECONDS"] = "1",
     };
 
+    /// <summary>The same, of nodes that answer from what they have where no owner does.</summary>
+    public static Dictionary<string, string> PartialAndAvailable => new(Partial) { ["MAREKVS_OUT_OF_REACH"] = "answer" };
+
     public List<NodeProcess> Nodes { get; } = [];
 
     public IEnumerable<NodeProcess> Running => Nodes.Where(node => !node.HasExited);

@@ -51,6 +51,7 @@ internal sealed class MovingCluster : IDisposable
             Ownership = ownership ?? new OwnershipOptions
             {
                 IsPartial = true,
+                AwaitsOwners = seed % 4 == 2,
                 TakeOverMilliseconds = 200,
                 DropMilliseconds = 1000,
                 DonorMilliseconds = 4000,
