@@ -91,18 +91,6 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
             return given.Except(words).Any() ? NoneOf(words) : null;
         });
 
-    /// <summary>A word that is always the same: setting it to itself is accepted, for clients do that.</summary>
-    public static ConfigParameter Fixed(string name, string only) => new(
-        name,
-        () => only,
-        (string value, out Action change) =>
-        {
-            change = static () => { };
-            return value.Equals(only, StringComparison.OrdinalIgnoreCase)
-                ? null
-                : $"argument(s) must be one of the following: {(only.Length == 0 ? "\"\"" : only)}";
-        });
-
     /// <summary>A fact under the name of a parameter: setting it to what it is is accepted, for clients restore what they
     /// have read.</summary>
     public static ConfigParameter Fact(string name, string value) => new(

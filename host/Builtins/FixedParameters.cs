@@ -77,7 +77,7 @@ internal static class FixedParameters
         new("enable-module-command", () => "no"),
         new("enable-protected-configs", () => "no"),
         UntilTheEnd("hash-seed", () => ""),
-        new("io-threads-do-reads", () => "yes"),
+        UntilTheEnd("io-threads-do-reads", () => "yes"),
         new("logfile", () => ""),
         UntilTheEnd("mptcp", () => "no"),
         new("pidfile", () => ""),
