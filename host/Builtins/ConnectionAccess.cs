@@ -10,7 +10,7 @@ namespace Marekvs.Host.Builtins;
 internal static class ConnectionAccess
 {
     /// <summary>The Redis version whose behaviour the node shows; clients choose their features by it.</summary>
-    public const string RedisVersion = "7.4.0";
+    public const string RedisVersion = "8.10.0";
 
     private static ReadOnlySpan<byte> WrongPassword =>
         "WRONGPASS invalid username-password pair or user is disabled."u8;
