@@ -32,6 +32,7 @@ internal static class FixedParameters
         .. Named("0", "replica-announce-port", "slave-announce-port"),
 
         // Who sets these counts on their effect.
+        Fact("backup-sealed-ttl", "0"),
         Fact("hide-user-data-from-log", "no"),
         Fact("import-mode", "no"),
         Fact("rdma-bind", ""),
