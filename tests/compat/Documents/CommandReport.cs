@@ -43,8 +43,8 @@ internal sealed class CommandReport
             """
             # Commands
 
-            The core commands up to Redis 8.10 and Valkey 9.1, with their state on a node of this version. What only their
-            servers send to each other is left out. "Since" is a version of Valkey where Redis lacks the command.
+            The core commands up to Redis 8.10 and Valkey 9.1, with their state on a node of this version. DEBUG and what only
+            their servers send to each other are left out. "Since" is a version of Valkey where Redis lacks the command.
             `./dev.sh docs` writes this file from what a running node says of itself and from
             `tests/compat/differences.tsv`; a test fails when it is not up to date.
 
