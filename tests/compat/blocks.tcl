@@ -37,6 +37,12 @@ proc after {time args} {
     suite_after [expr {$awaits_script ? 1000 : $time}] {*}$args
 }
 
+# Two tests of 7.0 let one connection read a stream from now on, and add to it on another without waiting. Where the entry
+# overtakes the reader, that one rightly waits for ever.
+proc await_readers code {
+    regsub -all {\$rd XREAD BLOCK 0 STREAMS \w+ "\$"} $code {&; wait_for_blocked_client}
+}
+
 # A test that fails may leave a script that runs for ever, and its client in a transaction or behind replies it did not
 # read; the next test gets one that is as good as new, but for its user.
 proc settle_client {} {
@@ -51,6 +57,7 @@ proc settle_client {} {
 }
 rename test suite_test
 proc test args {
+    lset args 1 [await_readers [lindex $args 1]]
     set failed $::num_failed
     uplevel 1 [list suite_test {*}$args]
     if {$::num_failed > $failed && [llength $::servers] > 0} {
