@@ -63,6 +63,7 @@ public interface IStore : IDisposable
 
     /// <summary>The disk is full: begins to give back what deleted rows take, if the store does not at once. Comes from
     /// the thread that commits.</summary>
+    /// <exception cref="StorageException">It has tried in vain; see <see cref="StorageException.HoldsUnwritten"/>.</exception>
     void Reclaim()
     {
     }
@@ -98,7 +99,7 @@ public sealed class StorageException(string message, Exception? inner = null) : 
     /// up to date from its journal.</summary>
     public bool MustReopen { get; init; }
 
-    /// <summary>Whether the disk has no room for what the store holds in memory. Opened again, it need not write what has
-    /// been deleted since.</summary>
+    /// <summary>Whether the disk has no room for what the store holds in memory or merges. Opened again, it need not write
+    /// what has been deleted since.</summary>
     public bool HoldsUnwritten { get; init; }
 }

@@ -67,6 +67,9 @@ internal static class RocksDbSettings
             .SetKeepLogFileNum(InfoLogsKept)
             .SetStatsDumpPeriodSec(0);
 
+        // Until the first flush, which brings what the journal had: on a full disk files can only be merged with its deletes.
+        options.SetDisableAutoCompactions(1);
+
         // Closing flushes by itself but keeps a failure to itself; the store flushes and reports instead.
         Native.Instance.rocksdb_options_set_avoid_flush_during_shutdown(options.Handle, 1);
         return WithInsertHints(options);

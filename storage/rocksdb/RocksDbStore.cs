@@ -36,6 +36,10 @@ internal sealed class RocksDbStore : IStore
     private string _errorsBefore;
     private ulong _watermark;
     private ulong _durable;
+
+    // Files are merged from when the first checkpoint is in one; see RocksDbSettings.
+    private bool _hasCheckpoint;
+    private bool _mergesFiles;
     private readonly Lock _closing = new();
     private volatile bool _isDisposed;
 
@@ -141,6 +145,11 @@ internal sealed class RocksDbStore : IStore
         ArgumentNullException.ThrowIfNull(batch);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
 
+        if (!_mergesFiles && _hasCheckpoint)
+        {
+            Flush();
+        }
+
         // Smaller files would be merged with the large ones more often than those of full buffers are.
         if (!batch.IsSorted || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
         {
@@ -148,6 +157,7 @@ internal sealed class RocksDbStore : IStore
         }
 
         Volatile.Write(ref _watermark, batch.Watermark ?? _watermark);
+        _hasCheckpoint |= batch.Watermark is not null;
         _reclaimer.Add(RangesOf(batch));
     }
 
@@ -158,6 +168,11 @@ internal sealed class RocksDbStore : IStore
         {
             _db.Flush(_waiting);
             _errorsBefore = BackgroundErrors();
+            if (!_mergesFiles)
+            {
+                _db.SetOptions([new("disable_auto_compactions", "false")]);
+                _mergesFiles = true;
+            }
         }
         catch (RocksDbSharpException e)
         {
@@ -165,7 +180,15 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
-    public void Reclaim() => _reclaimer.AddAll();
+    public void Reclaim()
+    {
+        _reclaimer.AddAll();
+        if (BackgroundErrors() != "0")
+        {
+            // Once it has run out of room it merges only files that fit twice, however little would be left of them.
+            throw new StorageException($"rocksdb in {_path} found no room to merge its files") { HoldsUnwritten = true };
+        }
+    }
 
     public void Dispose()
     {
@@ -213,14 +236,14 @@ internal sealed class RocksDbStore : IStore
 
     private bool TryWriteFile(Batch batch)
     {
-        Flush();
-        if (!_files.TryWrite(batch))
-        {
-            return false;
-        }
-
         try
         {
+            _db.Flush(_waiting);
+            if (!_files.TryWrite(batch))
+            {
+                return false;
+            }
+
             _files.TakeIn();
             return true;
         }

@@ -115,7 +115,7 @@ internal sealed class CheckpointRounds(
         _wasTight = isTight;
 
         // What expires is not journaled, and must leave the store all the same.
-        bool isBehind = ahead != 0 || data.DirtyKeys > 0;
+        bool isBehind = ahead != 0 || data.DirtyKeys > 0 || journal.HasLessToStore;
         bool isFlushDue = time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
             _end - _flushedTo > AheadMaxWhenQuiet;
         if (isRequested || (isBehind && isTime) || ahead >= pace.Bytes || isFlushDue)
@@ -125,8 +125,7 @@ internal sealed class CheckpointRounds(
             await RunAsync(flush, CancellationToken.None).ConfigureAwait(false);
             if (!journal.IsWritable)
             {
-                // Nothing is written that would have the store tidy up by itself.
-                store.Reclaim();
+                Reclaim();
             }
         }
     }
@@ -193,6 +192,22 @@ internal sealed class CheckpointRounds(
     {
         _gate.Dispose();
         _giveUp.Dispose();
+    }
+
+    /// <summary>The disk is full: nothing is written that would have the store tidy up by itself.</summary>
+    private void Reclaim()
+    {
+        try
+        {
+            store.Reclaim();
+        }
+        catch (StorageException e) when (e.HoldsUnwritten)
+        {
+            if (journal.HasLessToStore)
+            {
+                _storeFailed.TrySetResult();
+            }
+        }
     }
 
     private Task RunTimed(bool flush)

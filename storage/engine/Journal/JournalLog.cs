@@ -111,10 +111,9 @@ internal sealed class JournalLog : IDisposable
     /// <summary>Whether there was no room for another segment when one was to be made ready.</summary>
     public bool IsTight => Volatile.Read(ref _isTight);
 
-    /// <summary>Whether keys were deleted on a full disk that has some room, but less than the store needs for what it has
-    /// yet to write: opened again, it need not write what is deleted by now.</summary>
-    public bool HasLessToStore => Volatile.Read(ref _hasDeletedWhileFull) && FreeBytes is { } free &&
-        free >= RoomToOpen && free < End - Stored + _segmentBytes;
+    /// <summary>Whether keys were deleted on a full disk that has some room, but too little to go on: opened again, the store
+    /// need not write, nor keep when it merges files, what is deleted by now.</summary>
+    public bool HasLessToStore => Volatile.Read(ref _hasDeletedWhileFull) && FreeBytes >= RoomToOpen && !HasRoom(_segmentBytes);
 
     /// <summary>Up to where the store has everything on disk.</summary>
     public long Stored { get; set; }
@@ -223,7 +222,7 @@ internal sealed class JournalLog : IDisposable
                 return -1;
             }
 
-            if (onlyDeletes && _refused)
+            if (onlyDeletes && (_refused || IsTight))
             {
                 Volatile.Write(ref _hasDeletedWhileFull, true);
             }

@@ -118,10 +118,13 @@ public sealed class FullDiskTests
         Assert.AreEqual(1, again.Call("DBSIZE").Integer);
     }
 
-    /// <summary>The store alone fills the disk, and holds more than there is room for.</summary>
+    /// <summary>The store alone fills the disk, and holds more than there is room for; or has many small files, and no
+    /// room to merge them.</summary>
     [TestMethod]
+    [DataRow(KeysAtMost, 1)]
+    [DataRow(160, 40)]
     [Timeout(180_000)]
-    public async Task FullOfItsOwnData_KeysDeleted_TakesWritesAgain()
+    public async Task FullOfItsOwnData_KeysDeleted_TakesWritesAgain(int keysInFile, int saves)
     {
         const int Left = 10;
         using var ports = new ReservedPorts();
@@ -142,8 +145,14 @@ public sealed class FullDiskTests
         {
             await Eventually.HoldsAsync("the store finds no room", TimeSpan.FromSeconds(60), () =>
             {
-                acknowledged = WriteUntilRefused(client, acknowledged);
-                return client.Call("SAVE").IsError;
+                int end = acknowledged + keysInFile;
+                while (acknowledged < end && !Set(client, acknowledged).IsError)
+                {
+                    acknowledged++;
+                }
+
+                saves--;
+                return client.Call("SAVE").IsError && acknowledged < end && saves <= 0;
             });
             string[] deleted = [.. Enumerable.Range(Left, acknowledged - Left).Select(SampleData.Key)];
             Assert.AreEqual(deleted.Length, client.Call(["DEL", .. deleted]).Integer);
@@ -162,7 +171,9 @@ public sealed class FullDiskTests
         try
         {
             using RespClient client = node.Connect();
-            return !client.Call("SET", "new", "1").IsError;
+
+            // More than the segment of the journal can have left.
+            return !client.Call("SET", "new", new string('x', 9_000_000)).IsError && !client.Call("SAVE").IsError;
         }
         catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
         {
