@@ -250,7 +250,7 @@ public sealed class PackedElementsTests
     private static string Written(ElementTree.Position at)
     {
         var whole = new RecordWriter();
-        at.WriteRecord(whole);
+        PackedElements.WriteRecord(at.Block, at.Place, whole);
         var state = new RecordWriter();
         at.State.Write(state);
         Assert.AreEqual(Convert.ToHexString(state.Written), Convert.ToHexString(whole.Written));

@@ -25,6 +25,7 @@ internal sealed class Checkpointer
     private readonly WriteBatch _batch = new();
     private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
+    private readonly RecordWriter _staged = new();
     private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
     private readonly List<Taken> _taken = [];
@@ -99,8 +100,8 @@ internal sealed class Checkpointer
         }
     }
 
-    /// <summary>Takes most of what changed in large collections of the partition that comes next, a part at a time.
-    /// </summary>
+    /// <summary>Takes what is staged in the partition that comes next, and most of what changed in its large collections.
+    /// The lock is held only while a part is copied.</summary>
     private void TakeAhead(Shard shard)
     {
         lock (shard.Lock)
@@ -109,20 +110,17 @@ internal sealed class Checkpointer
             {
                 // Staged rows are older than what is written of their keys from here on.
                 _data.Purge.Begin(_batch);
-                shard.Staged.Take(partition, _batch);
+                shard.Staged.Take(partition, _staged);
                 FindLarge(_data.Partitions.DirtyKeys[partition]);
             }
         }
 
         try
         {
+            StagedRows.Move(_staged, _batch);
             foreach (KeyEntry entry in _large)
             {
-                while (_collections.WritePart(shard, entry, entered: () => _data.Purge.Begin(_batch)))
-                {
-                    // Whoever waits at the lock comes first.
-                    Thread.Yield();
-                }
+                _collections.WriteAhead(shard, entry, entered: () => _data.Purge.Begin(_batch));
             }
         }
         finally
@@ -153,7 +151,8 @@ internal sealed class Checkpointer
             }
 
             _data.Purge.Begin(_batch);
-            shard.Staged.Take(partition, _batch);
+            shard.Staged.Take(partition, _staged);
+            StagedRows.Move(_staged, _batch);
             PartitionTable partitions = _data.Partitions;
             partitions.IsQueued[partition] = false;
             KeyEntry? entry = partitions.DirtyKeys[partition];
@@ -308,6 +307,7 @@ internal sealed class Checkpointer
 
         _taken.Clear();
         _collections.GiveBack();
+        _staged.Clear();
         _batch.Clear();
         _data.Purge.Failed();
     }

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Checkpoints;
@@ -14,10 +15,17 @@ internal sealed class CollectionWriter(KeyRows rows)
     /// <summary>Leaves that are written as one.</summary>
     private const int LeavesAtOnce = 32;
 
+    /// <summary>So many times the parts that there were at first are written ahead at most: clients may change leaves as
+    /// fast as they are written.</summary>
+    private const int PassesMax = 4;
+
     /// <summary>Removed elements from which on a collection counts as large.</summary>
     private const int RemovedAtOnce = LeavesAtOnce * ElementNode.Fanout;
 
     private readonly List<Taken> _taken = [];
+
+    /// <summary>Copies of the packed elements that were taken last, each a block of its own.</summary>
+    private readonly RecordWriter _copies = new(kept: LeavesAtOnce * ushort.MaxValue);
 
     /// <summary>Whether it is worth writing a part of it ahead.</summary>
     public static bool IsLarge(Collection elements) =>
@@ -30,7 +38,8 @@ internal sealed class CollectionWriter(KeyRows rows)
     public void Write(Shard shard, KeyEntry entry, Collection elements)
     {
         TakeRemovals(shard, entry, elements)?.Write();
-        WriteLeaves(entry, elements, int.MaxValue);
+        TakeLeaves(entry, elements, int.MaxValue);
+        WriteCopies(entry);
         if (elements.NoteTaken())
         {
             shard.Account(entry);
@@ -48,34 +57,17 @@ internal sealed class CollectionWriter(KeyRows rows)
         }
     }
 
-    /// <summary>Writes a part of a large collection. What it has lost comes first, for which only looking at its ends needs
-    /// the lock.</summary>
+    /// <summary>Writes most of a large collection.</summary>
     /// <param name="shard">Where it is; its lock is not held.</param>
     /// <param name="entry">The collection.</param>
     /// <param name="entered">Called with the lock held, before anything is written.</param>
-    /// <returns>False when too little is left for a part.</returns>
-    public bool WritePart(Shard shard, KeyEntry entry, Action entered)
+    public void WriteAhead(Shard shard, KeyEntry entry, Action entered)
     {
-        ElementRemovals? removals;
-        lock (shard.Lock)
+        int left = PassesMax * WritePart(shard, entry, entered);
+        while (left > 0 && WritePart(shard, entry, entered) > 0)
         {
-            entered();
-            if (entry.IsDropped || entry.Elements is not { } elements || !IsLarge(elements))
-            {
-                return false;
-            }
-
-            entry.IsFlushing = true;
-            entry.IsUnwritten = false;
-            removals = TakeRemovals(shard, entry, elements);
-            if (removals is null)
-            {
-                WriteLeaves(entry, elements, LeavesAtOnce);
-            }
+            left--;
         }
-
-        removals?.Write();
-        return true;
     }
 
     /// <summary>The store has everything.</summary>
@@ -84,6 +76,7 @@ internal sealed class CollectionWriter(KeyRows rows)
     /// <summary>The store refused: what was written is changed again.</summary>
     public void GiveBack()
     {
+        _copies.Clear();
         KeyEntry? last = null;
         foreach (Taken taken in _taken)
         {
@@ -108,6 +101,36 @@ internal sealed class CollectionWriter(KeyRows rows)
         _taken.Clear();
     }
 
+    /// <summary>Writes a part of a large collection. What it has lost comes first. The lock is held to take the part, not to
+    /// make its rows.</summary>
+    /// <returns>About how many parts there were; 0 when too little was left for one.</returns>
+    private int WritePart(Shard shard, KeyEntry entry, Action entered)
+    {
+        ElementRemovals? removals;
+        int parts;
+        lock (shard.Lock)
+        {
+            entered();
+            if (entry.IsDropped || entry.Elements is not { } elements || !IsLarge(elements))
+            {
+                return 0;
+            }
+
+            parts = 1 + (elements.Tree.DirtyLeaves / LeavesAtOnce);
+            entry.IsFlushing = true;
+            entry.IsUnwritten = false;
+            removals = TakeRemovals(shard, entry, elements);
+            if (removals is null)
+            {
+                TakeLeaves(entry, elements, LeavesAtOnce);
+            }
+        }
+
+        removals?.Write();
+        WriteCopies(entry);
+        return parts;
+    }
+
     /// <summary>Takes what the store is to remove before anything of the collection is written to it: all there was, in one
     /// range, or single elements.</summary>
     /// <returns>What is yet to be written of that.</returns>
@@ -125,13 +148,30 @@ internal sealed class CollectionWriter(KeyRows rows)
         return removed is null ? null : new ElementRemovals(rows, entry, removed);
     }
 
-    private void WriteLeaves(KeyEntry entry, Collection elements, int leavesMax)
+    private void TakeLeaves(KeyEntry entry, Collection elements, int leavesMax)
     {
         foreach (ElementTree.Position at in elements.Tree.TakeDirty(leavesMax))
         {
             at.Marks = at.IsEmpty ? at.Marks & ~ElementMarks.Stored : at.Marks | ElementMarks.Stored;
-            rows.WriteElement(entry, at);
+            if (at.IsPacked)
+            {
+                PackedElements.CopyAlone(at.Block, at.Place, _copies);
+            }
+            else
+            {
+                rows.WriteRecord(entry, at.SuffixBytes, at.Unpacked);
+            }
         }
+    }
+
+    private void WriteCopies(KeyEntry entry)
+    {
+        for (ReadOnlySpan<byte> rest = _copies.Written; !rest.IsEmpty; rest = rest[PackedElements.Next(rest, PackedElements.First)..])
+        {
+            rows.WritePacked(entry, rest, PackedElements.First);
+        }
+
+        _copies.Clear();
     }
 
     private void WriteRuns(KeyEntry entry, CollectionRuns runs) => runs.Take(

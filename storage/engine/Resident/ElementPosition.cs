@@ -68,11 +68,13 @@ internal sealed partial class ElementTree
             }
         }
 
+        /// <summary>The block that a packed element lies in.</summary>
+        public byte[] Block => _holder is ElementLeaf leaf ? leaf.Block : Packed;
+
+        /// <summary>Where it begins there.</summary>
+        public int Place => _holder is ElementLeaf leaf ? leaf.PlaceOf(_at) : _at;
+
         private byte[] Packed => (byte[])_holder!;
-
-        private byte[] Block => _holder is ElementLeaf leaf ? leaf.Block : Packed;
-
-        private int Place => _holder is ElementLeaf leaf ? leaf.PlaceOf(_at) : _at;
 
         public bool Has(ElementMarks mark) => (Marks & mark) != 0;
 
@@ -94,19 +96,6 @@ internal sealed partial class ElementTree
             }
 
             return isOverwritten;
-        }
-
-        /// <summary>Encodes the record as the store has it.</summary>
-        public void WriteRecord(RecordWriter writer)
-        {
-            if (IsPacked)
-            {
-                PackedElements.WriteRecord(Block, Place, writer);
-            }
-            else
-            {
-                Unpacked.Write(writer);
-            }
         }
 
         /// <summary>Notes that the store has to be told of the element.</summary>

@@ -61,18 +61,12 @@ internal sealed class KeyRows(KeyTypeCatalog types, WriteBatch batch)
         batch.Put(KeyOf(entry, suffix), _value.Written);
     }
 
-    /// <summary>The same for an element.</summary>
-    public void WriteElement(KeyEntry entry, ElementTree.Position at)
+    /// <summary>Writes the record of an element in a block of <see cref="PackedElements"/>.</summary>
+    public void WritePacked(KeyEntry entry, ReadOnlySpan<byte> block, int at)
     {
-        if (!at.IsPacked)
-        {
-            WriteRecord(entry, at.SuffixBytes, at.Unpacked);
-            return;
-        }
-
         _value.Clear();
-        at.WriteRecord(_value);
-        batch.Put(KeyOf(entry, at.SuffixBytes), _value.Written);
+        PackedElements.WriteRecord(block, at, _value);
+        batch.Put(KeyOf(entry, PackedElements.SuffixAt(block, at)), _value.Written);
     }
 
     /// <summary>Removes the records of a key from one suffix up to another.</summary>

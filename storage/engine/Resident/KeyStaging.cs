@@ -78,7 +78,7 @@ internal sealed class KeyStaging(KeyTypeCatalog types)
         {
             if (at.Has(ElementMarks.Dirty))
             {
-                rows.WriteElement(entry, at);
+                rows.WritePacked(entry, at.Block, at.Place);
             }
         }
 

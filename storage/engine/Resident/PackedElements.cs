@@ -281,6 +281,13 @@ internal static class PackedElements
         }
     }
 
+    /// <summary>Writes a block that has one element of another.</summary>
+    public static void CopyAlone(ReadOnlySpan<byte> block, int at, RecordWriter writer)
+    {
+        writer.WriteBytes(block[..HeaderBytes]);
+        writer.WriteBytes(block[at..Next(block, at)]);
+    }
+
     /// <summary>A block with one element more.</summary>
     /// <param name="block">The block.</param>
     /// <param name="at">Where the element is to be.</param>

@@ -109,7 +109,9 @@ internal sealed class StagedRows
     }
 
     /// <summary>Hands the rows of a partition to a checkpoint, but for those that it has.</summary>
-    public void Take(ushort partition, WriteBatch batch)
+    /// <param name="partition">The partition.</param>
+    /// <param name="rows">Receives a copy for <see cref="Move"/>, which needs no lock.</param>
+    public void Take(ushort partition, RecordWriter rows)
     {
         if (OpenOf(partition) is { First: not 0 } open)
         {
@@ -119,9 +121,27 @@ internal sealed class StagedRows
 
         if (_closed.TryGetValue(partition, out List<Lot>? lots))
         {
-            lots[_taken.GetValueOrDefault(partition)..].ForEach(lot => Read(lot, batch));
+            lots[_taken.GetValueOrDefault(partition)..].ForEach(lot => Copy(lot, rows));
             _taken[partition] = lots.Count;
         }
+    }
+
+    /// <summary>Moves rows that were taken into a batch.</summary>
+    public static void Move(RecordWriter rows, WriteBatch batch)
+    {
+        for (ReadOnlySpan<byte> rest = rows.Written; !rest.IsEmpty;)
+        {
+            if (Read(ref rest, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value) == BatchOperation.Put)
+            {
+                batch.Put(key, value);
+            }
+            else
+            {
+                batch.Delete(key);
+            }
+        }
+
+        rows.Clear();
     }
 
     /// <summary>The store has what was taken; this lets go of a part of it.</summary>
@@ -155,16 +175,17 @@ internal sealed class StagedRows
     /// <summary>The names of a partition's staged keys.</summary>
     public IEnumerable<byte[]> NamesOf(ushort partition)
     {
+        _rows.Clear();
+        _closed.GetValueOrDefault(partition)?.ForEach(lot => Copy(lot, _rows));
+        Copy(OpenOf(partition), _rows);
         var names = new HashSet<byte[]>(SuffixComparer.Instance);
-        foreach (Lot lot in (_closed.GetValueOrDefault(partition) ?? []).Append(OpenOf(partition)))
+        for (ReadOnlySpan<byte> rest = _rows.Written; !rest.IsEmpty;)
         {
-            Read(lot, (_, key, _) =>
+            Read(ref rest, out ReadOnlySpan<byte> key, out _);
+            if (key[0] == StorageKeys.RecordSpace)
             {
-                if (key[0] == StorageKeys.RecordSpace)
-                {
-                    names.Add(StorageKeys.NameIn(key).ToArray());
-                }
-            });
+                names.Add(StorageKeys.NameIn(key).ToArray());
+            }
         }
 
         return names;
@@ -210,35 +231,25 @@ internal sealed class StagedRows
     private bool HasClosed(ushort partition, int number) =>
         _closed.TryGetValue(partition, out List<Lot>? lots) && lots.Exists(lot => lot.Number == number);
 
-    private void Read(Lot lot, WriteBatch batch) => Read(lot, (operation, key, value) =>
+    private void Copy(Lot lot, RecordWriter rows)
     {
-        if (operation == BatchOperation.Put)
-        {
-            batch.Put(key, value);
-        }
-        else
-        {
-            batch.Delete(key);
-        }
-    });
-
-    private void Read(Lot lot, Action<BatchOperation, ReadOnlySpan<byte>, ReadOnlySpan<byte>> visit)
-    {
-        _rows.Clear();
+        int end = rows.Length + lot.Length;
         for (uint block = lot.First; block != 0; block = NextOf(block))
         {
-            _rows.WriteBytes(_blocks.At(block)[RowsAt..]);
+            _blocks.Fetch(NextOf(block), from: 0, lines: 4);
+            rows.WriteBytes(_blocks.At(block)[RowsAt..]);
         }
 
-        for (ReadOnlySpan<byte> rest = _rows.Written[..lot.Length]; !rest.IsEmpty;)
-        {
-            int value = HeaderBytes + BinaryPrimitives.ReadUInt16LittleEndian(rest[1..]);
-            int end = value + BinaryPrimitives.ReadUInt16LittleEndian(rest[3..]);
-            visit((BatchOperation)rest[0], rest[HeaderBytes..value], rest[value..end]);
-            rest = rest[end..];
-        }
+        rows.Truncate(end);
+    }
 
-        _rows.Clear();
+    private static BatchOperation Read(scoped ref ReadOnlySpan<byte> rest, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        var operation = (BatchOperation)rest[0];
+        key = rest.Slice(HeaderBytes, BinaryPrimitives.ReadUInt16LittleEndian(rest[1..]));
+        value = rest.Slice(HeaderBytes + key.Length, BinaryPrimitives.ReadUInt16LittleEndian(rest[3..]));
+        rest = rest[(HeaderBytes + key.Length + value.Length)..];
+        return operation;
     }
 
     /// <param name="First">Its first block; 0 for no lot.</param>
