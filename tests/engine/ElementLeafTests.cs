@@ -93,7 +93,7 @@ public sealed class ElementLeafTests
     }
 
     private static (string, Dot, long, long, Stamp) Facts(in RecordState state) =>
-        (Convert.ToHexString(state.Visible), state.Dot, state.Deadline, state.Total, state.DeadlineStamp);
+        (Convert.ToHexString(state.Visible), state.Dot, state.Deadline, state.Total, state.Generation);
 
     private RecordState Value(string text, uint origin = 1) => new()
     {

@@ -8,6 +8,22 @@ namespace Marekvs.Storage.Engine.Tests;
 [TestClass]
 public sealed class RecordStateTests
 {
+    /// <summary>Nodes of earlier versions hold the cell, and compare digests with this one.</summary>
+    [TestMethod]
+    [DataRow(1u, 20ul, true)]
+    [DataRow(1u, 10ul, true)]
+    [DataRow(2u, 20ul, false)]
+    public void Counter_WithADeadline_IsStoredAndSummedUpAsItsCell(uint givenBy, ulong givenAt, bool isInFields)
+    {
+        Cell cell = CellDelta.Increment(null, new Dot(new Stamp(10), new Origin(1)), new CounterSum((Int128)7));
+        cell.Join(CellDelta.Expire(cell, new Dot(new Stamp(givenAt), new Origin(givenBy)), 5_000));
+        var state = RecordState.From(cell.Clone());
+
+        Assert.AreEqual((isInFields, 5_000), (state.Cell is null, state.Deadline));
+        CollectionAssert.AreEqual(Written(cell.Write), Written(state.Write));
+        CollectionAssert.AreEqual(Written(cell.WriteDigestInput), Written(state.WriteDigestInput));
+    }
+
     [TestMethod]
     [DataRow(1)]
     [DataRow(2)]

@@ -32,6 +32,8 @@ public sealed class RestTests : IAsyncDisposable
     [DataRow("SET k value EX 100", "GET k", "$5\r\nvalue\r\n")]
     [DataRow("SET k value EX 100", "TTL k", ":100\r\n")]
     [DataRow("INCRBY k 7", "GET k", "$1\r\n7\r\n")]
+    [DataRow("INCREX k BYINT 7 EX 100", "GET k", "$1\r\n7\r\n")]
+    [DataRow("INCREX k BYINT 7 EX 100", "TTL k", ":100\r\n")]
     [DataRow("INCRBY k -7", "GET k", "$2\r\n-7\r\n")]
     [DataRow("RPUSH k a b c", "LRANGE k 0 -1", "*3\r\n$1\r\na\r\n$1\r\nb\r\n$1\r\nc\r\n")]
     [DataRow("XADD k 1-1 field value", "XLEN k", ":1\r\n")]
@@ -76,6 +78,7 @@ public sealed class RestTests : IAsyncDisposable
     [DataRow("RPUSH l:123456 a b c", 88)]
     [DataRow("SET s:123456 " + Fifty + Fifty, 152)]
     [DataRow("INCR c:123456", 64)]
+    [DataRow("INCREX c:123456 EX 100", 72)]
     public async Task SmallKey_AtRest_TakesLittleMoreThanItsData(string write, int bytesMax)
     {
         _runner.Run(write);

@@ -207,7 +207,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         {
             var given = new CellDeadline(Dot.Origin, Dot.Stamp, deadline);
             CellCodec.WriteExpire(effects.Body, given);
-            state = old.Payload is null ? RecordState.Register(given) : old;
+            state = old.IsVisible ? old : RecordState.Register(given);
             state.Deadline = deadline;
             state.DeadlineStamp = Dot.Stamp;
         }
@@ -311,7 +311,8 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
             return false;
         }
 
-        counted = RecordState.Counter(Dot, old.IsEmpty ? Dot.Stamp : old.DeadlineStamp, (long)total);
+        counted = RecordState.Counter(Dot, old.IsEmpty ? Dot.Stamp : old.Generation, (long)total);
+        (counted.Deadline, counted.DeadlineStamp) = (old.Deadline, old.DeadlineStamp);
         return true;
     }
 
@@ -319,7 +320,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// collection, says of deadlines.</summary>
     private bool SaysAlone(in RecordState old, byte tag) => old.IsEmpty
         ? tag == StorageKeys.RegisterTag
-        : old.Cell is null && !old.IsCounter && old.Origin == Dot.Origin && old.DeadlineStamp < Dot.Stamp;
+        : old.Cell is null && old.Origin == Dot.Origin && old.DeadlineStamp < Dot.Stamp;
 
     /// <summary>What others get: the delta, and nothing that its writer only knows.</summary>
     private Cell Shipped(in RecordState old, Cell delta)

@@ -223,7 +223,7 @@ internal static class PackedElements
         int factsLength = 0;
         if (form == Form.Counter)
         {
-            WriteSigned(facts, ref factsLength, (long)(head.DeadlineStamp.Value - based));
+            WriteSigned(facts, ref factsLength, (long)(head.Generation.Value - based));
             WriteSigned(facts, ref factsLength, head.Total);
         }
 
@@ -352,7 +352,7 @@ internal static class PackedElements
 
         if (form == Form.Counter)
         {
-            WriteSigned(block, ref at, (long)(state.DeadlineStamp.Value - based.Stamp.Value));
+            WriteSigned(block, ref at, (long)(state.Generation.Value - based.Stamp.Value));
             WriteSigned(block, ref at, state.Total);
         }
 
@@ -386,7 +386,7 @@ internal static class PackedElements
         int dot = SizeOfSigned((long)(state.Stamp.Value - based.Stamp.Value)) +
             (state.Origin == based.Origin ? 0 : sizeof(uint));
         return state.IsCounter
-            ? dot + SizeOfSigned((long)(state.DeadlineStamp.Value - based.Stamp.Value)) + SizeOfSigned(state.Total)
+            ? dot + SizeOfSigned((long)(state.Generation.Value - based.Stamp.Value)) + SizeOfSigned(state.Total)
             : dot + state.Length;
     }
 

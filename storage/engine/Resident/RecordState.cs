@@ -5,10 +5,9 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// One record in memory. The common ones are held in the fields: a single live, unmarked dot with at most one deadline
-/// of the same origin; a counter that one origin alone has written, in 64 bits, without a deadline; and a deadline
-/// without a value, the time to live of a collection. Anything richer is a <see cref="Cell"/>, and the fields then
-/// mirror what a reader sees.
+/// One record in memory. The common ones are held in the fields: a single live, unmarked dot, or a counter that one origin
+/// alone has written, in 64 bits, each with at most one deadline of the same origin; and a deadline without a value, the
+/// time to live of a collection. Anything richer is a <see cref="Cell"/>, and the fields then mirror what a reader sees.
 /// </summary>
 internal struct RecordState
 {
@@ -30,8 +29,14 @@ internal struct RecordState
     /// <summary>When.</summary>
     public Stamp Stamp;
 
-    // The total of a counter in the fields, or the effective deadline plus one, so that a default record has none.
-    private long _totalOrDeadline;
+    /// <summary>The total of a counter in the fields, whose newest update is <see cref="Stamp"/>.</summary>
+    public long Total;
+
+    /// <summary>Its first.</summary>
+    public Stamp Generation;
+
+    // The effective deadline plus one, so that a default record has none.
+    private long _deadline;
 
     /// <summary>The stamp of the deadline's register entry, when the fields hold the whole record.</summary>
     public Stamp DeadlineStamp;
@@ -45,13 +50,9 @@ internal struct RecordState
     /// <summary>The effective deadline, or <see cref="Cell.NoDeadline"/>.</summary>
     public long Deadline
     {
-        readonly get => _totalOrDeadline == 0 || IsCounter ? Cell.NoDeadline : _totalOrDeadline - 1;
-        set => _totalOrDeadline = value == Cell.NoDeadline ? 0 : value + 1;
+        readonly get => _deadline == 0 ? Cell.NoDeadline : _deadline - 1;
+        set => _deadline = value == Cell.NoDeadline ? 0 : value + 1;
     }
-
-    /// <summary>The total of a counter in the fields: <see cref="Stamp"/> is its newest update and
-    /// <see cref="DeadlineStamp"/> its generation.</summary>
-    public readonly long Total => IsCounter ? _totalOrDeadline : 0;
 
     public readonly bool IsEmpty => Payload is null && Cell is null && Length >= 0;
 
@@ -152,12 +153,9 @@ internal struct RecordState
         else if (Payload is not null)
         {
             cell.AddDot(new CellDot(Origin, Stamp, DotState.Live, Visible.ToArray()));
-            if (Deadline != Cell.NoDeadline)
-            {
-                cell.AddDeadline(new CellDeadline(Origin, DeadlineStamp, Deadline));
-            }
         }
-        else if (IsDeadline)
+
+        if (!IsEmpty && Deadline != Cell.NoDeadline)
         {
             cell.AddDeadline(new CellDeadline(Origin, DeadlineStamp, Deadline));
         }
@@ -196,10 +194,10 @@ internal struct RecordState
     public static RecordState Counter(Dot dot, Stamp generation, long total) => new()
     {
         Length = CounterLength,
-        _totalOrDeadline = total,
+        Total = total,
         Stamp = dot.Stamp,
         Origin = dot.Origin,
-        DeadlineStamp = generation,
+        Generation = generation,
     };
 
     /// <summary>A deadline in the fields.</summary>
@@ -214,7 +212,7 @@ internal struct RecordState
 
     /// <summary>The slot of a counter in the fields.</summary>
     public readonly CounterSlot ToSlot() =>
-        new(Origin, DeadlineStamp, Stamp, new CounterSum((Int128)Total), Stamp.Zero, default);
+        new(Origin, Generation, Stamp, new CounterSum((Int128)Total), Stamp.Zero, default);
 
     /// <summary>The record for a lattice element; takes the element over.</summary>
     public static RecordState From(Cell cell)
@@ -230,11 +228,21 @@ internal struct RecordState
             cell.Ending = null;
         }
 
-        if (cell.Ending is null && cell.Dots.Count == 0 && cell.Deadlines.Count == 0 && cell.Slots.Count == 1 &&
+        if (cell.Ending is null && cell.Dots.Count == 0 && cell.Slots.Count == 1 &&
             cell.Slots[0] is { IsPresent: true } slot && slot.ResetAt == Stamp.Zero && slot.Total.IsInteger &&
             slot.Total.TryGetInteger(out Int128 total) && total >= long.MinValue && total <= long.MaxValue)
         {
-            return Counter(new Dot(slot.Updated, slot.Origin), slot.Generation, (long)total);
+            RecordState counter = Counter(new Dot(slot.Updated, slot.Origin), slot.Generation, (long)total);
+            if (cell.Deadlines.Count == 0)
+            {
+                return counter;
+            }
+
+            if (cell.Deadlines is [{ IsLive: true, Deadline: not Cell.NoDeadline } own] && own.Origin == slot.Origin &&
+                cell.Version == slot.Updated)
+            {
+                return counter with { Deadline = own.Deadline, DeadlineStamp = own.Stamp };
+            }
         }
 
         if (cell.Dots.Count == 0 && cell.Slots.Count == 0 && cell.Deadlines.Count == 1 &&
@@ -296,7 +304,7 @@ internal struct RecordState
         {
             Cell.Write(writer);
         }
-        else if (IsCounter)
+        else if (IsCounter && Deadline == Cell.NoDeadline)
         {
             CellCodec.WriteIncrement(writer, ToSlot());
         }
@@ -304,7 +312,7 @@ internal struct RecordState
         {
             CellCodec.WriteExpire(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
         }
-        else if (Deadline == Cell.NoDeadline || DeadlineStamp == Stamp)
+        else if (!IsCounter && (Deadline == Cell.NoDeadline || DeadlineStamp == Stamp))
         {
             CellCodec.WriteSimple(writer, Dot, Deadline, Visible);
         }
@@ -320,22 +328,22 @@ internal struct RecordState
         if (Cell is not null)
         {
             Cell.WriteDigestInput(writer);
+            return;
         }
-        else if (IsCounter)
-        {
-            CellDigest.WriteSlotDigest(writer, ToSlot());
-        }
-        else if (Payload is not null)
+
+        if (Payload is not null)
         {
             CellDigest.WriteDotDigest(writer, Dot);
-            if (Deadline != Cell.NoDeadline)
-            {
-                CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
-            }
         }
-        else if (IsDeadline)
+
+        if (Deadline != Cell.NoDeadline)
         {
             CellDigest.WriteDeadlineDigest(writer, new CellDeadline(Origin, DeadlineStamp, Deadline));
+        }
+
+        if (IsCounter)
+        {
+            CellDigest.WriteSlotDigest(writer, ToSlot());
         }
     }
 

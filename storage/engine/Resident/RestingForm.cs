@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Resident;
 ///            | order of its type u8 | name
 ///            | under flag 08: deadline i64 | under flag 20: written through, stamp u64 | content
 /// value:     stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | payload
-/// counter:   stamp u64 | origin u32 | generation u64 | total i64
+/// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | generation u64 | total i64
 /// row:       the record as the store has it
 /// elements:  under flag 08: stamp of the deadline u64, its origin u32 | RestingElements, or PackedElements under flag 80
 /// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
@@ -35,7 +35,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     private const int NameAt = 11;
 
     private const int DotBytes = sizeof(ulong) + sizeof(uint);
-    private const int CounterBytes = DotBytes + sizeof(ulong) + sizeof(long);
+    private const int CounterBytes = sizeof(ulong) + sizeof(long);
 
     private readonly RestingElements _elements = new(types);
 
@@ -159,20 +159,15 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         }
 
         var dot = new Dot(new Stamp(ReadUInt64(ref content)), new Origin(ReadUInt32(ref content)));
+        Stamp givenAt = deadline == Cell.NoDeadline ? Stamp.Zero : new Stamp(ReadUInt64(ref content));
         if ((flags & ContentBits) == Flags.Counter)
         {
-            var generation = new Stamp(ReadUInt64(ref content));
-            return RecordState.Counter(dot, generation, (long)ReadUInt64(ref content));
-        }
-
-        var value = new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin, Deadline = deadline };
-        if (deadline != Cell.NoDeadline)
-        {
-            value.DeadlineStamp = new Stamp(ReadUInt64(ref content));
+            var counter = RecordState.Counter(dot, new Stamp(ReadUInt64(ref content)), (long)ReadUInt64(ref content));
+            return counter with { Deadline = deadline, DeadlineStamp = givenAt };
         }
 
         payload = content;
-        return value;
+        return new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin, Deadline = deadline, DeadlineStamp = givenAt };
     }
 
     /// <summary>The payload of a plain value in its place.</summary>
@@ -246,8 +241,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
             return _content.Length;
         }
 
-        return value.IsCounter ? CounterBytes
-            : DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) + value.Length;
+        return DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) + (value.IsCounter ? CounterBytes : value.Length);
     }
 
     private int LengthOfElements(KeyEntry entry)
@@ -305,16 +299,15 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     {
         WriteUInt64(ref rest, value.Stamp.Value);
         WriteUInt32(ref rest, value.Origin.Value);
-        if (value.IsCounter)
-        {
-            WriteUInt64(ref rest, value.DeadlineStamp.Value);
-            WriteUInt64(ref rest, (ulong)value.Total);
-            return;
-        }
-
         if (value.Deadline != Cell.NoDeadline)
         {
             WriteUInt64(ref rest, value.DeadlineStamp.Value);
+        }
+
+        if (value.IsCounter)
+        {
+            WriteUInt64(ref rest, value.Generation.Value);
+            WriteUInt64(ref rest, (ulong)value.Total);
         }
 
         value.Visible.CopyTo(rest);
