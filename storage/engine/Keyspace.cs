@@ -642,6 +642,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     {
         var recovery = new Recovery(_data, _context, _reader, _tombstones, _changes, _holdings, _remembered.Starts);
         recovery.LoadPartitions(_store);
+        _data.Masking.Load(_store);
         _sweeper.Resume(_store);
         if (state is null)
         {

@@ -220,6 +220,7 @@ internal sealed class Checkpointer
 
         // After the elements: with them the store may have been told to remove all that is under the name.
         _rows.WriteKey(entry);
+        _data.Masking.Write(entry, _batch);
         _taken.Add(taken);
     }
 

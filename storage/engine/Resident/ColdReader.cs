@@ -208,6 +208,9 @@ internal sealed class ColdReader : IDisposable
         {
             entry.Elements = hidden;
             hidden.DigestSum = _digests.SumOf(entry);
+
+            // Earlier versions did not list such keys.
+            _data.Masking.TryAdd(entry);
         }
 
         return entry;
@@ -666,7 +669,7 @@ internal sealed class ColdReader : IDisposable
             {
                 entry.Value = RecordState.Read(value);
                 entry.IsValueStored = true;
-                if (entry.Value is { Cell: null, IsVisible: true })
+                if (entry.Value is { Cell: null, IsVisible: true } && !_data.Masking.Has(key.Name))
                 {
                     entry.IsStored = true;
                     entry.StoredAttention = entry.Attention;

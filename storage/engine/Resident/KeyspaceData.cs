@@ -68,6 +68,9 @@ internal sealed class KeyspaceData
     /// <summary>The records that hold what no reader sees.</summary>
     public TombstoneTable Tombstones { get; } = new();
 
+    /// <summary>Stored keys that have a collection behind their value.</summary>
+    public MaskingKeys Masking { get; } = new();
+
     /// <summary>What FLUSHALL left to the next checkpoint.</summary>
     public StorePurge Purge { get; } = new();
 

@@ -20,6 +20,8 @@ namespace Marekvs.Storage.Engine.Resident;
 ///                                                      the earlier of the two; empty value
 /// 0x05 partition u16 | klen varint | key | suffix      one row per record that holds what no reader sees (see
 ///                                                      TombstoneSweeper); empty value
+/// 0x06 key                                             one row per key whose value masks a collection (see MaskingKeys);
+///                                                      empty value
 /// </code>
 /// Derived records stand beside those they are derived from: under tag 2 deadline u64 | suffix for an element with
 /// a deadline of its own, under tag 3 how many elements lie where (see CollectionRuns), under the tag of an index what
@@ -34,6 +36,7 @@ internal static class StorageKeys
     public const byte PartitionSpace = 3;
     public const byte DeadlineSpace = 4;
     public const byte TombstoneSpace = 5;
+    public const byte MaskingSpace = 6;
 
     /// <summary>The tag of a collection's own record: clear vector and time-to-live register.</summary>
     public const byte RegisterTag = (byte)'m';
