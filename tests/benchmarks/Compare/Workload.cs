@@ -66,7 +66,7 @@ internal sealed record Workload(IReadOnlyList<string> Fill, IReadOnlyList<string
             FillRequests = 100_000,
             Weight = 10,
         },
-        ["publish"] = new(["PUBLISH", Channel, Value], ["PUBLISH", Channel, Value]) { Subscribers = 50 },
+        ["publish"] = new(["PUBLISH", Channel, Value], ["PUBLISH", Channel, Value]) { Subscribers = 50, Weight = 10 },
         ["lpop"] = Taking(["RPUSH", "list:jobs", .. Enumerable.Repeat(Value, Batch)], ["LPOP", "list:jobs"]),
         ["rpop"] = Taking(["LPUSH", "list:jobs", .. Enumerable.Repeat(Value, Batch)], ["RPOP", "list:jobs"]),
         ["lrange_100"] = Reading(["RPUSH", "list:100", .. Many(100, i => [$"element:{i:D12}"])], ["LRANGE", "list:100", "0", "99"]),
@@ -137,11 +137,12 @@ internal sealed record Workload(IReadOnlyList<string> Fill, IReadOnlyList<string
         FillRange = Unbounded,
     };
 
-    /// <summary>Reads what one command makes.</summary>
+    /// <summary>Reads all that one command makes.</summary>
     private static Workload Reading(IReadOnlyList<string> make, IReadOnlyList<string> command) => new(make, command)
     {
         Prepare = [["DEL", command[1]], make],
         FillRequests = 0,
+        Weight = 10,
     };
 
     /// <summary>Measures a command beside an older one, which does less.</summary>
