@@ -124,6 +124,14 @@ public readonly ref struct Reply
     /// <param name="message">Code and message.</param>
     public static Reply Error(string message) => Error(System.Text.Encoding.UTF8.GetBytes(message));
 
+    /// <summary>The error for a number of arguments that a command's arity allows but its handler does not.</summary>
+    /// <param name="command">The command.</param>
+    public static Reply WrongArity(CommandSpec command)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return Error($"ERR wrong number of arguments for '{command.Name.ToLowerInvariant()}' command");
+    }
+
     /// <summary>
     /// Nothing to answer yet: undo what the call wrote and run it again when one of its keys changes
     /// (<see cref="CallRetry.KeyChanged"/>) or time is up (<see cref="CallRetry.TimedOut"/>). Calls that wait for one key

@@ -33,7 +33,7 @@ internal static class ArrayAggregates
             case (Operation.Match, not 6):
                 return Reply.Error("ERR MATCH requires a value argument"u8);
             case (not Operation.Match, not 5):
-                return ArrayArguments.WrongNumber(call);
+                return Reply.WrongArity(call.Command);
         }
 
         if (!SparseArray.TryOpen(call, out SparseArray array))

@@ -9,9 +9,6 @@ internal static class ArrayArguments
 {
     internal static Reply InvalidIndex => Reply.Error("ERR invalid array index"u8);
 
-    internal static Reply WrongNumber(in CommandCall call) =>
-        Reply.Error($"ERR wrong number of arguments for '{call.Command.Name.ToLowerInvariant()}' command");
-
     internal static bool Is(this ReadOnlySpan<byte> word, ReadOnlySpan<byte> option) =>
         Ascii.EqualsIgnoreCase(word, option);
 

@@ -30,7 +30,7 @@ internal static class ArrayDeletes
     {
         if (call.Args.Count % 2 != 0)
         {
-            return ArrayArguments.WrongNumber(call);
+            return Reply.WrongArity(call.Command);
         }
 
         if (!ArrayIndex.AreAll(call.Args))

@@ -81,7 +81,7 @@ internal static class ArrayReads
         {
             4 => Reply.Ok,
             6 => call.Args[4].Is("LIMIT"u8) ? ArrayArguments.ParseLimit(call.Args[5], out limit) : Reply.SyntaxError,
-            _ => ArrayArguments.WrongNumber(call),
+            _ => Reply.WrongArity(call.Command),
         };
         if (parsed.IsError)
         {

@@ -48,7 +48,7 @@ internal static class ArrayRings
 
         if (call.Args.Count > 4)
         {
-            return ArrayArguments.WrongNumber(call);
+            return Reply.WrongArity(call.Command);
         }
 
         bool isNewestFirst = call.Args.Count == 4;

@@ -36,7 +36,7 @@ internal static class ArrayWrites
     {
         if (call.Args.Count % 2 != 0)
         {
-            return ArrayArguments.WrongNumber(call);
+            return Reply.WrongArity(call.Command);
         }
 
         if (!ArrayIndex.AreAll(call.Args, step: 2))

@@ -29,8 +29,4 @@ internal static class FieldArguments
 
         return !error.IsError;
     }
-
-    /// <summary>The answer to a number of arguments that the arity allows but the command does not.</summary>
-    internal static Reply ArityError(scoped in CommandCall call) =>
-        Reply.Error($"ERR wrong number of arguments for '{call.Command.Name.ToLowerInvariant()}' command");
 }

@@ -145,7 +145,7 @@ internal struct FieldOptions
         {
             return isExpire
                 ? Reply.Error("ERR FIELDS requires at least numfields and one field argument"u8)
-                : FieldArguments.ArityError(call);
+                : Reply.WrongArity(call.Command);
         }
 
         if (!RedisNumber.TryParseInt64(call.Args[at + 1], out long count) || count is < 1 or > int.MaxValue)

@@ -113,7 +113,7 @@ internal static class HashFields
         error = default;
         if (call.Args.Count % 2 != 0)
         {
-            error = FieldArguments.ArityError(call);
+            error = Reply.WrongArity(call.Command);
             return false;
         }
 

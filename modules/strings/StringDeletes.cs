@@ -10,7 +10,7 @@ internal static class StringDeletes
     {
         if (call.Args.Count is not (2 or 4))
         {
-            return Reply.Error("ERR wrong number of arguments for 'delex' command"u8);
+            return Reply.WrongArity(call.Command);
         }
 
         Key key = call.Open(call.Args[1]);

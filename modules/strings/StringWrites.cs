@@ -50,7 +50,7 @@ internal static class StringWrites
     {
         if (call.Args.Count % 2 == 0)
         {
-            return UnpairedError(call);
+            return Reply.WrongArity(call.Command);
         }
 
         for (int i = 1; i < call.Args.Count; i += 2)
@@ -65,7 +65,7 @@ internal static class StringWrites
     {
         if (call.Args.Count % 2 == 0)
         {
-            return UnpairedError(call);
+            return Reply.WrongArity(call.Command);
         }
 
         for (int i = 1; i < call.Args.Count; i += 2)
@@ -166,7 +166,4 @@ internal static class StringWrites
             call.Keyspace.Notify(KeyspaceEvents.Generic, "expire", key.Name);
         }
     }
-
-    private static Reply UnpairedError(in CommandCall call) =>
-        Reply.Error($"ERR wrong number of arguments for '{call.Command.Name.ToLowerInvariant()}' command");
 }

@@ -14,7 +14,7 @@ internal static class ZsetRanks
     {
         if (call.Args.Count > 4)
         {
-            return Reply.Error($"ERR wrong number of arguments for '{call.Command.Name.ToLowerInvariant()}' command");
+            return Reply.WrongArity(call.Command);
         }
 
         bool withScore = call.Args.Count == 4;
