@@ -22,6 +22,9 @@ public static class RdbValueType
     /// <summary>A count and that many pairs of member and score, the latter as 8 bytes.</summary>
     public const byte Zset2 = 5;
 
+    /// <summary>A value of a module of Redis: the id of its type, then parts that each say what they are.</summary>
+    public const byte Module = 7;
+
     /// <summary>A string that holds a zipmap; Redis before 2.6.</summary>
     public const byte HashZipmap = 9;
 
@@ -81,4 +84,16 @@ public static class RdbValueType
 
     /// <summary>An array: its cursor, and elements with their indexes; Redis from 8.8 on.</summary>
     public const byte Array = 28;
+
+    /// <summary>The fields of a hash, and a listpack of a number and their values; Redis from 8.10 on.</summary>
+    public const byte HashTemplateListpack = 29;
+
+    /// <summary>In files only: a listpack of the number of a <see cref="RdbOpcode.HashTemplate"/> and values.</summary>
+    public const byte HashTemplateListpackReference = 30;
+
+    /// <summary>The fields of a hash, and then their values; Redis from 8.10 on.</summary>
+    public const byte HashTemplateArray = 31;
+
+    /// <summary>In files only: the number of a <see cref="RdbOpcode.HashTemplate"/>, and a value for each field.</summary>
+    public const byte HashTemplateArrayReference = 32;
 }
