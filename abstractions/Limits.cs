@@ -130,6 +130,21 @@ public static class Limits
     /// <summary>Connections that HTTP has at one time.</summary>
     public const int HttpConnectionsMax = 256;
 
+    /// <summary>Seconds that a client has for its TLS handshake.</summary>
+    public const int HandshakeSecondsMax = 30;
+
+    /// <summary>Bytes of an argument on the port for Sentinel, whose clients mostly give no password.</summary>
+    public const int SentinelArgumentBytesMax = 1024;
+
+    /// <summary>Bytes of commands, and of replies, that may wait for one of its clients.</summary>
+    public const int SentinelBufferBytesMax = 256 * 1024;
+
+    /// <summary>Channels and patterns that one of its clients listens to.</summary>
+    public const int SentinelSubscriptionsMax = 64;
+
+    /// <summary>Bytes of a file of settings, users or certificates.</summary>
+    public const int SavedTextBytesMax = 256 * 1024 * 1024;
+
     /// <summary>Bytes of keys and values in a map that all nodes share; a change that would make it larger is refused.
     /// </summary>
     public const int SharedMapBytesMax = 64 * 1024 * 1024;

@@ -99,4 +99,8 @@ public sealed record ClusterFigure(string Name, string Meaning, double Value)
 /// <param name="IsOutgoing">Whether this node connected.</param>
 /// <param name="CreatedAt">Milliseconds since 1970 when it came to be.</param>
 /// <param name="QueuedBytes">Bytes that wait to be sent.</param>
-public sealed record ClusterLink(ushort Node, bool IsOutgoing, long CreatedAt, long QueuedBytes);
+public sealed record ClusterLink(ushort Node, bool IsOutgoing, long CreatedAt, long QueuedBytes)
+{
+    /// <summary>Whether it runs over TLS.</summary>
+    public bool IsEncrypted { get; init; }
+}

@@ -42,6 +42,10 @@ public sealed record ClusterContext(
     /// <summary>Lets the host learn from the connected nodes what is no data. A node that has caught up with them calls
     /// it, and serves once it has ended.</summary>
     public Func<Task> CatchUp { get; init; } = static () => Task.CompletedTask;
+
+    /// <summary>How connections between nodes are to be encrypted now; gives null while they are not. It changes while the
+    /// node runs.</summary>
+    public Func<PeerTls?> Tls { get; init; } = static () => null;
 }
 
 /// <summary>The cluster cannot be opened.</summary>

@@ -131,6 +131,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         long now = _context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         return
         [
+            new("links_unencrypted", "Connections to other nodes without TLS.", Links.Count(link => !link.IsEncrypted)),
             .. Enum.GetValues<MemberState>().Select(state => new ClusterFigure(
                 $"members_{state.ToString().ToLowerInvariant()}", $"Members seen as {state}.",
                 view.Members.Count(m => m.State == state))),

@@ -95,7 +95,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _complaints = new Complaints(context.Time, context.Logger);
         _mesh = new MeshTransport(
             settings.Mesh, Hello, ClusterSecret.Derive(settings.Secret, settings.ClusterName, "mesh"), this,
-            _complaints, context.Time, context.Logger);
+            _complaints, context.Time, context.Logger)
+        {
+            Tls = context.Tls,
+        };
         _thread = new Thread(Run) { IsBackground = true, Name = "replication" };
     }
 

@@ -39,7 +39,7 @@ public sealed class MeshConnectionTests
         for (int i = 0; i < 10; i++)
         {
             time.Advance(MeshConnection.WatchEvery);
-            connection.Watch();
+            connection.Watch(tls: null);
             await stream.ReadExactlyAsync(new byte[MeshFrames.HeaderBytes]).AsTask().WaitAsync(Patience);
         }
 
@@ -47,7 +47,7 @@ public sealed class MeshConnectionTests
         while (!end.IsCompleted)
         {
             time.Advance(MeshConnection.WatchEvery);
-            connection.Watch();
+            connection.Watch(tls: null);
             await Task.Yield();
         }
 
@@ -111,7 +111,7 @@ public sealed class MeshConnectionTests
     }
 
     private static MeshConnection Connect(NetworkStream stream, TimeProvider time) => new(
-        stream, new MeshHello(0, false, 2, Guid.Empty, 5, SecretProof.NewNonce(), "c"), isOutgoing: false,
+        new MeshStream(stream, tls: null), new MeshHello(0, false, 2, Guid.Empty, 5, SecretProof.NewNonce(), "c"), isOutgoing: false,
         new MeshTraffic(), time);
 
     /// <summary>Has received all that will come.</summary>

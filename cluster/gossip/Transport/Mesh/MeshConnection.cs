@@ -1,5 +1,7 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Threading.Channels;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
@@ -18,7 +20,7 @@ internal sealed class MeshConnection : IDisposable
 
     private static readonly TimeSpan DeadAfter = TimeSpan.FromSeconds(3);
 
-    private readonly NetworkStream _stream;
+    private readonly MeshStream _stream;
     private readonly MeshTraffic _traffic;
     private readonly FrameReader _reader;
     private readonly FrameWriter _writer;
@@ -37,11 +39,11 @@ internal sealed class MeshConnection : IDisposable
     /// <param name="traffic">Counts what is sent.</param>
     /// <param name="time">The clock.</param>
     public MeshConnection(
-        NetworkStream stream, MeshHello peer, bool isOutgoing, MeshTraffic traffic, TimeProvider time)
+        MeshStream stream, MeshHello peer, bool isOutgoing, MeshTraffic traffic, TimeProvider time)
     {
         (_stream, Node, Lane, IsOutgoing, _traffic, _time) = (stream, peer.Node, peer.Lane, isOutgoing, traffic, time);
         Version = peer.Version;
-        _reader = new FrameReader(stream, peer.Compresses)
+        _reader = new FrameReader(stream.Stream, peer.Compresses)
         {
             OnFrame = () => Volatile.Write(ref _heardAt, _time.GetTimestamp()),
         };
@@ -63,6 +65,8 @@ internal sealed class MeshConnection : IDisposable
     public byte Lane { get; }
 
     public bool IsOutgoing { get; }
+
+    public bool IsEncrypted => _stream.IsEncrypted;
 
     /// <summary>See <see cref="MeshHello.Version"/>.</summary>
     public byte Version { get; }
@@ -108,8 +112,15 @@ internal sealed class MeshConnection : IDisposable
 
     /// <summary>Gives a sign of life where there was nothing to say, and ends the connection when the other end gives none.
     /// One timer sees to all connections: to wake up is most of what an idle node does.</summary>
-    public void Watch()
+    /// <param name="tls">What this node asks for now.</param>
+    public void Watch(PeerTls? tls)
     {
+        if (_stream.IsOutdatedBy(tls))
+        {
+            Close();
+            return;
+        }
+
         // Whoever has sent what is yet to be read is not silent: this end is slow.
         if (_time.GetElapsedTime(Volatile.Read(ref _heardAt)) > DeadAfter && !IsDataWaiting())
         {
@@ -220,7 +231,7 @@ internal sealed class MeshConnection : IDisposable
     private async ValueTask FlushAsync()
     {
         _traffic.Count(plain: 0, _writer.Frames.Length);
-        await _stream.WriteAsync(_writer.Frames, _end.Token);
+        await _stream.Stream.WriteAsync(_writer.Frames, _end.Token);
         _writer.Clear();
     }
 
@@ -228,7 +239,7 @@ internal sealed class MeshConnection : IDisposable
     {
         try
         {
-            return _stream.DataAvailable;
+            return _stream.IsDataWaiting;
         }
         catch (Exception e) when (IsEnd(e))
         {
@@ -237,5 +248,5 @@ internal sealed class MeshConnection : IDisposable
     }
 
     private static bool IsEnd(Exception e) =>
-        e is IOException or SocketException or OperationCanceledException or ObjectDisposedException;
+        e is IOException or SocketException or OperationCanceledException or ObjectDisposedException or AuthenticationException;
 }

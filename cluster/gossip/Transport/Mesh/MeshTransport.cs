@@ -1,5 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Wire;
@@ -99,6 +101,9 @@ internal sealed class MeshTransport : IAsyncDisposable
             static mesh => ((MeshTransport)mesh!).WatchConnections(), this, MeshConnection.WatchEvery, MeshConnection.WatchEvery);
     }
 
+    /// <summary>How connections are to be encrypted now; gives null while they are not.</summary>
+    public Func<PeerTls?> Tls { get; init; } = static () => null;
+
     /// <summary>Where it listens.</summary>
     public ushort Port { get; }
 
@@ -117,7 +122,8 @@ internal sealed class MeshTransport : IAsyncDisposable
         {
             lock (_lock)
             {
-                return [.. Connections.Select(c => new ClusterLink(c.Node, c.IsOutgoing, c.CreatedAt, c.QueuedBytes))];
+                return [.. Connections.Select(c =>
+                    new ClusterLink(c.Node, c.IsOutgoing, c.CreatedAt, c.QueuedBytes) { IsEncrypted = c.IsEncrypted })];
             }
         }
     }
@@ -220,7 +226,8 @@ internal sealed class MeshTransport : IAsyncDisposable
             connections = [.. Connections];
         }
 
-        Array.ForEach(connections, static connection => connection.Watch());
+        PeerTls? tls = Tls();
+        Array.ForEach(connections, connection => connection.Watch(tls));
     }
 
     private void Watch(Task task)
@@ -271,8 +278,10 @@ internal sealed class MeshTransport : IAsyncDisposable
             within.CancelAfter(IntroducedWithin);
             socket.NoDelay = true;
             place = (socket.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? place;
-            await using var stream = new NetworkStream(socket, ownsSocket: false);
-            MeshHello other = await _handshake.AnswerAsync(stream, _hello, WhyNot, within.Token);
+            using var stream = new MeshStream(new NetworkStream(socket, ownsSocket: false), Tls());
+            await stream.AnswerAsync(within.Token);
+            MeshHello other = await _handshake.AnswerAsync(
+                stream.Stream, _hello, hello => stream.Refusal ?? WhyNot(hello), within.Token);
             _introductions.Remove(within);
             await ServeAsync(new MeshConnection(stream, other, isOutgoing: false, _traffic[other.Lane], _time));
         }
@@ -351,6 +360,26 @@ internal sealed class MeshTransport : IAsyncDisposable
 
     private async Task CallAsync(ushort node, byte lane, Dialer dialer)
     {
+        PeerTls? tls = Tls();
+        try
+        {
+            await CallAsync(node, lane, dialer, tls, encrypts: tls is not null);
+        }
+        catch (Exception e) when (tls is not null && e is IOException or AuthenticationException)
+        {
+            string reason = $"TLS failed here or there: {e.GetBaseException().Message}";
+            if (tls.IsRequired)
+            {
+                throw new MeshRefusedException(reason);
+            }
+
+            _complaints.Tell($"Node {node} is called in the clear", reason);
+            await CallAsync(node, lane, dialer, tls, encrypts: false);
+        }
+    }
+
+    private async Task CallAsync(ushort node, byte lane, Dialer dialer, PeerTls? tls, bool encrypts)
+    {
         using var within = CancellationTokenSource.CreateLinkedTokenSource(dialer.End.Token);
         within.CancelAfter(IntroducedWithin);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -366,8 +395,13 @@ internal sealed class MeshTransport : IAsyncDisposable
             throw;
         }
 
-        await using var stream = new NetworkStream(socket, ownsSocket: true);
-        MeshHello other = await _handshake.CallAsync(stream, _hello(lane), node, within.Token);
+        using var stream = new MeshStream(new NetworkStream(socket, ownsSocket: true), tls);
+        if (encrypts)
+        {
+            await stream.CallAsync(dialer.Place.Host, within.Token);
+        }
+
+        MeshHello other = await _handshake.CallAsync(stream.Stream, _hello(lane), node, within.Token);
         var connection = new MeshConnection(stream, other, isOutgoing: true, _traffic[lane], _time);
         await using CancellationTokenRegistration end = dialer.End.Token.Register(connection.Close);
         await ServeAsync(connection);
@@ -464,7 +498,7 @@ internal sealed class MeshTransport : IAsyncDisposable
     /// there is known from gossip.</summary>
     private void Tell(string place, Exception e)
     {
-        bool isRefusal = e is MeshRefusedException or RecordFormatException;
+        bool isRefusal = e is MeshRefusedException or RecordFormatException or AuthenticationException;
         if (isRefusal)
         {
             Interlocked.Increment(ref _refused);
@@ -482,7 +516,7 @@ internal sealed class MeshTransport : IAsyncDisposable
 
     private static bool IsFailure(Exception e) =>
         e is MeshRefusedException or RecordFormatException or IOException or SocketException
-            or OperationCanceledException or ObjectDisposedException;
+            or OperationCanceledException or ObjectDisposedException or AuthenticationException or CryptographicException;
 
     private sealed record Dialer(PeerAddress Place, CancellationTokenSource End);
 }
