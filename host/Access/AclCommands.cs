@@ -271,6 +271,7 @@ internal sealed class AclCommands(ClientRegistry clients)
             AclReason.Key => "key"u8,
             AclReason.Channel => "channel"u8,
             AclReason.Database => "database"u8,
+            AclReason.Certificate => "tls-cert"u8,
             _ => "auth"u8,
         });
         writer.Bulk("context"u8);

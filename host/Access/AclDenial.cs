@@ -13,6 +13,7 @@ internal enum AclReason
     Password,
     Channel,
     Database,
+    Certificate,
 }
 
 /// <summary>A refusal, or none.</summary>

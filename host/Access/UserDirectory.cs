@@ -142,6 +142,25 @@ internal sealed class UserDirectory
         return false;
     }
 
+    /// <summary>Lets a connection act as the first enabled user that its certificate names; else it stays what it is, and
+    /// the attempt is remembered.</summary>
+    /// <param name="session">The connection.</param>
+    /// <param name="names">The names, one at least.</param>
+    public void AuthenticateCertified(Session session, IReadOnlyList<string> names)
+    {
+        lock (_lock)
+        {
+            if (names.Select(name => Find(name)).FirstOrDefault(user => user is { Rules.IsEnabled: true }) is { } named)
+            {
+                session.ActAs(named);
+                session.Authenticate();
+                return;
+            }
+        }
+
+        Log.Add(session, names[0], AclReason.Certificate, Encoding.UTF8.GetBytes(names[0]));
+    }
+
     /// <summary>Finds the user whose password somebody knows who has no connection to act on; else the attempt is
     /// remembered.</summary>
     /// <param name="client">Who asks, for the log.</param>

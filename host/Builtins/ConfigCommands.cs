@@ -10,6 +10,7 @@ namespace Marekvs.Host.Builtins;
 internal sealed class ConfigCommands(
     ServerContext server, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite, ResetCounters counters)
 {
+    private readonly Lock _changingTls = new();
     private readonly OrderedDictionary<string, ConfigParameter> _byName = new(
         parameters.SelectMany(parameter => parameter.Names, (parameter, name) => KeyValuePair.Create(name, parameter))
             .DistinctBy(pair => pair.Key),
@@ -84,7 +85,13 @@ internal sealed class ConfigCommands(
             changes.Add(change);
         }
 
-        changes.ForEach(change => change());
+        ILookup<bool, Action> byTls = set.Zip(changes).ToLookup(pair => pair.First.IsOfTls, pair => pair.Second);
+        if (set.Find(parameter => parameter.IsOfTls) is { } first && ChangeTls([.. byTls[true]]) is { } failure)
+        {
+            return Refuse(first.Name, failure);
+        }
+
+        byTls[false].ToList().ForEach(change => change());
         server.FollowEviction();
         rewrite.Note(set);
         return Reply.Ok;
@@ -101,6 +108,16 @@ internal sealed class ConfigCommands(
         }
 
         return Reply.Ok;
+    }
+
+    /// <summary>These alone can fail after their values were found right, so they go first.</summary>
+    private string? ChangeTls(List<Action> changes)
+    {
+        lock (_changingTls)
+        {
+            changes.ForEach(change => change());
+            return server.Tls.Apply();
+        }
     }
 
     private ConfigParameter? Find(string name) => _byName.GetValueOrDefault(name);

@@ -31,6 +31,9 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
     /// <summary>Whether values must not be shown to monitors and in logs.</summary>
     public bool IsSecret { get; init; }
 
+    /// <summary>Whether a change holds only once <see cref="Tls.NodeTls.Apply"/> has taken it.</summary>
+    public bool IsOfTls { get; init; }
+
     /// <summary>A number within bounds.</summary>
     public static ConfigParameter Number(string name, Func<long> get, Action<long> set, long least, long most) => new(
         name,

@@ -19,7 +19,6 @@ internal static class ConfigTable
         NodeSettings settings = server.Settings;
         LiveSettings live = server.Live;
         ScriptStatus scripts = server.Clients.Scripts;
-        ListenAddress listen = settings.Get(SettingTable.RespAddress);
         List<ConfigParameter> parameters =
         [
             LimitClients(live) with { Kept = SettingTable.ClientsMax },
@@ -93,8 +92,12 @@ internal static class ConfigTable
             new("maxmemory-clients",
                 static () => "0",
                 (string value, out Action change) => SetClientMemory(value, out change)),
-            UntilTheEnd("port", () => Text(server.RespEndPoint?.Port ?? listen.Port)),
-            UntilTheEnd("bind", () => listen.Address?.ToString() ?? "*"),
+            UntilTheEnd("port", () => Text(server.RespEndPoint?.Port ?? 0)),
+            UntilTheEnd("bind", () => string.Join(' ', settings.ClientAddresses.Select(address => address?.ToString() ?? "*"))),
+            UntilTheEnd("tls-port", () => Text(server.Ports.Own.Tls)),
+            .. new TlsParameters(server.Tls).Create(),
+            new("unixsocket", () => settings.UnixSocket),
+            new("unixsocketperm", () => Convert.ToString((int)settings.Get(SettingTable.UnixSocketMode), 8)),
             new("tcp-backlog", () => Text(settings.Get(SettingTable.Backlog))),
             new("io-threads", () => Text(settings.SocketThreads)),
             new("cluster-enabled", () => server.Cluster.IsDistributed ? "yes" : "no"),

@@ -37,28 +37,12 @@ internal static class FixedParameters
         Fact("import-mode", "no"),
         Fact("rdma-bind", ""),
         Fact("rdma-port", "0"),
-        Fact("tls-auth-clients", "no"),
-        Fact("tls-auth-clients-user", "off"),
-        Fact("tls-auto-reload-interval", "0"),
-        Fact("tls-ca-cert-dir", ""),
-        Fact("tls-ca-cert-file", ""),
-        Fact("tls-cert-file", ""),
         Fact("tls-ciphers", ""),
         Fact("tls-ciphersuites", ""),
-        Fact("tls-client-cert-file", ""),
-        Fact("tls-client-key-file", ""),
-        Fact("tls-client-key-file-pass", "") with { IsSecret = true },
-        Fact("tls-cluster", "no"),
         Fact("tls-dh-params-file", ""),
-        Fact("tls-key-file", ""),
-        Fact("tls-key-file-pass", "") with { IsSecret = true },
-        Fact("tls-port", "0"),
         Fact("tls-prefer-server-ciphers", "no"),
-        Fact("tls-protocols", ""),
-        Fact("tls-replication", "no"),
         Fact("tls-session-cache-size", "0"),
         Fact("tls-session-cache-timeout", "0"),
-        Fact("tls-session-caching", "no"),
     ];
 
     /// <summary>What Redis too reads at its start only. The newer ones may be set to what they are: a tool that
@@ -95,9 +79,7 @@ internal static class FixedParameters
         new("syslog-enabled", () => "no"),
         new("syslog-facility", () => ""),
         new("syslog-ident", () => ""),
-        new("unixsocket", () => ""),
         UntilTheEnd("unixsocketgroup", () => ""),
-        new("unixsocketperm", () => "0"),
     ];
 
     private static IEnumerable<ConfigParameter> Named(string value, params IEnumerable<string> names) =>

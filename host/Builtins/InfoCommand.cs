@@ -4,7 +4,7 @@ using Marekvs.Abstractions.Commands;
 namespace Marekvs.Host.Builtins;
 
 /// <summary>INFO: picks sections and sends their text.</summary>
-internal sealed class InfoCommand(InfoSections sections)
+internal sealed class InfoCommand(IReadOnlyList<InfoSection> sections)
 {
     public Reply Run(in CommandCall call)
     {
@@ -15,7 +15,7 @@ internal sealed class InfoCommand(InfoSections sections)
         }
 
         var text = new InfoText();
-        foreach (InfoSection section in sections.All)
+        foreach (InfoSection section in sections)
         {
             bool isAsked = asked.Contains(section.Name) || asked.Contains("everything") ||
                 (asked.Contains("all") && section.Name != "modules") ||

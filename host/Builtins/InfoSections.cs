@@ -81,7 +81,7 @@ internal sealed class InfoSections
         text.Add("process_id", Environment.ProcessId);
         text.Add("process_supervised", "no");
         text.Add("run_id", _server.RunId);
-        text.Add("tcp_port", _server.RespEndPoint?.Port ?? 0);
+        text.Add("tcp_port", _server.AnnouncedPort);
         text.Add("server_time_usec", _server.Time.GetUtcNow().Ticks / 10 - (DateTimeOffset.UnixEpoch.Ticks / 10));
         text.Add("uptime_in_seconds", (long)uptime.TotalSeconds);
         text.Add("uptime_in_days", (long)uptime.TotalDays);
@@ -94,6 +94,10 @@ internal sealed class InfoSections
         text.Add("shards", _server.Settings.Shards);
         text.Add("storage_provider", _server.Settings.Storage.Name);
         text.Add("cluster_provider", _server.Settings.Cluster.Name);
+        if (_server.Tls.ExpiresAt is { } end)
+        {
+            text.Add("tls_server_cert_expires_in_seconds", (long)(end - _server.Time.GetUtcNow()).TotalSeconds);
+        }
     }
 
     private void WriteClients(InfoText text)
@@ -234,6 +238,7 @@ internal sealed class InfoSections
         text.Add("acl_access_denied_key", refusals.CountOf(AclReason.Key));
         text.Add("acl_access_denied_channel", refusals.CountOf(AclReason.Channel));
         text.Add("acl_access_denied_db", refusals.CountOf(AclReason.Database));
+        text.Add("acl_access_denied_tls_cert", refusals.CountOf(AclReason.Certificate));
         WriteCalls(text);
     }
 

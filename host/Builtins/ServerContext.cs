@@ -1,12 +1,14 @@
 using System.Net;
 using System.Security.Cryptography;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
+using Marekvs.Host.Tls;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Builtins;
@@ -120,7 +122,14 @@ internal sealed class ServerContext
     /// <summary>The command table; complete once every builtin has registered.</summary>
     public CommandTable Table { get; set; } = new([]);
 
-    /// <summary>Where clients connect, once the node listens.</summary>
+    public required NodeTls Tls { get; init; }
+
+    public required MemberPorts Ports { get; init; }
+
+    /// <summary>The port that the cluster tells of: the plain one, else that for TLS.</summary>
+    public int AnnouncedPort => RespEndPoint?.Port ?? Ports.Own.Tls;
+
+    /// <summary>Where clients connect without TLS, once the node listens.</summary>
     public IPEndPoint? RespEndPoint { get; set; }
 
     /// <summary>Where HTTP is served, once the node listens.</summary>
@@ -129,6 +138,15 @@ internal sealed class ServerContext
     public ServerStatistics Statistics => Clients.Statistics;
 
     public TimeSpan Uptime => Time.GetUtcNow() - StartedAt;
+
+    /// <summary>The cluster with the ports that suit a client.</summary>
+    public ClusterView ViewFor(ISession client)
+    {
+        ClusterView view = Cluster.View;
+        return client is Session { IsEncrypted: true }
+            ? view with { Members = [.. view.Members.Select(m => m with { RespPort = Ports.For(m, isEncrypted: true) })] }
+            : view;
+    }
 
     /// <summary>Forty fresh hexadecimal digits.</summary>
     public static string NewId() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20));

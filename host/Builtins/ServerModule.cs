@@ -28,7 +28,7 @@ internal sealed class ServerModule : IModule
         _queries = new CommandQueries(server);
         _config = new ConfigCommands(server, parameters, rewrite, counters);
         _rewrite = rewrite;
-        _info = new InfoCommand(new InfoSections(server, sampler, counters));
+        _info = new InfoCommand(new InfoSections(server, sampler, counters).All);
         _server = new ServerCommands(server);
         _save = new SaveCommands(server);
         _wait = new WaitCommands(server);

@@ -98,7 +98,7 @@ internal sealed class ClusterCommands(ServerContext server)
 
     public Reply Nodes(in CommandCall call)
     {
-        ClusterView view = View;
+        ClusterView view = server.ViewFor(call.Session);
         ILookup<ushort, SlotRange> slots = SlotRanges.ByOwner(view);
         var text = new StringBuilder();
         foreach (ClusterMember member in view.Members.Where(IsKnown))

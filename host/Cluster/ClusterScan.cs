@@ -64,7 +64,7 @@ internal sealed class ClusterScan(ServerContext server)
         wanted = wanted with { Slots = new SlotSet(slot), Count = Math.Max(wanted.Count, SlotKeys.Step) };
         return server.Cluster.Holds(slot)
             ? Walk(call, Resumed(cursor, $"s{_process}"), wanted, ClusterCursor.Start)
-            : server.Cluster.View.Redirect(slot);
+            : server.ViewFor(call.Session).Redirect(slot);
     }
 
     private Reply ScanAll(in CommandCall call, ClusterCursor cursor, Wanted wanted)
@@ -83,7 +83,7 @@ internal sealed class ClusterScan(ServerContext server)
 
         if (!route.Own.Contains(cursor.Slot) || !Holds(route.Own))
         {
-            return view.Redirect(cursor.Slot);
+            return server.ViewFor(call.Session).Redirect(cursor.Slot);
         }
 
         ClusterCursor then = route.NextEntrance is int next ? new(route.Fingerprint, next, 0) : ClusterCursor.Start;

@@ -15,7 +15,7 @@ internal sealed class SlotCommands(ServerContext server)
     public Reply Slots(in CommandCall call)
     {
         RespWriter writer = call.Writer;
-        List<SlotRange> ranges = [.. SlotRanges.Of(server.Cluster.View)];
+        List<SlotRange> ranges = [.. SlotRanges.Of(server.ViewFor(call.Session))];
         writer.Array(ranges.Count);
         foreach (SlotRange range in ranges)
         {
@@ -37,7 +37,7 @@ internal sealed class SlotCommands(ServerContext server)
     public Reply Shards(in CommandCall call)
     {
         RespWriter writer = call.Writer;
-        ClusterView view = server.Cluster.View;
+        ClusterView view = server.ViewFor(call.Session);
         List<ClusterMember> shards = [.. view.Members.Where(m => m.State != MemberState.Left)];
         ILookup<ushort, SlotRange> slots = SlotRanges.ByOwner(view);
         bool isLong = server.Live.HasLongReplies;

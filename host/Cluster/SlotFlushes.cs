@@ -64,7 +64,7 @@ internal sealed class SlotFlushes(ServerContext server)
 
         if (!server.Cluster.Holds(slot))
         {
-            return server.Cluster.View.Redirect(slot);
+            return server.ViewFor(call.Session).Redirect(slot);
         }
 
         int selected = call.Database;

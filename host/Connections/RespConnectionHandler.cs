@@ -1,5 +1,6 @@
 using System.Net;
 using Marekvs.Host.Commands;
+using Marekvs.Host.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging;
@@ -44,6 +45,11 @@ internal sealed class RespConnectionHandler : ConnectionHandler
         {
             await TurnAwayAsync(connection, TooManyClients.ToArray());
             return;
+        }
+
+        if (connection is TlsConnection { Users: [_, ..] names })
+        {
+            _clients.Users.AuthenticateCertified(session, names);
         }
 
         IConnectionLifetimeNotificationFeature? lifetime =

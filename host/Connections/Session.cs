@@ -8,6 +8,7 @@ using Marekvs.Host.Access;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Routing;
+using Marekvs.Host.Tls;
 using Marekvs.Host.Tracking;
 using Marekvs.Storage.Engine;
 using Microsoft.AspNetCore.Connections;
@@ -46,7 +47,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
         Tally = new CommandTally(clients.CallTimes);
         CreatedAt = clients.Time.GetTimestamp();
         LastInteraction = CreatedAt;
-        RemoteAddress = AddressOf(connection.RemoteEndPoint ?? connection.LocalEndPoint);
+        RemoteAddress = AddressOf(connection.RemoteEndPoint as IPEndPoint ?? connection.LocalEndPoint);
         LocalAddress = AddressOf(connection.LocalEndPoint);
         IsLocalSocket = connection.LocalEndPoint is not (null or IPEndPoint);
         IsOnThisMachine = connection.RemoteEndPoint is not IPEndPoint remote || IsLoopback(remote.Address);
@@ -94,6 +95,9 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
 
     /// <summary>Whether it came through a socket of the file system.</summary>
     public bool IsLocalSocket { get; }
+
+    /// <summary>Whether it speaks TLS.</summary>
+    public bool IsEncrypted => _connection is TlsConnection;
 
     /// <summary>Whether the client runs on this machine.</summary>
     public bool IsOnThisMachine { get; }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Host.Tls;
 
 namespace Marekvs.Host.Migration;
 
@@ -8,7 +9,7 @@ namespace Marekvs.Host.Migration;
 internal sealed class MigrationException(string error, Exception? inner = null) : Exception(error, inner);
 
 /// <summary>The connection to the server that keys go to, for commands that are answered in one line.</summary>
-internal sealed class MigrationTarget(MigrateOptions options, TimeProvider time, CancellationToken stop) : IDisposable
+internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeProvider time, CancellationToken stop) : IDisposable
 {
     /// <summary>The timeout holds for each part, so that a large value may take longer.</summary>
     private const int PartBytes = 64 * 1024;
@@ -20,6 +21,7 @@ internal sealed class MigrationTarget(MigrateOptions options, TimeProvider time,
 
     private readonly byte[] _received = new byte[LineBytesMax];
     private Socket? _socket;
+    private Stream? _stream;
     private int _length;
 
     /// <summary>Sends commands; before the first it connects, logs in and selects the database.</summary>
@@ -43,7 +45,8 @@ internal sealed class MigrationTarget(MigrateOptions options, TimeProvider time,
         {
             int length = Math.Min(part.Length, writer.Length - sent);
             writer.Written.Slice(sent, length).CopyTo(part);
-            await InTimeAsync(Writing, async token => sent += await _socket!.SendAsync(part.AsMemory(0, length), token));
+            await InTimeAsync(Writing, token => _stream!.WriteAsync(part.AsMemory(0, length), token));
+            sent += length;
         }
     }
 
@@ -58,7 +61,7 @@ internal sealed class MigrationTarget(MigrateOptions options, TimeProvider time,
             int read = 0;
             if (_length < _received.Length)
             {
-                await InTimeAsync(Reading, async token => read = await _socket!.ReceiveAsync(_received.AsMemory(_length), token));
+                await InTimeAsync(Reading, async token => read = await _stream!.ReadAsync(_received.AsMemory(_length), token));
             }
 
             _length += read > 0 ? read : throw new MigrationException(Reading);
@@ -75,17 +78,22 @@ internal sealed class MigrationTarget(MigrateOptions options, TimeProvider time,
         };
     }
 
-    public void Dispose() => _socket?.Dispose();
+    public void Dispose()
+    {
+        _stream?.Dispose();
+        _socket?.Dispose();
+    }
 
     /// <summary>Each reply is awaited: behind a SELECT that failed, keys would land in another database.</summary>
     private async Task OpenAsync()
     {
-        await InTimeAsync(Connecting, token =>
+        await InTimeAsync(Connecting, async token =>
         {
             ArgumentException.ThrowIfNullOrEmpty(options.Host);
             ArgumentOutOfRangeException.ThrowIfZero(options.Port);
             _socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            return _socket.ConnectAsync(options.Host, options.Port, token);
+            await _socket.ConnectAsync(options.Host, options.Port, token);
+            _stream = await tls.ToTargetAsync(new NetworkStream(_socket), options.Host, token);
         });
         if (options.Credentials.Length > 0)
         {
@@ -112,7 +120,7 @@ internal sealed class MigrationTarget(MigrateOptions options, TimeProvider time,
         {
             await step(either.Token);
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException or ArgumentException)
+        catch (Exception e) when (e is SocketException or IOException or OperationCanceledException or ArgumentException)
         {
             throw new MigrationException(error, e);
         }

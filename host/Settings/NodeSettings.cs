@@ -1,3 +1,4 @@
+using System.Net;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Settings;
@@ -41,6 +42,12 @@ internal sealed class NodeSettings
     public T Get<T>(Setting<T> setting)
         where T : notnull => (T)_values[setting];
 
+    /// <summary>What relative paths of files begin at.</summary>
+    public string WorkingDirectory { get; init; } = "";
+
+    /// <summary>The full path of a file that a setting names; empty when it names none.</summary>
+    public string PathOf(string file) => file.Length > 0 ? Path.GetFullPath(Path.Combine(WorkingDirectory, file)) : "";
+
     public string DataDirectory => Path.GetFullPath(Get(SettingTable.DataDirectory));
 
     public string BackupDirectory => Path.GetFullPath(Get(SettingTable.BackupDirectory), DataDirectory);
@@ -48,8 +55,31 @@ internal sealed class NodeSettings
     public string PluginsDirectory => Path.Combine(AppContext.BaseDirectory, Get(SettingTable.PluginsDirectory));
 
     /// <summary>The file of users, empty for none.</summary>
-    public string AclFile =>
-        Get(SettingTable.AclFile) is { Length: > 0 } given ? Path.GetFullPath(given) : "";
+    public string AclFile => PathOf(Get(SettingTable.AclFile));
+
+    /// <summary>The socket in the file system, empty for none.</summary>
+    public string UnixSocket => PathOf(Get(SettingTable.UnixSocket));
+
+    /// <summary>The addresses on which ports for clients are opened; null stands for all.</summary>
+    public IReadOnlyList<IPAddress?> ClientAddresses => Get(SettingTable.RespAddress).Address is { } first
+        ? [.. Get(SettingTable.FurtherAddresses).Prepend(first).Distinct()]
+        : [null];
+
+    public TlsOptions Tls => new()
+    {
+        Server = new(Get(SettingTable.TlsCertificate), Get(SettingTable.TlsKey), Get(SettingTable.TlsKeyPassword)),
+        Client = new(Get(SettingTable.TlsClientCertificate), Get(SettingTable.TlsClientKey), Get(SettingTable.TlsClientKeyPassword)),
+        AuthoritiesFile = Get(SettingTable.TlsAuthorities),
+        AuthoritiesDirectory = Get(SettingTable.TlsAuthoritiesDirectory),
+        ClientCertificates = Get(SettingTable.TlsClientCertificates),
+        UserFrom = Get(SettingTable.TlsUserFrom),
+        Protocols = Get(SettingTable.TlsProtocols),
+        ResumesSessions = Get(SettingTable.TlsResumesSessions),
+        BetweenNodes = Get(SettingTable.TlsBetweenNodes),
+        ToMaster = Get(SettingTable.TlsToMaster),
+        ChecksNames = Get(SettingTable.TlsChecksNames),
+        ReloadSeconds = Get(SettingTable.TlsReloadSeconds),
+    };
 
     public int Shards =>
         Get(SettingTable.Shards) is > 0 and int given ? given : Math.Min(64, Environment.ProcessorCount);

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions;
 
 namespace Marekvs.Host.Settings;
 
@@ -25,7 +26,30 @@ internal sealed class SavedText
     /// <param name="path">The file.</param>
     /// <exception cref="IOException">It cannot be read, or breaks off within a character.</exception>
     /// <exception cref="UnauthorizedAccessException">It must not be read.</exception>
-    public static SavedText Read(string path) => Of(File.ReadAllBytes(path));
+    public static SavedText Read(string path)
+    {
+        using FileStream file = File.OpenRead(path);
+        return Read(file);
+    }
+
+    /// <summary>Reads a stream to its end.</summary>
+    /// <exception cref="IOException">It cannot be read, breaks off within a character, or is far too long.</exception>
+    public static SavedText Read(Stream stream)
+    {
+        using var all = new MemoryStream();
+        byte[] part = new byte[16 * 1024];
+        while (stream.Read(part) is > 0 and int bytes)
+        {
+            if (all.Length + bytes > Limits.SavedTextBytesMax)
+            {
+                throw new IOException($"It is longer than {Limits.SavedTextBytesMax >> 20} MB.");
+            }
+
+            all.Write(part, 0, bytes);
+        }
+
+        return Of(all.ToArray());
+    }
 
     /// <summary>Reads the bytes of a file. Without a mark UTF-16 shows in every other byte of its first letters.</summary>
     /// <param name="file">The bytes.</param>

@@ -25,6 +25,18 @@ internal static class SettingShapes
         "an address such as 127.0.0.1:6379, [::1]:6379, localhost:6379 or *:6379", JsonForm.Text,
         ListenAddress.TryParse);
 
+    public static SettingShape<IReadOnlyList<IPAddress>> Addresses { get; } = new(
+        "a list of addresses such as 10.0.0.7 or ::1", JsonForm.List, TryAddresses);
+
+    public static SettingShape<OptionalPort> Port { get; } = new(
+        "a port, 0 for none, or \"auto\"", JsonForm.Number | JsonForm.Text, OptionalPort.TryParse);
+
+    public static SettingShape<UnixFileMode> Permissions { get; } = new(
+        "an octal mode such as 770", JsonForm.Number | JsonForm.Text, TryPermissions);
+
+    public static SettingShape<Demand> Demands { get; } =
+        OneOf(("no", Demand.No), ("optional", Demand.Optional), ("yes", Demand.Yes));
+
     public static SettingShape<IReadOnlyList<double>> Percentages { get; } = new(
         "numbers from 0 to 100 with blanks between them", JsonForm.Text, TryPercentages);
 
@@ -79,6 +91,20 @@ internal static class SettingShapes
     {
         value = text;
         return true;
+    }
+
+    private static bool TryAddresses(string text, out IReadOnlyList<IPAddress> value)
+    {
+        bool areAddresses = TryNames(text, out IReadOnlyList<string> names) && names.All(name => IPAddress.IsValid(name));
+        value = areAddresses ? [.. names.Select(IPAddress.Parse)] : [];
+        return areAddresses;
+    }
+
+    private static bool TryPermissions(string text, out UnixFileMode value)
+    {
+        bool isMode = text.Length > 0 && text.TrimStart('0').Length <= 3 && text.All(digit => digit is >= '0' and <= '7');
+        value = isMode ? (UnixFileMode)Convert.ToInt32(text, 8) : default;
+        return isMode;
     }
 
     private static bool TryLines(string text, out IReadOnlyList<string> value)
@@ -148,6 +174,21 @@ internal sealed record ListenAddress(IPAddress? Address, int Port)
 
     public override string ToString() =>
         Address is null ? $"*:{Port}" : new IPEndPoint(Address, Port).ToString();
+}
+
+/// <summary>A port that need not be opened.</summary>
+/// <param name="Number">Null for none; 0 lets the system choose.</param>
+internal readonly record struct OptionalPort(int? Number)
+{
+    public bool IsOpen => Number is not null;
+
+    public static bool TryParse(string text, out OptionalPort value)
+    {
+        bool isAuto = text.Equals("auto", StringComparison.OrdinalIgnoreCase);
+        bool isNumber = ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port);
+        value = new OptionalPort(isAuto || port > 0 ? port : null);
+        return isAuto || isNumber;
+    }
 }
 
 /// <summary>A size, or a share of the machine's memory.</summary>

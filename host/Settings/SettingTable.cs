@@ -1,3 +1,4 @@
+using System.Net;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -55,6 +56,30 @@ internal static class SettingTable
         "listen.resp", "MAREKVS_RESP_ADDR", "127.0.0.1:6379", Address,
         "Where Redis clients connect; port 0 lets the system choose.");
 
+    public static readonly Setting<IReadOnlyList<IPAddress>> FurtherAddresses = new(
+        "listen.furtherAddresses", "MAREKVS_FURTHER_ADDRS", "", Addresses,
+        "Addresses beside that of listen.resp on which all ports for clients are opened.");
+
+    public static readonly Setting<bool> HasPlainPort = new(
+        "listen.plain", "MAREKVS_PLAIN", "true", TrueOrFalse,
+        "Whether the port of listen.resp is opened; false leaves TLS and the Unix socket.");
+
+    public static readonly Setting<OptionalPort> TlsPort = new(
+        "listen.tlsPort", "MAREKVS_PORT_TLS", "0", Port,
+        "Where Redis clients connect with TLS; 0: nowhere; auto lets the system choose.");
+
+    public static readonly Setting<OptionalPort> SentinelPort = new(
+        "listen.sentinelPort", "MAREKVS_PORT_SENTINEL", "0", Port,
+        "Where the node answers as a Sentinel, mostly 26379; 0: nowhere; auto lets the system choose.");
+
+    public static readonly Setting<string> UnixSocket = new(
+        "listen.unixSocket", "MAREKVS_UNIXSOCKET", "", Text,
+        "A socket in the file system for Redis clients.");
+
+    public static readonly Setting<UnixFileMode> UnixSocketMode = new(
+        "listen.unixSocketMode", "MAREKVS_UNIXSOCKETPERM", "0", Permissions,
+        "Who may use it, such as 770; 0 leaves it to the umask.");
+
     public static readonly Setting<ListenAddress> HttpAddress = new(
         "listen.http", "MAREKVS_HTTP_ADDR", "127.0.0.1:9121", Address,
         "Where /metrics, /status, /alive, /ready and /drain are served.");
@@ -107,6 +132,90 @@ internal static class SettingTable
     public static readonly Setting<int> SocketThreads = new(
         "listen.socketThreads", "MAREKVS_SOCKET_THREADS", "auto", NumberOrAuto(1, 256),
         "Threads that read sockets and run commands; auto: half the processors, at least one.");
+
+    public static readonly Setting<string> TlsCertificate = new(
+        "tls.certificate", "MAREKVS_TLS_CERT_FILE", "", Text,
+        "PEM file with this node's certificate, followed by those between it and the authority.");
+
+    public static readonly Setting<string> TlsKey = new(
+        "tls.key", "MAREKVS_TLS_KEY_FILE", "", Text,
+        "PEM file with its private key, unless that is in the same file.");
+
+    public static readonly Setting<string> TlsKeyPassword = new(
+        "tls.keyPassword", "MAREKVS_TLS_KEY_FILE_PASS", "", Text,
+        "What that key is encrypted with.")
+    { IsSecret = true };
+
+    public static readonly Setting<string> TlsClientCertificate = new(
+        "tls.clientCertificate", "MAREKVS_TLS_CLIENT_CERT_FILE", "", Text,
+        "Another certificate for the connections that this node makes.");
+
+    public static readonly Setting<string> TlsClientKey = new(
+        "tls.clientKey", "MAREKVS_TLS_CLIENT_KEY_FILE", "", Text,
+        "Its private key.");
+
+    public static readonly Setting<string> TlsClientKeyPassword = new(
+        "tls.clientKeyPassword", "MAREKVS_TLS_CLIENT_KEY_FILE_PASS", "", Text,
+        "What that key is encrypted with.")
+    { IsSecret = true };
+
+    public static readonly Setting<string> TlsAuthorities = new(
+        "tls.authorities", "MAREKVS_TLS_CA_CERT_FILE", "", Text,
+        "PEM file with the authorities whose certificates are trusted.");
+
+    public static readonly Setting<string> TlsAuthoritiesDirectory = new(
+        "tls.authoritiesDirectory", "MAREKVS_TLS_CA_CERT_DIR", "", Text,
+        "A directory of such files, named *.pem, *.crt or by their hashes.");
+
+    public static readonly Setting<Demand> TlsClientCertificates = new(
+        "tls.authClients", "MAREKVS_TLS_AUTH_CLIENTS", "yes", Demands,
+        "Whether clients must show a certificate: yes, optional or no.");
+
+    public static readonly Setting<CertifiedName> TlsUserFrom = new(
+        "tls.authClientsUser", "MAREKVS_TLS_AUTH_CLIENTS_USER", "off",
+        OneOf(("off", CertifiedName.Off), ("CN", CertifiedName.CN), ("URI", CertifiedName.URI)),
+        "Log a client in as the user that its certificate names: off, CN or URI.");
+
+    public static readonly Setting<string> TlsProtocols = new(
+        "tls.protocols", "MAREKVS_TLS_PROTOCOLS", "", Text,
+        "TLSv1.2 or TLSv1.3, to speak only that one.");
+
+    public static readonly Setting<bool> TlsResumesSessions = new(
+        "tls.sessionCaching", "MAREKVS_TLS_SESSION_CACHING", "true", TrueOrFalse,
+        "Let clients resume sessions, where they are not asked for certificates.");
+
+    public static readonly Setting<int> TlsReloadSeconds = new(
+        "tls.reloadSeconds", "MAREKVS_TLS_AUTO_RELOAD_INTERVAL", "10", Number(0, int.MaxValue),
+        "How often the files are read to see whether they have changed; 0: never.");
+
+    public static readonly Setting<Demand> TlsBetweenNodes = new(
+        "tls.cluster", "MAREKVS_TLS_CLUSTER", "no", Demands,
+        "TLS between nodes: no, optional (with those that can, while a cluster goes over) or yes.");
+
+    public static readonly Setting<bool> TlsToMaster = new(
+        "tls.replication", "MAREKVS_TLS_REPLICATION", "false", TrueOrFalse,
+        "TLS to the master of REPLICAOF and to the target of MIGRATE.");
+
+    public static readonly Setting<bool> TlsChecksNames = new(
+        "tls.checkNames", "MAREKVS_TLS_CHECK_NAMES", "false", TrueOrFalse,
+        "The certificate of a server or node that this one calls must have the name that it is called by.");
+
+    public static readonly Setting<bool> TlsForHttp = new(
+        "tls.http", "MAREKVS_TLS_HTTP", "false", TrueOrFalse,
+        "Serve HTTPS in the place of HTTP.");
+
+    public static readonly Setting<bool> TlsForSentinel = new(
+        "tls.sentinel", "MAREKVS_TLS_SENTINEL", "false", TrueOrFalse,
+        "Speak TLS on listen.sentinelPort, and send its clients to ports with TLS.");
+
+    public static readonly Setting<IReadOnlyList<string>> SentinelNames = new(
+        "sentinel.names", "MAREKVS_SENTINEL_NAMES", "mymaster", Names,
+        "The names under which clients ask for their master.");
+
+    public static readonly Setting<string> SentinelPassword = new(
+        "sentinel.password", "MAREKVS_SENTINEL_PASSWORD", "", Text,
+        "The password clients must give on listen.sentinelPort; empty for none.")
+    { IsSecret = true };
 
     public static readonly Setting<int> ClientsMax = new(
         "limits.clients", "MAREKVS_MAXCLIENTS", "10000", Number(1, int.MaxValue),
@@ -298,7 +407,11 @@ internal static class SettingTable
     [
         Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, PluginsDirectory, Shards, Databases, LogFrom,
         RespAddress, HttpAddress, HttpNames, Password, ProtectedMode, ShowsCluster, Backlog,
-        KeepAliveSeconds, SocketThreads,
+        KeepAliveSeconds, SocketThreads, FurtherAddresses, HasPlainPort, TlsPort, SentinelPort, UnixSocket, UnixSocketMode,
+        TlsCertificate, TlsKey, TlsKeyPassword, TlsClientCertificate, TlsClientKey, TlsClientKeyPassword,
+        TlsAuthorities, TlsAuthoritiesDirectory, TlsClientCertificates, TlsUserFrom, TlsProtocols, TlsResumesSessions,
+        TlsReloadSeconds, TlsBetweenNodes, TlsToMaster, TlsChecksNames, TlsForHttp, TlsForSentinel,
+        SentinelNames, SentinelPassword,
         Users, AclFile, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
         RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable,
         IdempotencySeconds, IdempotentIdsMax,

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Marekvs.Host.Settings;
 
 /// <summary>
@@ -7,6 +9,8 @@ namespace Marekvs.Host.Settings;
 internal sealed class SettingsReader
 {
     private const string Prefix = "MAREKVS_";
+
+    private static readonly int SocketPathBytesMax = OperatingSystem.IsMacOS() ? 103 : 107;
 
     private readonly Dictionary<Setting, object> _values = [];
     private readonly Dictionary<string, List<GivenSetting>> _given = new(StringComparer.Ordinal)
@@ -41,13 +45,15 @@ internal sealed class SettingsReader
         JsonSettings.Read(file, reader);
         reader.ReadEnvironment(environment);
         reader.CheckBounds();
-        return new NodeSettings(
+        var settings = new NodeSettings(
             reader._values, reader.Choice("storage", SettingTable.Storage),
             reader.Choice("cluster", SettingTable.Cluster), reader._strays)
         {
             File = file,
             FromEnvironment = reader._fromEnvironment,
         };
+        reader.CheckPorts(settings);
+        return settings;
     }
 
     /// <summary>Takes a value from a source.</summary>
@@ -136,6 +142,25 @@ internal sealed class SettingsReader
         {
             _mistakes.Add(
                 $"{SettingTable.Users.Name} and {SettingTable.AclFile.Name} are both given; users live in one place");
+        }
+    }
+
+    private void CheckPorts(NodeSettings settings)
+    {
+        bool hasTls = settings.Get(SettingTable.TlsPort).IsOpen;
+        if (!hasTls && !settings.Get(SettingTable.HasPlainPort) && settings.UnixSocket.Length == 0)
+        {
+            _mistakes.Add("clients could connect nowhere: there is no plain port, none for TLS and no Unix socket");
+        }
+
+        if (!hasTls && settings.Get(SettingTable.TlsForSentinel))
+        {
+            _mistakes.Add($"{SettingTable.TlsForSentinel.Name} sends clients to {SettingTable.TlsPort.Name}, which is not set");
+        }
+
+        if (Encoding.UTF8.GetByteCount(settings.UnixSocket) > SocketPathBytesMax)
+        {
+            _mistakes.Add($"the path of a socket has {SocketPathBytesMax} bytes at most: {settings.UnixSocket}");
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Marekvs.Host.Settings;
+using Marekvs.Host.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
@@ -10,10 +11,10 @@ namespace Marekvs.Host.Startup;
 /// <summary>Listens for Kestrel, which takes every failure to accept for a client that left and tries again at once,
 /// for ever when the process has no descriptor left.</summary>
 /// <param name="settings">The live settings.</param>
-/// <param name="backlog">Connections the system holds until they are accepted.</param>
+/// <param name="atStart">The other settings.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logs">Loggers.</param>
-internal sealed class ClientListenerFactory(LiveSettings settings, int backlog, TimeProvider time, ILoggerFactory logs)
+internal sealed class ClientListenerFactory(LiveSettings settings, NodeSettings atStart, TimeProvider time, ILoggerFactory logs)
     : IConnectionListenerFactory
 {
     private readonly ClientRoom _room = new();
@@ -23,13 +24,18 @@ internal sealed class ClientListenerFactory(LiveSettings settings, int backlog, 
     {
         try
         {
-            Socket socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
-            socket.Listen(backlog);
-            return ValueTask.FromResult<IConnectionListener>(new ClientListener(socket, _room, settings, time, logs));
+            Socket socket = endpoint is NodePort port
+                ? port.Bind()
+                : UnixSocketFile.Bind((UnixDomainSocketEndPoint)endpoint, atStart.Get(SettingTable.UnixSocketMode));
+            socket.Listen(atStart.Get(SettingTable.Backlog));
+            return ValueTask.FromResult<IConnectionListener>(new ClientListener(socket, _room, settings, time, logs)
+            {
+                IsEncrypted = endpoint is NodePort { IsEncrypted: true },
+            });
         }
-        catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
+        catch (Exception e) when (e is SocketException or UnauthorizedAccessException)
         {
-            throw new AddressInUseException(e.Message, e);
+            throw new IOException($"Failed to bind to address {endpoint}: {e.Message.ToLowerInvariant()}.", e);
         }
     }
 }
@@ -68,6 +74,9 @@ internal sealed class ClientListener : IConnectionListener
         _connections = new SocketConnectionContextFactory(options, logs.CreateLogger("sockets"));
     }
 
+    /// <summary>Whether its clients speak TLS.</summary>
+    public bool IsEncrypted { get; init; }
+
     /// <inheritdoc/>
     public EndPoint EndPoint => _socket.LocalEndPoint!;
 
@@ -88,7 +97,7 @@ internal sealed class ClientListener : IConnectionListener
                 _isShort = false;
                 if (TryPrepare(accepted))
                 {
-                    return _connections.Create(accepted);
+                    return IsEncrypted ? new TlsConnection(accepted) : _connections.Create(accepted);
                 }
             }
             catch (SocketException e) when (!_end.IsCancellationRequested)

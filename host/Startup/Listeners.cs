@@ -1,25 +1,23 @@
-using System.Net;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Http;
 using Marekvs.Host.Routing;
+using Marekvs.Host.Sentinel;
 using Marekvs.Host.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Marekvs.Host.Startup;
 
 /// <summary>
-/// The two sockets of a node, both served by Kestrel: Redis's protocol on one, HTTP on the other. Kestrel's limits
-/// are about HTTP; connections of the first are bounded by the node's own.
+/// The sockets of a node, all served by Kestrel. Its limits are about HTTP; connections that speak Redis's protocol are
+/// bounded by the node's own.
 /// </summary>
 internal sealed class Listeners : IAsyncDisposable
 {
@@ -27,17 +25,14 @@ internal sealed class Listeners : IAsyncDisposable
 
     private readonly WebApplication _application;
     private readonly Dispatcher _dispatcher;
-    private readonly ListenOptions _resp;
-    private readonly ListenOptions _http;
 
-    private Listeners(WebApplication application, Dispatcher dispatcher, ListenOptions resp, ListenOptions http) =>
-        (_application, _dispatcher, _resp, _http) = (application, dispatcher, resp, http);
+    private Listeners(WebApplication application, Dispatcher dispatcher, NodePorts ports, SentinelService? sentinel) =>
+        (_application, _dispatcher, Ports, Sentinel) = (application, dispatcher, ports, sentinel);
 
-    /// <summary>Where clients connect, once started.</summary>
-    public IPEndPoint Resp => _resp.IPEndPoint!;
+    public NodePorts Ports { get; }
 
-    /// <summary>Where HTTP is served, once started.</summary>
-    public IPEndPoint Http => _http.IPEndPoint!;
+    /// <summary>Null where the node does not answer as one.</summary>
+    public SentinelService? Sentinel { get; }
 
     public static Listeners Build(NodeBlueprint blueprint)
     {
@@ -47,45 +42,30 @@ internal sealed class Listeners : IAsyncDisposable
         builder.Services.AddSingleton(blueprint.Logs);
         builder.Services.AddSingleton<IHostLifetime, NoHostLifetime>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopWithin);
-        builder.Services.AddSingleton(server.Clients);
         var dispatcher = new Dispatcher(
             keyspace: null, server.Table, server.Clients, blueprint.Logs.CreateLogger<Dispatcher>())
         {
             Opening = server.Opening,
         };
-        builder.Services.AddSingleton(dispatcher);
-        builder.Services.AddSingleton<RespConnectionHandler>();
-
-        ListenOptions? resp = null;
-        ListenOptions? http = null;
+        ConnectionDelegate serve = new RespConnectionHandler(
+            server.Clients, dispatcher, blueprint.Logs.CreateLogger<RespConnectionHandler>()).OnConnectedAsync;
+        SentinelService? sentinel = settings.Get(SettingTable.SentinelPort).IsOpen ? new(server, blueprint.Logs) : null;
+        var ports = new NodePorts(server, blueprint.Logs.CreateLogger("tls"));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            Listen(kestrel, settings.Get(SettingTable.RespAddress), listen =>
-            {
-                resp = listen;
-                listen.Use(next => connection => DrainGate.AdmitAsync(server.Lifetime, connection, next));
-                listen.UseConnectionHandler<RespConnectionHandler>();
-            });
-            Listen(kestrel, settings.Get(SettingTable.HttpAddress), listen =>
-            {
-                http = listen;
-                var connections = new HttpConnections();
-                listen.Use(next => connection => connections.ServeAsync(connection, next));
-                listen.Protocols = HttpProtocols.Http1;
-            });
+            ports.AddTo(
+                kestrel, connection => DrainGate.AdmitAsync(server.Lifetime, connection, serve),
+                sentinel is null ? null : sentinel.ServeAsync);
         });
 
         // The factory that was added last is asked first.
         builder.Services.AddSingleton<IConnectionListenerFactory>(new ClientListenerFactory(
-            server.Live, settings.Get(SettingTable.Backlog), server.Time, blueprint.Logs));
+            server.Live, settings, server.Time, blueprint.Logs));
         WebApplication application = builder.Build();
         var endpoints = new NodeEndpoints(server, blueprint.Metrics, blueprint.Logs);
         application.Run(endpoints.HandleAsync);
-
-        // The endpoints above are configured when the options are first read.
-        _ = application.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value;
-        return new Listeners(application, dispatcher, resp!, http!);
+        return new Listeners(application, dispatcher, ports, sentinel);
     }
 
     /// <summary>Binds and listens.</summary>
@@ -104,6 +84,7 @@ internal sealed class Listeners : IAsyncDisposable
     {
         await _application.StopAsync();
         await _application.DisposeAsync();
+        Sentinel?.Dispose();
     }
 
     private static CommandRoutes? RoutesOf(NodeBlueprint blueprint, RoutedExecutor executor)
@@ -144,18 +125,6 @@ internal sealed class Listeners : IAsyncDisposable
         blueprint.Shared.Compare();
 
         return routes;
-    }
-
-    private static void Listen(KestrelServerOptions kestrel, ListenAddress address, Action<ListenOptions> configure)
-    {
-        if (address.Address is null)
-        {
-            kestrel.ListenAnyIP(address.Port, configure);
-        }
-        else
-        {
-            kestrel.Listen(address.Address, address.Port, configure);
-        }
     }
 
     /// <summary>Signals are the node's own business.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Marekvs.Abstractions.Cluster;
@@ -37,12 +36,6 @@ internal sealed class Node : IAsyncDisposable
         _listeners = listeners;
         _logger = blueprint.Logs.CreateLogger("Marekvs");
     }
-
-    /// <summary>Where clients connect.</summary>
-    public IPEndPoint RespEndPoint => _listeners.Resp;
-
-    /// <summary>Where HTTP is served.</summary>
-    public IPEndPoint HttpEndPoint => _listeners.Http;
 
     private ServerContext Server => _blueprint.Server;
 
@@ -108,6 +101,7 @@ internal sealed class Node : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _listeners.Sentinel?.View.Follow();
         await Server.LeaveClusterAsync();
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
         await _listeners.DisposeAsync();
@@ -176,6 +170,7 @@ internal sealed class Node : IAsyncDisposable
             {
                 Messages = blueprint.Messages,
                 Executor = executor,
+                Tls = blueprint.Server.Tls.ForPeers,
                 CatchUp = () => blueprint.Shared.CatchUpAsync(SwappedDatabases.MapName),
             });
         }
@@ -196,8 +191,9 @@ internal sealed class Node : IAsyncDisposable
         server.FollowCluster();
         ClientRoom.Fit(server.Live, blueprint.Logs.CreateLogger("Marekvs"));
         await listeners.StartAsync();
-        server.RespEndPoint = listeners.Resp;
-        server.HttpEndPoint = listeners.Http;
+        server.RespEndPoint = listeners.Ports.Plain;
+        server.Ports.Own = new FurtherPorts(listeners.Ports.Tls?.Port ?? 0, listeners.Ports.Sentinel?.Port ?? 0);
+        server.HttpEndPoint = listeners.Ports.Http;
         blueprint.Logs.CreateLogger("Marekvs").LogInformation(
             "Opening the data in {Directory}; clients get LOADING until it is there", blueprint.Settings.DataDirectory);
     }
@@ -230,13 +226,18 @@ internal sealed class Node : IAsyncDisposable
         keyspace.NotifiesRemote = settings.Get(SettingTable.RemoteEvents);
         if (cluster is ICommandRouter peers)
         {
+            blueprint.Server.Ports.Announce((ushort)settings.Get(SettingTable.NodeId));
             blueprint.Shared.Connect(peers);
             blueprint.Lookups.Connect(peers);
         }
 
         blueprint.Server.Open(keyspace, cluster);
         listeners.Open(blueprint, executor);
-        cluster.OnChange(blueprint.Server.FollowCluster);
+        cluster.OnChange(() =>
+        {
+            blueprint.Server.FollowCluster();
+            listeners.Sentinel?.View.Follow();
+        });
         blueprint.Server.FollowCluster();
         blueprint.Sampler.Start();
         return (keyspace, cluster);
@@ -244,8 +245,9 @@ internal sealed class Node : IAsyncDisposable
 
     private void Serve()
     {
-        _cluster.Announce(_listeners.Resp.Port, _listeners.Http.Port);
+        _cluster.Announce(Server.AnnouncedPort, _listeners.Ports.Http.Port);
         Server.Lifetime.BeginServing();
-        StartBanner.Show(_logger, _blueprint, _listeners);
+        _listeners.Sentinel?.View.Follow();
+        StartBanner.Show(_logger, _blueprint, _listeners.Ports);
     }
 }

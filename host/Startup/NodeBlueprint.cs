@@ -12,6 +12,7 @@ using Marekvs.Host.Connections;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
+using Marekvs.Host.Tls;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -134,6 +135,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
                 Messages = messages,
                 Scripts = scripts,
             },
+            Tls = new NodeTls(settings, time, logs.CreateLogger("tls")),
+            Ports = new MemberPorts(shared, logs.CreateLogger("shared")),
             Nested = nested,
             Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
             Lifetime = lifetime,
@@ -173,6 +176,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Sampler.Dispose();
         Server.Lifetime.Dispose();
         Server.Clients.Dispose();
+        Server.Tls.Dispose();
         await Plugins.DisposeAsync();
     }
 
@@ -198,6 +202,11 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Server.Nested.Open(Server.Table, Server.Clients);
         Server.Clients.Users.Open(
             Server.Table, Settings.Get(SettingTable.Users), Settings.AclFile, mistakes);
+        if (Server.Tls.Apply() is { } mistake)
+        {
+            mistakes.Add(mistake);
+        }
+
         var providers = new ProviderVariables(Settings, mistakes);
         StorageSettings = providers.Check(Settings.Storage, Plugins.Storage?.Settings);
         ClusterSettings = providers.Check(Settings.Cluster, Plugins.Cluster?.Settings);

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Startup;
 
-/// <summary>Says what started, where, and with what; programs read the two addresses from it.</summary>
+/// <summary>Says what started, where, and with what; programs read the addresses from it.</summary>
 internal static class StartBanner
 {
-    public static void Show(ILogger logger, NodeBlueprint blueprint, Listeners listeners)
+    public static void Show(ILogger logger, NodeBlueprint blueprint, NodePorts ports)
     {
         NodeSettings settings = blueprint.Settings;
         logger.LogInformation(
@@ -28,8 +28,16 @@ internal static class StartBanner
                 + "commands when it cannot have it", settings.MemoryMax >> 20, MachineMemory.Bytes >> 20);
         }
 
-        logger.LogInformation("HTTP on {Address}", listeners.Http);
-        logger.LogInformation("RESP on {Address}", listeners.Resp);
+        (string Protocol, string Address)[] ways =
+        [
+            (settings.Get(SettingTable.TlsForHttp) ? "HTTPS" : "HTTP", $"{ports.Http}"), ("Sentinel", $"{ports.Sentinel}"),
+            ("Unix socket", settings.UnixSocket), ("TLS", $"{ports.Tls}"), ("RESP", $"{ports.Plain}"),
+        ];
+        foreach ((string protocol, string address) in ways.Where(way => way.Address.Length > 0))
+        {
+            logger.LogInformation("{Protocol} on {Address}", protocol, address);
+        }
+
         logger.LogInformation(
             "Ready with {Keys} keys after {Milliseconds} ms", blueprint.Server.Keyspace.KeyCount,
             (long)blueprint.Server.Uptime.TotalMilliseconds);
@@ -37,7 +45,7 @@ internal static class StartBanner
 
     private static void WarnOfProtectedMode(ILogger logger, NodeSettings settings)
     {
-        bool isOpen = !settings.Get(SettingTable.RespAddress).IsLoopback &&
+        bool isOpen = settings.ClientAddresses.Any(address => !new ListenAddress(address, 0).IsLoopback) &&
             settings.Get(SettingTable.Password).Length == 0;
         if (isOpen && settings.Get(SettingTable.ProtectedMode))
         {

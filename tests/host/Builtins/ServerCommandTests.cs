@@ -180,10 +180,10 @@ public sealed class ServerCommandTests
     public void ConfigSet_WhatCannotBeHadOtherwise_SaysSo()
     {
         Assert.AreEqual(
-            "-ERR CONFIG SET failed (possibly related to argument 'tls-port') - this server has it as '0' and in no " +
+            "-ERR CONFIG SET failed (possibly related to argument 'rdma-port') - this server has it as '0' and in no " +
             "other way\r\n",
-            _client.Run("CONFIG SET tls-port 6380"));
-        Assert.AreEqual(Replies.Ok, _client.Run("CONFIG SET tls-port 0"));
+            _client.Run("CONFIG SET rdma-port 6380"));
+        Assert.AreEqual(Replies.Ok, _client.Run("CONFIG SET rdma-port 0"));
     }
 
     [TestMethod]
