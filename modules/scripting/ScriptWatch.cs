@@ -162,7 +162,9 @@ internal sealed class ScriptWatch : IDisposable
         }
     }
 
-    private bool IsBusy(Run run) => HasRunFor(run, 0);
+    /// <summary>Not while it is yet to move: between its two runs others would be served, and a kill would miss it.
+    /// </summary>
+    private bool IsBusy(Run run) => !run.Interpreter.Running.KeepsOthersWaiting && HasRunFor(run, 0);
 
     private bool HasRunFor(Run run, long atLeast) =>
         _time.GetElapsedTime(run.StartedAt).TotalMilliseconds >= Math.Max(_status.BusyMilliseconds, atLeast);

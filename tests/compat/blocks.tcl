@@ -30,11 +30,22 @@ proc ::redis::__method__config {id fd args} {
     return [list $name 0]
 }
 
-# Tests give a script 200 ms until others are refused. A machine with much else to do has not begun it by then.
-rename after suite_after
-proc after {time args} {
-    set awaits_script [expr {$time eq 200 && [file rootname [file tail $::curfile]] in {scripting functions multi}}]
-    suite_after [expr {$awaits_script ? 1000 : $time}] {*}$args
+# Tests give a script 200 ms until others are refused, and as long to end once it is killed. They wait for these
+# events instead, which no time is enough for on a machine with much else to do.
+proc await_scripts code {
+    if {[file rootname [file tail $::curfile]] ni {scripting functions multi}} {
+        return $code
+    }
+    regsub -all {(kill|kill_script)(\s+)after 200\M} $code {\1\2await_ping PONG} code
+    regsub -all {after 200\M} $code {await_ping BUSY*}
+}
+
+proc await_ping pattern {
+    set client [redis [srv 0 host] [srv 0 port]]
+    wait_for_condition 3000 20 {[catch {$client ping} reply; string match $pattern $reply]} else {
+        fail "PING is not answered with $pattern"
+    }
+    $client close
 }
 
 # Two tests of 7.0 let one connection read a stream from now on, and add to it on another without waiting. Where the entry
@@ -57,7 +68,7 @@ proc settle_client {} {
 }
 rename test suite_test
 proc test args {
-    lset args 1 [await_readers [lindex $args 1]]
+    lset args 1 [await_scripts [await_readers [lindex $args 1]]]
     set failed $::num_failed
     uplevel 1 [list suite_test {*}$args]
     if {$::num_failed > $failed && [llength $::servers] > 0} {

@@ -1,0 +1,41 @@
+using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Scripts;
+using Marekvs.Modules.Scripting;
+using Marekvs.Storage.Engine;
+using Marekvs.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Marekvs.Modules.Tests.Scripting;
+
+[TestClass]
+public sealed class ScriptWatchTests
+{
+    [TestMethod]
+    public async Task EndlessScript_YetToBeginAgainOnAnotherThread_IsNotBusy()
+    {
+        var time = new FakeTimeProvider();
+        var nested = new NestedCommandRunner();
+        bool wasBusy = false;
+        var status = new ScriptStatus { BusyMilliseconds = 10, RefusalChanged = () => wasBusy = true };
+        await using var runner = new KeyspaceRunner(nested, new ScriptingModule(
+            nested, status, new MemorySharedMaps(), new NoPeers(), time, NullLogger<ScriptingModule>.Instance));
+        KeyspaceConnection client = runner.Connect();
+        string[] endless = ["EVAL", "while true do end", "0"];
+
+        // Like a thread of the sockets, this is none of the pool.
+        Task<ExecuteOutcome> run = Task.Factory.StartNew(
+            () => runner.Keyspace.Execute(
+                runner.Modules.Find(endless)!, CommandLine.ToArgs(CommandLine.ToBytes(endless)), client,
+                new RespWriter(), client.Ticket),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await Eventually.HoldsAsync("the script leaves its thread", () =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(5));
+            return run.IsCompleted;
+        });
+
+        Assert.AreEqual(ExecuteOutcome.Parked, await run);
+        Assert.IsFalse(wasBusy);
+    }
+}
