@@ -27,6 +27,10 @@ public interface IPartitionStore
     /// <param name="buckets">Receives 256 sums.</param>
     PartitionContext Read(ushort partition, Span<ulong> buckets);
 
+    /// <summary>Whether the node knows of nothing in a partition that the applied vector does not cover.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    bool IsTidy(ushort partition) => Read(partition, stackalloc ulong[Limits.DigestBuckets]).IsTidy;
+
     /// <summary>Chunks that tell of deletes of everything which something may still arrive for. Whoever adopts the applied
     /// vector of any partition joins them before.</summary>
     IReadOnlyList<byte[]> ReadFlushes();

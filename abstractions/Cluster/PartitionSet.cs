@@ -11,21 +11,25 @@ namespace Marekvs.Abstractions.Cluster;
 /// </remarks>
 public sealed class PartitionSet : IEquatable<PartitionSet>
 {
-    private const int Bytes = Limits.Partitions / 8;
+    private const int WordBits = 64;
+    private const int Words = Limits.Partitions / WordBits;
 
-    private readonly byte[] _bits;
+    private readonly ulong[] _bits;
 
-    private PartitionSet(byte[] bits)
+    private PartitionSet(ulong[] bits)
     {
         _bits = bits;
-        Count = bits.Sum(b => BitOperations.PopCount(b));
+        foreach (ulong word in bits)
+        {
+            Count += BitOperations.PopCount(word);
+        }
     }
 
     /// <summary>Every partition.</summary>
-    public static PartitionSet All { get; } = Where(static _ => true);
+    public static PartitionSet All { get; } = new([.. Enumerable.Repeat(ulong.MaxValue, Words)]);
 
     /// <summary>No partition.</summary>
-    public static PartitionSet None { get; } = Where(static _ => false);
+    public static PartitionSet None { get; } = new(new ulong[Words]);
 
     /// <summary>How many there are.</summary>
     public int Count { get; }
@@ -38,11 +42,11 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     {
         get
         {
-            for (ushort partition = 0; partition < Limits.Partitions; partition++)
+            for (int i = 0; i < Words; i++)
             {
-                if (Contains(partition))
+                for (ulong rest = _bits[i]; rest != 0; rest &= rest - 1)
                 {
-                    yield return partition;
+                    yield return Lowest(i, rest);
                 }
             }
         }
@@ -50,39 +54,65 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
 
     /// <summary>The partitions for which something holds.</summary>
     /// <param name="holds">What.</param>
-    public static PartitionSet Where(Func<ushort, bool> holds)
+    public static PartitionSet Where(Func<ushort, bool> holds) => All.Filter(holds);
+
+    /// <summary>The partitions listed.</summary>
+    /// <param name="partitions">They.</param>
+    public static PartitionSet Of(IEnumerable<ushort> partitions)
     {
-        ArgumentNullException.ThrowIfNull(holds);
-        byte[] bits = new byte[Bytes];
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        ArgumentNullException.ThrowIfNull(partitions);
+        ulong[] bits = new ulong[Words];
+        foreach (ushort partition in partitions)
         {
-            if (holds(partition))
+            if (partition < Limits.Partitions)
             {
-                bits[partition / 8] |= (byte)(1 << (partition % 8));
+                bits[partition / WordBits] |= BitOf(partition);
             }
         }
 
         return new PartitionSet(bits);
     }
 
-    /// <summary>The partitions listed.</summary>
-    /// <param name="partitions">They.</param>
-    public static PartitionSet Of(IEnumerable<ushort> partitions)
+    /// <summary>Those of these for which something holds.</summary>
+    /// <param name="holds">What.</param>
+    public PartitionSet Filter(Func<ushort, bool> holds)
     {
-        var listed = partitions.ToHashSet();
-        return Where(listed.Contains);
+        ArgumentNullException.ThrowIfNull(holds);
+        ulong[] bits = new ulong[Words];
+        for (int i = 0; i < Words; i++)
+        {
+            for (ulong rest = _bits[i]; rest != 0; rest &= rest - 1)
+            {
+                ushort partition = Lowest(i, rest);
+                bits[i] |= holds(partition) ? BitOf(partition) : 0;
+            }
+        }
+
+        return new PartitionSet(bits);
     }
+
+    /// <summary>These and those of another set.</summary>
+    /// <param name="other">The other set.</param>
+    public PartitionSet Union(PartitionSet other) => Combine(other, static (mine, theirs) => mine | theirs);
+
+    /// <summary>Those of these that are in another set.</summary>
+    /// <param name="other">The other set.</param>
+    public PartitionSet Intersect(PartitionSet other) => Combine(other, static (mine, theirs) => mine & theirs);
+
+    /// <summary>Those of these that are not in another set.</summary>
+    /// <param name="other">The other set.</param>
+    public PartitionSet Except(PartitionSet other) => Combine(other, static (mine, theirs) => mine & ~theirs);
 
     /// <summary>Whether a partition is among them.</summary>
     /// <param name="partition">0 to 4095.</param>
-    public bool Contains(ushort partition) => (_bits[partition / 8] >> (partition % 8) & 1) == 1;
+    public bool Contains(ushort partition) => (_bits[partition / WordBits] & BitOf(partition)) != 0;
 
     /// <summary>Whether all of these are in another set.</summary>
     /// <param name="other">The other set.</param>
     public bool IsWithin(PartitionSet other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        for (int i = 0; i < Bytes; i++)
+        for (int i = 0; i < Words; i++)
         {
             if ((_bits[i] & ~other._bits[i]) != 0)
             {
@@ -101,7 +131,7 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
         writer.WriteByte(Count == 0 ? (byte)0 : IsAll ? (byte)1 : (byte)2);
         if (Count > 0 && !IsAll)
         {
-            writer.WriteBytes(_bits);
+            Array.ForEach(_bits, writer.WriteUInt64);
         }
     }
 
@@ -112,7 +142,7 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
     {
         0 => None,
         1 => All,
-        2 => new PartitionSet(reader.ReadBytes(Bytes).ToArray()),
+        2 => ReadBits(ref reader),
         _ => throw new RecordFormatException("a set of partitions of an unknown kind"),
     };
 
@@ -124,4 +154,31 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
 
     /// <inheritdoc/>
     public override int GetHashCode() => Count;
+
+    private static ulong BitOf(ushort partition) => 1UL << (partition % WordBits);
+
+    private static ushort Lowest(int word, ulong bits) => (ushort)((word * WordBits) + BitOperations.TrailingZeroCount(bits));
+
+    private static PartitionSet ReadBits(ref RecordReader reader)
+    {
+        ulong[] bits = new ulong[Words];
+        for (int i = 0; i < Words; i++)
+        {
+            bits[i] = reader.ReadUInt64();
+        }
+
+        return new PartitionSet(bits);
+    }
+
+    private PartitionSet Combine(PartitionSet other, Func<ulong, ulong, ulong> combine)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        ulong[] bits = new ulong[Words];
+        for (int i = 0; i < Words; i++)
+        {
+            bits[i] = combine(_bits[i], other._bits[i]);
+        }
+
+        return new PartitionSet(bits);
+    }
 }

@@ -123,7 +123,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var watches = new PartitionWatches(peerLock);
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
-        _journalReader = new JournalReader(_context, journal, _remembered.Starts, hasPeers: cursors.Nodes.Count > 0);
+        _journalReader = new JournalReader(_context, journal, _remembered.Starts, hasPeers: cursors.Nodes.Length > 0);
         _applier = new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, peerLock);
         _exchange = new PartitionExchange(

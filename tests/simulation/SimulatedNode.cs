@@ -1,11 +1,9 @@
 using System.Buffers.Binary;
-using System.Collections.Concurrent;
 using System.Globalization;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Ownership;
-using Marekvs.Cluster.Gossip.Placement;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Transport;
@@ -19,9 +17,6 @@ namespace Marekvs.Simulation.Tests;
 /// <summary>A whole node: engine and replication over a disk that can lose what was not synced.</summary>
 internal sealed class SimulatedNode : IDisposable
 {
-    /// <summary>Placing them takes time, and all clusters have the same few nodes.</summary>
-    private static readonly ConcurrentDictionary<string, OwnerTable> Owners = [];
-
     private readonly SimulationOptions _options;
     private readonly Random _random;
     private readonly ulong[] _roots = new ulong[Limits.Partitions];
@@ -332,8 +327,7 @@ internal sealed class SimulatedNode : IDisposable
     public ClusterView ViewOf(IEnumerable<ushort> others)
     {
         ushort[] nodes = [.. others.Append(Number).Order()];
-        OwnerTable owners = Owners.GetOrAdd(
-            string.Join(' ', nodes), _ => Rendezvous.Place([.. nodes.Select(n => new PlacementNode(n, ""))], nodes.Length));
+        OwnerTable owners = Placements.Of(nodes, nodes.Length);
         return new ClusterView(
             1,
             [.. nodes.Select(n => new ClusterMember(new Origin(n, 1), n == Number, MemberState.Active))],

@@ -22,6 +22,9 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
     /// <summary>Partitions in which some owner seemed to lack something when they were looked at.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The partitions that are offered.</summary>
+    public PartitionSet Offered { get; private set; } = PartitionSet.None;
+
     /// <summary>Whether some owner of a partition seemed to lack something when it was looked at.</summary>
     public bool IsAwaited(ushort partition) => _awaited[partition] is not null;
 
@@ -33,6 +36,7 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
     {
         bool had = _hasChanged;
         _hasChanged = false;
+        Offered = had ? PartitionSet.Where(IsOffered) : Offered;
         return had;
     }
 

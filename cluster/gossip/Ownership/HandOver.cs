@@ -8,18 +8,18 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 /// Partitions that were given up and are still here. One goes when every owner has it all: the owner has applied what is
 /// applied here, or it compared and found the same, or joined what was not the same.
 /// </summary>
+/// <remarks>A look at those that wait reads no record and enters no shard: there may be thousands, for minutes.</remarks>
 internal sealed class HandOver(IReplica replica)
 {
     private readonly IPartitionHoldings _holdings = replica.Holdings;
     private readonly LeftOver?[] _leftOver = new LeftOver?[Limits.Partitions];
     private readonly int[] _drops = new int[Limits.Partitions];
-    private readonly ulong[] _sums = new ulong[Limits.DigestBuckets];
 
     /// <summary>Partitions dropped since the start.</summary>
     public long Dropped { get; private set; }
 
     /// <summary>Partitions that wait for their owners.</summary>
-    public int Count { get; private set; }
+    public PartitionSet Kept { get; private set; } = PartitionSet.None;
 
     /// <summary>Whether this node has a copy of a partition that waits for its owners.</summary>
     public bool Keeps(ushort partition) => _leftOver[partition] is not null;
@@ -27,32 +27,35 @@ internal sealed class HandOver(IReplica replica)
     /// <summary>How often a partition was dropped since the start.</summary>
     public int DropsOf(ushort partition) => _drops[partition];
 
-    /// <summary>Whether nothing is known of a partition that its applied vector does not cover.</summary>
-    public bool IsTidy(ushort partition) => replica.Partitions.Read(partition, _sums).IsTidy;
-
     /// <summary>The node starts: what it was handing over it goes on with.</summary>
     public void Begin()
     {
-        PartitionSet attached = _holdings.Attached;
-        Add(PartitionSet.All.Members.Where(partition => !attached.Contains(partition) && !_holdings.IsHeld(partition) &&
+        Add(PartitionSet.All.Except(_holdings.Attached).Except(_holdings.Held).Members.Where(partition =>
             !_holdings.IsDropping(partition) &&
             (replica.Partitions.AppliedIn(partition).Count > 0 || _holdings.KeysIn(partition) > 0)));
     }
 
     public void Add(IEnumerable<ushort> partitions)
     {
-        foreach (ushort partition in partitions)
+        PartitionSet added = PartitionSet.Of(partitions);
+        VersionVector? past = null;
+        foreach (ushort partition in added.Members)
         {
-            Count += _leftOver[partition] is null ? 1 : 0;
-            _leftOver[partition] = new LeftOver { Applied = Capture(partition) };
+            _leftOver[partition] = new LeftOver { Applied = Capture(partition, past ??= OwnPast(replica)) };
         }
+
+        Kept = Kept.Union(added);
     }
 
-    /// <summary>A partition is taken over again.</summary>
-    public void Forget(ushort partition)
+    /// <summary>Partitions are taken over again, or gone.</summary>
+    public void Forget(PartitionSet partitions)
     {
-        Count -= _leftOver[partition] is null ? 0 : 1;
-        _leftOver[partition] = null;
+        foreach (ushort partition in partitions.Members)
+        {
+            _leftOver[partition] = null;
+        }
+
+        Kept = Kept.Except(partitions);
     }
 
     /// <summary>An owner has all there was of a partition when its digest had a version.</summary>
@@ -69,47 +72,25 @@ internal sealed class HandOver(IReplica replica)
         _leftOver[partition] is { } leftOver && leftOver.With.TryGetValue(node, out long with) && with == version;
 
     /// <summary>Drops what all owners have.</summary>
-    public void Look(ClusterView view, IReadOnlyDictionary<ushort, PeerHoldings> peers)
+    /// <param name="view">The members.</param>
+    /// <param name="peers">What they have.</param>
+    /// <param name="withOwners">The partitions that all their owners hold.</param>
+    public void Look(ClusterView view, IReadOnlyDictionary<ushort, PeerHoldings> peers, PartitionSet withOwners)
     {
-        if (view.Self.State is not (MemberState.Active or MemberState.Joining) || view.Owners.Width == 0)
+        if (Kept.Count == 0 || view.Self.State is not (MemberState.Active or MemberState.Joining))
         {
             return;
         }
 
-        Drop(view, peers);
-    }
-
-    private void Drop(ClusterView view, IReadOnlyDictionary<ushort, PeerHoldings> peers)
-    {
         // Read before the versions: what is stamped up to here is in the digests.
         Stamp now = replica.Applied[replica.Origin];
-        for (ushort partition = 0; partition < _leftOver.Length && Count > 0; partition++)
-        {
-            if (_leftOver[partition] is not { } leftOver)
-            {
-                continue;
-            }
-
-            leftOver.Applied ??= Capture(partition);
-            PeerHoldings?[] owners = OwnersOf(view, peers, partition);
-            if (owners.Length == 0 || !Array.TrueForAll(owners, owner => Has(owner, partition, leftOver)))
-            {
-                continue;
-            }
-
-            bool isAllWith = Array.TrueForAll(owners, owner => IsWith(owner!, partition));
-            if (_holdings.Drop([partition], isAllWith ? now : WrittenIn(leftOver.Applied!)))
-            {
-                Forget(partition);
-                _drops[partition]++;
-                Dropped++;
-            }
-        }
+        VersionVector past = OwnPast(replica);
+        Forget(Kept.Intersect(withOwners).Filter(partition => TryDrop(partition, view.Owners.Of(partition), peers, past, now)));
     }
 
     /// <summary>Why partitions are still here, for people.</summary>
     public string Describe(ClusterView view, IReadOnlyDictionary<ushort, PeerHoldings> peers) => string.Join("; ",
-        PartitionSet.All.Members.Where(Keeps).Take(3).Select(partition =>
+        Kept.Members.Take(3).Select(partition =>
         {
             LeftOver leftOver = _leftOver[partition]!;
             IEnumerable<string> owners = OwnersOf(view, peers, partition).Select(owner => owner is null ? "?" :
@@ -128,30 +109,56 @@ internal sealed class HandOver(IReplica replica)
     }
 
     /// <summary>What an owner must have: all that is applied and was written here, when nothing is here beyond it.</summary>
-    private VersionVector? Capture(ushort partition)
+    private VersionVector? Capture(ushort partition, VersionVector past)
     {
-        if (replica.Partitions.Read(partition, _sums) is not { IsTidy: true } context)
+        if (!replica.Partitions.IsTidy(partition))
         {
             return null;
         }
 
-        context.Applied.Join(OwnPast(replica));
+        VersionVector applied = replica.Partitions.AppliedIn(partition);
+        applied.Join(past);
 
         // A partition with a vector of its own may lack, after a restart, what this node wrote there.
-        context.Applied.Raise(replica.Origin, replica.Copies.WrittenIn(partition).Newest);
-        return context.Applied;
+        applied.Raise(replica.Origin, replica.Copies.WrittenIn(partition).Newest);
+        return applied;
+    }
+
+    private bool TryDrop(
+        ushort partition, ReadOnlySpan<ushort> owners, IReadOnlyDictionary<ushort, PeerHoldings> peers, VersionVector past,
+        Stamp now)
+    {
+        if (owners.IsEmpty || owners.Contains(replica.Origin.Node))
+        {
+            return false;
+        }
+
+        VersionVector? applied = _leftOver[partition]!.Applied ??= Capture(partition, past);
+        bool isAllWith = true;
+        foreach (ushort owner in owners)
+        {
+            bool isWith = IsConfirmed(owner, partition, replica.Partitions.VersionOf(partition));
+            if (!isWith && (applied is null || !peers[owner].Covers(partition, applied)))
+            {
+                return false;
+            }
+
+            isAllWith &= isWith;
+        }
+
+        if (!_holdings.Drop([partition], isAllWith ? now : WrittenIn(applied!)))
+        {
+            return false;
+        }
+
+        _drops[partition]++;
+        Dropped++;
+        return true;
     }
 
     /// <summary>Up to when a vector has what this node wrote, whatever its incarnation was.</summary>
     private Stamp WrittenIn(VersionVector applied) =>
         applied.Entries.Where(entry => entry.Key.Node == replica.Origin.Node).Select(entry => entry.Value).DefaultIfEmpty().Max();
-
-    private bool Has(PeerHoldings? owner, ushort partition, LeftOver leftOver) =>
-        owner is not null && owner.Holds(partition) &&
-        (IsWith(owner, partition) || (leftOver.Applied is { } applied && owner.Covers(partition, applied)));
-
-    private bool IsWith(PeerHoldings owner, ushort partition) =>
-        IsConfirmed(owner.Node, partition, replica.Partitions.VersionOf(partition));
 
     private static PeerHoldings?[] OwnersOf(ClusterView view, IReadOnlyDictionary<ushort, PeerHoldings> peers, ushort partition) =>
         [.. OwnershipPlan.OtherOwners(view, partition).Select(node => peers.GetValueOrDefault(node))];

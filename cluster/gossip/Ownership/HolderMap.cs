@@ -40,10 +40,8 @@ internal sealed record HolderMap(
 
         Holding[] others = [.. peers.Select(peer => peer.Holding!)];
         return new HolderMap(
-            PartitionSet.Where(partition => own.Whole.Contains(partition) && Array.TrueForAll(
-                others, other => !other.Held.Contains(partition) || other.Whole.Contains(partition))),
-            PartitionSet.Where(partition => own.Attached.Contains(partition) && Array.TrueForAll(
-                others, other => !other.Held.Contains(partition) || other.Attached.Contains(partition))),
+            others.Aggregate(own.Whole, (even, other) => even.Except(other.Held.Except(other.Whole))),
+            others.Aggregate(own.Attached, (attached, other) => attached.Except(other.Held.Except(other.Attached))),
             writers);
     }
 

@@ -41,14 +41,13 @@ internal sealed class OwnHolding(
     private Holding Look(IEnumerable<PeerHoldings> peers)
     {
         PartitionSet held = replica.Holdings.Held;
-        PartitionSet attached = replica.Holdings.Attached;
+        PartitionSet attached = replica.Holdings.Attached.Intersect(held);
         Origin[] writers = [.. peers.Where(peer => peer is { IsConnected: true, Origin: not null }).Select(peer => peer.Origin!.Value)];
-        bool isEven = !replica.Partitions.IsUneven;
+        PartitionSet even = replica.Partitions.IsUneven ? PartitionSet.None : attached;
         return new Holding(
             held,
-            PartitionSet.Where(partition => held.Contains(partition) || handOver.Keeps(partition) || deliveries.IsOffered(partition)),
-            PartitionSet.Where(partition => held.Contains(partition) &&
-                ((isEven && attached.Contains(partition)) || replica.Holdings.IsWhole(partition, writers))),
-            PartitionSet.Where(partition => held.Contains(partition) && attached.Contains(partition)));
+            held.Union(handOver.Kept).Union(deliveries.Offered),
+            even.Union(held.Except(even).Filter(partition => replica.Holdings.IsWhole(partition, writers))),
+            attached);
     }
 }

@@ -29,6 +29,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly long[] _changedAt = new long[Limits.Partitions];
     private readonly Dictionary<ushort, long> _leftAt = [];
     private ClusterView? _view;
+    private Shares? _shares;
     private PartitionSet _wanted = PartitionSet.None;
     private HolderMap _holders;
     private bool _hasBegun;
@@ -73,7 +74,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>What the owners of a partition have of what this node wrote there, for people.</summary>
     public string DescribeDelivery(ushort partition) => _deliveries.Describe(
-        partition, [.. OwnershipPlan.OtherOwners(_view!, partition).Select(PeerOf)], HandOver.OwnPast(_replica));
+        partition, OtherOwners(partition), HandOver.OwnPast(_replica));
 
     /// <summary>Why partitions are still here that go to others, for people.</summary>
     public string LeftOver => _view is null ? "" : _handOver.Describe(_view, _peers);
@@ -94,8 +95,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public long Dropped => _handOver.Dropped;
 
     /// <summary>Whether this node has all it shall keep, as far as that can be had.</summary>
-    public bool HasAll => !IsPartial || (_hasBegun && (_wanted.IsWithin(_holdings.Held) ||
-        _wanted.Members.All(partition => _holdings.IsHeld(partition) || _takeOver.AwaitsOwners(partition))));
+    public bool HasAll => !IsPartial || (_hasBegun && _wanted.Except(_holdings.Held).Members.All(_takeOver.AwaitsOwners));
 
     /// <summary>See <see cref="OwnershipOptions.AwaitsOwners"/>.</summary>
     public bool AwaitsOwners => _options.AwaitsOwners;
@@ -112,7 +112,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool IsHandedOver => !IsPartial || _view is null || _view.Self.State switch
     {
         MemberState.Active => false,
-        MemberState.Leaving => !PartitionSet.All.Members.Any(_deliveries.IsOffered) && _holdings.Held.Members.All(IsWithOwners),
+        MemberState.Leaving => _deliveries.Offered.Count == 0 && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)),
         _ => true,
     };
 
@@ -136,11 +136,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         // What this node holds by now may still be on its way to the others who do.
         VersionVector past = HandOver.OwnPast(_replica);
-        foreach (ushort partition in PartitionSet.All.Members.Where(p => !held.Contains(p) || _deliveries.IsAwaited(p)))
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
-            CopyWrites written = _replica.Copies.WrittenIn(partition);
-            PeerHoldings[] owners = written == default ? [] : [.. OwnershipPlan.OtherOwners(_view, partition).Select(PeerOf)];
-            Stamp seen = _deliveries.Look(partition, written, owners, past, now);
+            bool isAwaited = _deliveries.IsAwaited(partition);
+            CopyWrites written = isAwaited || !held.Contains(partition) ? _replica.Copies.WrittenIn(partition) : default;
+            Stamp seen = written.Newest > Stamp.Zero ? _deliveries.Look(partition, written, OtherOwners(partition), past, now)
+                : isAwaited ? _deliveries.Look(partition, written, [], past, now)
+                : Stamp.Zero;
             if (!held.Contains(partition))
             {
                 tell(partition, seen);
@@ -191,15 +193,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         PartitionSet wanted = OwnershipPlan.Wanted(view);
-        foreach (ushort partition in PartitionSet.All.Members)
+        foreach (ushort partition in wanted.Except(_wanted).Union(_wanted.Except(wanted)).Members)
         {
-            if (wanted.Contains(partition) != _wanted.Contains(partition))
-            {
-                _changedAt[partition] = now;
-            }
+            _changedAt[partition] = now;
         }
 
-        _wanted = wanted;
+        (_wanted, _shares) = (wanted, new Shares(view));
         _isAnyDown = view.Unmet.Count > 0 || view.Members.Any(m => m.State == MemberState.Down);
         _takeOver.Follow(view);
         (_lookAt, _isStale) = (now, true);
@@ -262,8 +261,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
         if (!IsAtRest())
         {
             _isStale = true;
-            _handOver.Look(_view, _peers);
-            GiveUp(now);
+            PartitionSet withOwners = _shares!.WithOwners(_peers);
+            _handOver.Look(_view, _peers, withOwners);
+            GiveUp(withOwners, now);
             TakeIn(now);
             SetWants();
             Attach();
@@ -308,7 +308,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     }
 
     /// <summary>Whether this node has what it shall have, and nothing else.</summary>
-    private bool IsAtRest() => _takeOver.Count == 0 && _handOver.Count == 0 && _wanted.Equals(_holdings.Held) &&
+    private bool IsAtRest() => _takeOver.Partitions.Count == 0 && _handOver.Kept.Count == 0 && _wanted.Equals(_holdings.Held) &&
         _wanted.Equals(_holdings.Attached) && _wanted.Equals(Holding.Whole) && !_replica.Partitions.IsUneven;
 
     /// <summary>Who restarts leaves as well, and goes on where it was; the stream of who stays away is waited for no longer.
@@ -328,15 +328,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private void TakeIn(long now)
     {
         bool isJoining = _view!.Self.State == MemberState.Joining;
-        foreach (ushort partition in _wanted.Members.Where(
-            p => !_holdings.IsHeld(p) && !_takeOver.Contains(p) && !_holdings.IsDropping(p)))
-        {
-            if (isJoining || now - _changedAt[partition] >= _options.TakeOverMilliseconds)
-            {
-                _takeOver.Add(partition, now);
-                _handOver.Forget(partition);
-            }
-        }
+        PartitionSet due = _wanted.Except(_holdings.Held).Except(_takeOver.Partitions).Filter(partition =>
+            (isJoining || now - _changedAt[partition] >= _options.TakeOverMilliseconds) && !_holdings.IsDropping(partition));
+        _takeOver.Add(due, now);
+        _handOver.Forget(due);
 
         // What came of a partition until the view changed goes as it would if it had all come.
         var abandoned = new List<ushort>();
@@ -345,59 +340,49 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _handOver.Add(abandoned.Where(partition => !attached.Contains(partition)));
         if (!_holdings.Hold(complete))
         {
-            complete.ForEach(partition => _takeOver.Add(partition, now));
+            _takeOver.Add(PartitionSet.Of(complete), now);
             return;
         }
 
         TakenOver += complete.Count;
     }
 
-    private void GiveUp(long now)
+    private void GiveUp(PartitionSet withOwners, long now)
     {
         if (_view!.Self.State is not (MemberState.Active or MemberState.Joining))
         {
             return;
         }
 
-        PartitionSet attached = _holdings.Attached;
-        ushort[] unwanted =
-        [
-            .. PartitionSet.All.Members.Where(partition => !_wanted.Contains(partition) && !_takeOver.Contains(partition) &&
-                (_holdings.IsHeld(partition) ? MayGo(partition, now) : attached.Contains(partition))),
-        ];
+        PartitionSet due = _holdings.Held.Except(_wanted).Intersect(withOwners).Filter(partition => MayGo(partition, now));
+        PartitionSet neverHeld = _holdings.Attached.Except(_holdings.Held).Except(_wanted).Except(_takeOver.Partitions);
+        ushort[] unwanted = [.. due.Union(neverHeld).Members];
         if (unwanted.Length > 0 && _holdings.Detach(unwanted))
         {
             _handOver.Add(unwanted);
         }
     }
 
-    /// <summary>Whether a partition that is held may be given up: its time has passed, all who shall keep it have it, and
+    /// <summary>Whether a partition that is held may be given up: all who shall keep it have it, its time has passed, and
     /// nothing is known here that may still come, unless nobody seems to be able to bring it.</summary>
     private bool MayGo(ushort partition, long now)
     {
         long overdue = now - _changedAt[partition] - _options.DropMilliseconds;
-        return overdue >= 0 && _view!.Owners.Width > 0 && IsWithOwners(partition) &&
-            (overdue >= _options.UntidyMilliseconds || _handOver.IsTidy(partition));
+        return overdue >= 0 && _view!.Owners.Width > 0 &&
+            (overdue >= _options.UntidyMilliseconds || _replica.Partitions.IsTidy(partition));
     }
 
-    private bool IsWithOwners(ushort partition) =>
-        OwnershipPlan.OtherOwners(_view!, partition).All(owner => PeerOf(owner).Holds(partition));
+    private PeerHoldings[] OtherOwners(ushort partition) => [.. OwnershipPlan.OtherOwners(_view!, partition).Select(PeerOf)];
 
     private void Attach()
     {
-        PartitionSet attached = _holdings.Attached;
-        foreach (ushort partition in _holdings.Held.Members.Where(p => !attached.Contains(p)))
+        foreach (ushort partition in _holdings.Held.Except(_holdings.Attached).Members)
         {
             _holdings.TryAttach(partition);
         }
     }
 
-    private void SetWants()
-    {
-        PartitionSet attached = _holdings.Attached;
-        Wants.Set(PartitionSet.Where(partition =>
-            attached.Contains(partition) || _holdings.IsHeld(partition) || _takeOver.Contains(partition)));
-    }
+    private void SetWants() => Wants.Set(_holdings.Attached.Union(_holdings.Held).Union(_takeOver.Partitions));
 
     private void TellAll(long now)
     {

@@ -17,6 +17,9 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     /// <summary>What it has; null until it has said so on this connection.</summary>
     public Holding? Holding { get; private set; }
 
+    /// <summary>The complete copies that it can be asked for.</summary>
+    public PartitionSet Held => IsConnected && Holding is { } holding ? holding.Held : PartitionSet.None;
+
     /// <summary>The origin it writes under; null until it is known.</summary>
     public Origin? Origin => _status?.Origin;
 
@@ -50,13 +53,11 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     public void Hear(StatusMessage status) => _status = status;
 
     /// <summary>Whether it has a complete copy of a partition and can be asked for it.</summary>
-    public bool Holds(ushort partition) => IsConnected && Holding is { } holding && holding.Held.Contains(partition);
+    public bool Holds(ushort partition) => Held.Contains(partition);
 
     /// <summary>Whether it lacks a part of what some member wrote in a partition that it holds.</summary>
     /// <param name="except">Partitions that do not matter.</param>
-    public bool IsHollowBeyond(PartitionSet except) => IsConnected && Holding is { } holding &&
-        !holding.Held.Equals(holding.Whole) &&
-        holding.Held.Members.Any(partition => !holding.Whole.Contains(partition) && !except.Contains(partition));
+    public bool IsHollowBeyond(PartitionSet except) => Holding is { } holding && !Held.Except(holding.Whole).IsWithin(except);
 
     /// <summary>Whether it has a copy of a partition, complete or left over.</summary>
     public bool Keeps(ushort partition) => IsConnected && Holding is { } holding && holding.Kept.Contains(partition);

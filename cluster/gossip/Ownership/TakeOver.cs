@@ -11,7 +11,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
     private ClusterView? _view;
     private HashSet<ushort> _serving = [];
 
-    public int Count { get; private set; }
+    public PartitionSet Partitions { get; private set; } = PartitionSet.None;
 
     public bool Contains(ushort partition) => _entering[partition] is not null;
 
@@ -36,10 +36,14 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         _serving = [.. view.Members.Where(m => m.State is MemberState.Active or MemberState.Leaving).Select(m => m.Origin.Node)];
     }
 
-    public void Add(ushort partition, long now)
+    public void Add(PartitionSet partitions, long now)
     {
-        Count += _entering[partition] is null ? 1 : 0;
-        _entering[partition] = new Entering(now);
+        foreach (ushort partition in partitions.Members)
+        {
+            _entering[partition] = new Entering(now);
+        }
+
+        Partitions = Partitions.Union(partitions);
     }
 
     /// <summary>A partition was found to be like a holder's, or was made so.</summary>
@@ -75,13 +79,9 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
     {
         var complete = new List<ushort>();
         bool isAnyAbsent = IsAnyAbsent(peers);
-        for (ushort partition = 0; partition < _entering.Length && Count > 0; partition++)
+        foreach (ushort partition in Partitions.Members)
         {
-            if (_entering[partition] is not { } entering)
-            {
-                continue;
-            }
-
+            Entering entering = _entering[partition]!;
             ushort[] donors = DonorsOf(partition, peers);
             long attempts = (now - entering.Since) / options.DonorMilliseconds;
             entering.Donor = donors.Length == 0 ? (ushort)0 : donors[(partition + attempts) % donors.Length];
@@ -99,11 +99,11 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
             if (isComplete || !wanted.Contains(partition))
             {
                 _entering[partition] = null;
-                Count--;
                 (isComplete ? complete : abandoned).Add(partition);
             }
         }
 
+        Partitions = Partitions.Filter(Contains);
         return complete;
     }
 
@@ -120,7 +120,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
 
     /// <summary>Why partitions are not here yet, for people.</summary>
     public string Describe(IReadOnlyCollection<PeerHoldings> peers) => string.Join("; ",
-        PartitionSet.All.Members.Where(Contains).Take(3).Select(partition =>
+        Partitions.Members.Take(3).Select(partition =>
         {
             IEnumerable<string> holes = peers.Where(peer => peer.IsConnected).Select(peer =>
                 $"{peer.Node}: holds {peer.Holds(partition)} " +

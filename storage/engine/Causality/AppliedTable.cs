@@ -171,8 +171,9 @@ internal sealed class AppliedTable
         }
     }
 
-    /// <summary>Whether everything that the stream of an origin brings counts in a partition.</summary>
-    public bool IsContinuous(ushort partition, Origin origin)
+    /// <summary>Whether everything that the stream of an origin brings counts in a partition, and those of some others.
+    /// </summary>
+    public bool IsContinuous(ushort partition, Origin origin, ReadOnlySpan<Origin> others = default)
     {
         if (_detachedCount == 0 && _gaps.Count == 0)
         {
@@ -181,9 +182,15 @@ internal sealed class AppliedTable
 
         lock (_lock)
         {
-            return _detached.Contains(partition)
-                ? _detached.IsContinuous(partition, origin)
-                : !_gaps.TryGetValue(origin, out StreamGap gap) || Of(partition, origin) >= gap.Floor;
+            foreach (Origin other in others)
+            {
+                if (!Counts(partition, other))
+                {
+                    return false;
+                }
+            }
+
+            return Counts(partition, origin);
         }
     }
 
@@ -300,7 +307,7 @@ internal sealed class AppliedTable
     /// <param name="self">The origin of this node.</param>
     /// <param name="nodes">Whose streams must count in it: all that may still bring something.</param>
     /// <returns>Whether it is attached now.</returns>
-    public bool TryAttach(ushort partition, Origin self, IEnumerable<ushort> nodes)
+    public bool TryAttach(ushort partition, Origin self, ReadOnlySpan<ushort> nodes)
     {
         lock (_lock)
         {
@@ -309,8 +316,8 @@ internal sealed class AppliedTable
                 return true;
             }
 
-            if (!_detached.IsContinuous(partition, self) || !nodes.All(node => _detached.Counts(partition, node)) ||
-                !_base.All(entry => entry.Key == self || _detached.Of(partition, entry.Key) >= entry.Value))
+            if (!_detached.IsContinuous(partition, self) || !_detached.Counts(partition, nodes) ||
+                !ReachesBase(partition, self))
             {
                 return false;
             }
@@ -489,6 +496,23 @@ internal sealed class AppliedTable
         table._detached.Read(ref reader, source);
         table.NoteDetached();
         return table;
+    }
+
+    private bool Counts(ushort partition, Origin origin) => _detached.Contains(partition)
+        ? _detached.IsContinuous(partition, origin)
+        : !_gaps.TryGetValue(origin, out StreamGap gap) || Of(partition, origin) >= gap.Floor;
+
+    private bool ReachesBase(ushort partition, Origin self)
+    {
+        foreach ((Origin origin, Stamp stamp) in _base)
+        {
+            if (origin != self && _detached.Of(partition, origin) < stamp)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private void NoteDetached() => (_detachedCount, _attached) = (_detached.Count, null);

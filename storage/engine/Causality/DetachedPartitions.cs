@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
@@ -18,7 +19,7 @@ namespace Marekvs.Storage.Engine.Causality;
 /// <param name="streamed">S.</param>
 internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
 {
-    private readonly SortedDictionary<Origin, Stamp>?[] _floors = new SortedDictionary<Origin, Stamp>?[Limits.Partitions];
+    private readonly List<Dot>?[] _floors = new List<Dot>?[Limits.Partitions];
     private PartitionVectors _own = new();
 
     public int Count => _own.Count;
@@ -29,7 +30,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
     public IEnumerable<Origin> OriginsOf(ushort partition)
     {
         IEnumerable<Origin> listed = _own[partition]!.Entries.Select(entry => entry.Key);
-        return _floors[partition] is { } floors ? listed.Concat(floors.Keys) : listed;
+        return _floors[partition] is { } floors ? listed.Concat(floors.Select(floor => floor.Origin)) : listed;
     }
 
     public Stamp Of(ushort partition, Origin origin)
@@ -40,12 +41,29 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
 
     /// <summary>Whether what the stream of an origin brings counts.</summary>
     public bool IsContinuous(ushort partition, Origin origin) =>
-        _floors[partition] is { } floors && floors.TryGetValue(origin, out Stamp floor) && _own[partition]![origin] >= floor;
+        IndexOf(partition, origin) is >= 0 and int at && _own[partition]![origin] >= FloorsOf(partition)[at].Stamp;
 
-    /// <summary>Whether a node's stream counts, under whatever origin it writes now.</summary>
-    public bool Counts(ushort partition, ushort node) =>
-        _floors[partition] is { } floors && floors.Keys.Any(origin => origin.Node == node) &&
-        floors.Keys.Where(origin => origin.Node == node).All(origin => IsContinuous(partition, origin));
+    /// <summary>Whether the streams of some nodes count, under whatever origins they write now.</summary>
+    public bool Counts(ushort partition, ReadOnlySpan<ushort> nodes)
+    {
+        foreach (Dot floor in FloorsOf(partition))
+        {
+            if (nodes.Contains(floor.Origin.Node) && !_own[partition]!.Covers(floor))
+            {
+                return false;
+            }
+        }
+
+        foreach (ushort node in nodes)
+        {
+            if (IndexOf(partition, node) < 0)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     public void Add(ushort partition, VersionVector own)
     {
@@ -65,7 +83,12 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
     public void SetFloor(ushort partition, Origin origin, Stamp floor)
     {
         Keep(partition, origin);
-        (_floors[partition] ??= [])[origin] = floor;
+        if (IndexOf(partition, origin) is >= 0 and int at)
+        {
+            _floors[partition]!.RemoveAt(at);
+        }
+
+        (_floors[partition] ??= []).Add(new Dot(floor, origin));
     }
 
     /// <summary>A stream goes on behind a hole.</summary>
@@ -73,7 +96,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
     {
         foreach ((ushort partition, _) in _own.All)
         {
-            if (_floors[partition]?.ContainsKey(origin) == true)
+            if (IndexOf(partition, origin) >= 0)
             {
                 SetFloor(partition, origin, floor);
             }
@@ -94,7 +117,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
                 continue;
             }
 
-            bool wasBrought = before.Contains(partition) && _floors[partition]?.Keys.Any(o => o.Node == origin.Node) == true;
+            bool wasBrought = before.Contains(partition) && IndexOf(partition, origin.Node) >= 0;
             if (!wasBrought)
             {
                 Unsubscribe(partition, origin.Node);
@@ -103,7 +126,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
                     SetFloor(partition, origin, filter.Floor);
                 }
             }
-            else if (!_floors[partition]!.ContainsKey(origin))
+            else if (IndexOf(partition, origin) < 0)
             {
                 // The node writes under a new origin, and nothing of that was left out.
                 SetFloor(partition, origin, Stamp.Zero);
@@ -124,12 +147,38 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
 
     public void Read(ref RecordReader reader, ReadOnlySpan<byte> source) => _own = PartitionVectors.Read(ref reader, source);
 
+    private ReadOnlySpan<Dot> FloorsOf(ushort partition) => CollectionsMarshal.AsSpan(_floors[partition]);
+
+    private int IndexOf(ushort partition, Origin origin)
+    {
+        ReadOnlySpan<Dot> floors = FloorsOf(partition);
+        int at = floors.Length - 1;
+        while (at >= 0 && floors[at].Origin != origin)
+        {
+            at--;
+        }
+
+        return at;
+    }
+
+    private int IndexOf(ushort partition, ushort node)
+    {
+        ReadOnlySpan<Dot> floors = FloorsOf(partition);
+        int at = floors.Length - 1;
+        while (at >= 0 && floors[at].Origin.Node != node)
+        {
+            at--;
+        }
+
+        return at;
+    }
+
     private void Unsubscribe(ushort partition, ushort node)
     {
-        foreach (Origin origin in _floors[partition]?.Keys.Where(o => o.Node == node).ToArray() ?? [])
+        while (IndexOf(partition, node) is >= 0 and int at)
         {
-            Keep(partition, origin);
-            _floors[partition]!.Remove(origin);
+            Keep(partition, FloorsOf(partition)[at].Origin);
+            _floors[partition]!.RemoveAt(at);
         }
     }
 

@@ -9,27 +9,20 @@ namespace Marekvs.Storage.Engine.Causality;
 internal sealed class HeldPartitions
 {
     private readonly Lock _lock = new();
-    private readonly bool[] _isHeld = new bool[Limits.Partitions];
     private readonly SortedDictionary<ushort, Stamp> _dropped = [];
     private volatile PartitionSet _all = PartitionSet.All;
-
-    public HeldPartitions() => Array.Fill(_isHeld, true);
 
     /// <summary>All of them, as of now.</summary>
     public PartitionSet All => _all;
 
-    public bool Contains(ushort partition) => Volatile.Read(ref _isHeld[partition]);
+    public bool Contains(ushort partition) => _all.Contains(partition);
 
     public void Set(IEnumerable<ushort> partitions, bool isHeld)
     {
         lock (_lock)
         {
-            foreach (ushort partition in partitions)
-            {
-                Volatile.Write(ref _isHeld[partition], isHeld);
-            }
-
-            _all = PartitionSet.Where(partition => _isHeld[partition]);
+            PartitionSet changed = PartitionSet.Of(partitions);
+            _all = isHeld ? _all.Union(changed) : _all.Except(changed);
         }
     }
 
@@ -42,6 +35,18 @@ internal sealed class HeldPartitions
             lock (_lock)
             {
                 return [.. _dropped.Select(dropped => (dropped.Key, dropped.Value))];
+            }
+        }
+    }
+
+    /// <summary>The first of them; null when there is none.</summary>
+    public (ushort Partition, Stamp Written)? FirstDropped
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _dropped.Count > 0 && _dropped.First() is var (partition, written) ? (partition, written) : null;
             }
         }
     }
@@ -87,7 +92,7 @@ internal sealed class HeldPartitions
     {
         var held = new HeldPartitions();
         PartitionSet all = PartitionSet.Read(ref reader);
-        held.Set(PartitionSet.Where(partition => !all.Contains(partition)).Members, isHeld: false);
+        held.Set(PartitionSet.All.Except(all).Members, isHeld: false);
         for (int n = reader.ReadUInt16(); n > 0; n--)
         {
             ushort partition = reader.ReadUInt16();

@@ -57,6 +57,8 @@ internal sealed class PartitionExchange(
         }
     }
 
+    public bool IsTidy(ushort partition) => context.IsTidy(partition);
+
     public IReadOnlyList<byte[]> ReadFlushes() => _removals.OfEverything();
 
     public ApplyOutcome JoinFlush(ReadOnlySpan<byte> chunk)

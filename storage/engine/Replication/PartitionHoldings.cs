@@ -23,7 +23,7 @@ internal sealed class PartitionHoldings(
     public bool IsHeld(ushort partition) => held.Contains(partition);
 
     public bool IsWhole(ushort partition, IEnumerable<Origin> writers) =>
-        writers.Append(context.Origin).All(writer => context.Applied.IsContinuous(partition, writer));
+        context.Applied.IsContinuous(partition, context.Origin, writers as Origin[] ?? [.. writers]);
 
     public void HoldNothing()
     {

@@ -61,7 +61,7 @@ internal sealed class PartitionSweeper(
 
     private bool Next()
     {
-        if (held.Dropped is not [(ushort partition, Stamp written), ..])
+        if (held.FirstDropped is not (ushort partition, Stamp written))
         {
             return false;
         }

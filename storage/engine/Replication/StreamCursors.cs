@@ -11,15 +11,16 @@ internal sealed class StreamCursors
     private readonly SortedDictionary<ushort, JournalCursor> _byNode = [];
     private Dictionary<ushort, JournalCursor> _written = [];
     private Dictionary<ushort, JournalCursor> _kept = [];
+    private ushort[]? _nodes;
 
     /// <summary>The nodes whose journals were read.</summary>
-    public IReadOnlyCollection<ushort> Nodes
+    public ReadOnlySpan<ushort> Nodes
     {
         get
         {
             lock (_lock)
             {
-                return [.. _byNode.Keys];
+                return _nodes ??= [.. _byNode.Keys];
             }
         }
     }
@@ -55,6 +56,7 @@ internal sealed class StreamCursors
         lock (_lock)
         {
             _byNode[node] = cursor;
+            _nodes = null;
         }
     }
 
@@ -63,6 +65,7 @@ internal sealed class StreamCursors
         lock (_lock)
         {
             _byNode.Remove(node);
+            _nodes = null;
         }
     }
 

@@ -78,7 +78,8 @@ public sealed class HandOverTests
             new(new Origin(1, 1), true, MemberState.Active), new(new Origin(Owner, 1), false, MemberState.Active),
         ];
         handOver.Look(
-            new ClusterView(1, members, 1, owners, owners), new Dictionary<ushort, PeerHoldings> { [Owner] = owner });
+            new ClusterView(1, members, 1, owners, owners), new Dictionary<ushort, PeerHoldings> { [Owner] = owner },
+            PartitionSet.All);
         return handOver.Dropped;
     }
 }

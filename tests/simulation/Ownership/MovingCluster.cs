@@ -3,7 +3,6 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Ownership;
-using Marekvs.Cluster.Gossip.Placement;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Transport;
 
@@ -335,16 +334,16 @@ internal sealed class MovingCluster : IDisposable
 
     private ClusterView ViewOf(Member? self)
     {
-        PlacementNode[] nodes(params MemberState[] states) =>
-            [.. _members.Where(m => states.Contains(StateOf(m))).Select(m => new PlacementNode(m.Node.Number, ""))];
-        PlacementNode[] holding = nodes(MemberState.Active, MemberState.Leaving);
-        PlacementNode[] active = nodes(MemberState.Active);
+        ushort[] nodes(params MemberState[] states) =>
+            [.. _members.Where(m => states.Contains(StateOf(m))).Select(m => m.Node.Number)];
+        ushort[] holding = nodes(MemberState.Active, MemberState.Leaving);
+        ushort[] active = nodes(MemberState.Active);
         return new ClusterView(
             _number + 1,
             [.. _members.Select(m => new ClusterMember(new Origin(m.Node.Number, 1), m == self, StateOf(m)))],
             Replicas,
-            Rendezvous.Place(active.Length == 0 ? holding : active, Replicas),
-            Rendezvous.Place(holding, Replicas));
+            Placements.Of(active.Length == 0 ? holding : active, Replicas),
+            Placements.Of(holding, Replicas));
     }
 
     private sealed class Member(SimulatedNode node)

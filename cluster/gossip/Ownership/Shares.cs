@@ -1,0 +1,18 @@
+using Marekvs.Abstractions.Cluster;
+
+namespace Marekvs.Cluster.Gossip.Ownership;
+
+/// <summary>What each of the other members shall keep in one view.</summary>
+internal sealed class Shares(ClusterView view)
+{
+    private readonly (ushort Node, PartitionSet Owned)[] _others =
+    [
+        .. PartitionSet.All.Members.SelectMany(partition => view.Owners.Of(partition).ToArray()).Except([view.Self.Origin.Node])
+            .Select(node => (node, OwnershipPlan.OwnedBy(view.Owners, node))),
+    ];
+
+    /// <summary>The partitions of which all those among them that are owners have a complete copy.</summary>
+    public PartitionSet WithOwners(IReadOnlyDictionary<ushort, PeerHoldings> peers) => _others.Aggregate(
+        PartitionSet.All,
+        (with, other) => with.Except(other.Owned.Except(peers.GetValueOrDefault(other.Node)?.Held ?? PartitionSet.None)));
+}
