@@ -27,8 +27,10 @@ async Task<int?> LaunchAsync(LaunchOptions options)
 
     TimeProvider time = TimeProvider.System;
     List<string> mistakes = [];
-    NodeSettings settings = SettingsReader.Read(options.ConfigFile, environment, mistakes);
-    var logging = NodeLogging.Open(settings, time);
+    NodeSettings settings = SettingsReader.Read(options.ConfigFile, environment, mistakes, options.Redis);
+    NodeLogging logging = options.CheckOnly || options.ListSettings
+        ? NodeLogging.Open(settings, time)
+        : NodeLogging.Open(settings, time, mistakes);
     using ILoggerFactory logs = logging.Factory;
     await using NodeBlueprint blueprint = NodeBlueprint.Draw(settings, logs, time, mistakes);
     logging.Follow(blueprint.Server.Live);
@@ -48,8 +50,16 @@ async Task<int?> LaunchAsync(LaunchOptions options)
 
     if (options.CheckOnly)
     {
-        Console.WriteLine($"{options.ConfigFile} is fine");
+        string?[] findings = [$"{settings.RedisFile ?? settings.File} is fine", blueprint.Directives.Idle, blueprint.Directives.Unmet];
+        Console.WriteLine(string.Join(Environment.NewLine, findings.OfType<string>()));
         return Fine;
+    }
+
+    using var supervision = new Supervision(
+        settings.PathOf(settings.Get(SettingTable.PidFile)), environment, logs.CreateLogger("Marekvs"));
+    if (settings.Get(SettingTable.Daemonizes) && !options.IsDetached && !supervision.IsBySystemd)
+    {
+        return await Daemon.StartAsync(args, options.Redis.Input?.Value);
     }
 
     try
@@ -58,10 +68,18 @@ async Task<int?> LaunchAsync(LaunchOptions options)
         blueprint.Server.Lifetime.ListenForSignals(time);
         await using (Node node = await Node.StartAsync(blueprint, options.RepairJournal))
         {
+            supervision.Ready();
+            if (options.IsDetached)
+            {
+                Daemon.Detach();
+            }
+
             if (await node.RunAsync())
             {
                 return null;
             }
+
+            supervision.Stopping();
         }
 
         return blueprint.Server.Keyspace.HasJournalFailed ? JournalFailed : Fine;

@@ -31,6 +31,12 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
     /// <summary>Whether values must not be shown to monitors and in logs.</summary>
     public bool IsSecret { get; init; }
 
+    /// <summary>Whether it can only be set to what it is.</summary>
+    public bool IsFixed { get; init; }
+
+    /// <summary>Whether it is about a part of Redis that is neither here nor missed.</summary>
+    public bool HasNoEffect { get; init; }
+
     /// <summary>Whether a change holds only once <see cref="Tls.NodeTls.Apply"/> has taken it.</summary>
     public bool IsOfTls { get; init; }
 
@@ -105,7 +111,8 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
             return given.Equals(value, StringComparison.OrdinalIgnoreCase)
                 ? null
                 : $"this server has it as '{value}' and in no other way";
-        });
+        })
+    { IsFixed = true };
 
     /// <summary>What does not change while the node runs; what it is can be set.</summary>
     public static ConfigParameter UntilTheEnd(
@@ -116,7 +123,8 @@ internal sealed record ConfigParameter(string Name, Func<string> Get, ParameterS
         {
             change = static () => { };
             return given == get() ? null : refusal;
-        });
+        })
+        { IsFixed = true };
 
     private static string NoneOf(string[] words) => $"argument(s) must be one of the following: {string.Join(", ", words)}";
 

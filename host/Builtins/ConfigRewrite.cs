@@ -2,12 +2,13 @@ using System.Text.Json;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Access;
 using Marekvs.Host.Settings;
+using Marekvs.Host.Settings.RedisConf;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Builtins;
 
-/// <summary>CONFIG REWRITE: what was changed while the node ran goes into <c>modules.json</c>, the rest of which stays.
-/// </summary>
+/// <summary>CONFIG REWRITE: what was changed while the node ran goes into the redis.conf that it was started with, else into
+/// <c>modules.json</c>; the rest of the file stays.</summary>
 /// <param name="server">The node.</param>
 /// <param name="parameters">All parameters.</param>
 /// <param name="logger">Where it is told what was written.</param>
@@ -22,7 +23,7 @@ internal sealed class ConfigRewrite(
     {
         lock (_lock)
         {
-            _changed.UnionWith(parameters.Where(parameter => parameter.Kept is not null));
+            _changed.UnionWith(parameters.Where(parameter => parameter is { Set: not null, IsFixed: false }));
         }
     }
 
@@ -42,7 +43,7 @@ internal sealed class ConfigRewrite(
     /// <returns>Null, or what is wrong.</returns>
     private string? Write()
     {
-        string file = server.Settings.File;
+        string file = server.Settings.RedisFile ?? server.Settings.File;
         if (!File.Exists(file))
         {
             return "The server is running without a config file";
@@ -54,12 +55,12 @@ internal sealed class ConfigRewrite(
             IReadOnlyList<string> lines = users.Lines();
             List<KeyValuePair<Setting, string>> values =
             [
-                .. _changed.Select(parameter =>
+                .. _changed.Where(parameter => parameter.Kept is not null).Select(parameter =>
                     KeyValuePair.Create(parameter.Kept!, (parameter.Spelling ?? parameter.Get)())),
             ];
             if (users.FilePath.Length == 0 && !lines.SequenceEqual(users.KeptLines))
             {
-                if (users.FindUnwritable() is { } reason)
+                if ((users.FindUnwritable() ?? FindUsersElsewhere()) is { } reason)
                 {
                     return $"Rewriting config file: {reason}";
                 }
@@ -76,7 +77,14 @@ internal sealed class ConfigRewrite(
 
             try
             {
-                ConfigFile.Write(file, values);
+                if (server.Settings.RedisFile is null)
+                {
+                    ConfigFile.Write(file, values);
+                }
+                else
+                {
+                    ConfWriter.Write(file, [.. _changed.Select(ChangeOf), .. values.Where(v => v.Key == SettingTable.Users).Select(UsersIn)]);
+                }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
             {
@@ -90,17 +98,33 @@ internal sealed class ConfigRewrite(
         }
     }
 
+    private static ConfChange ChangeOf(ConfigParameter parameter) =>
+        new([.. parameter.Names], [[parameter.Get()]], parameter.IsSecret && parameter.Get().Length > 0);
+
+    private static ConfChange UsersIn(KeyValuePair<Setting, string> users) =>
+        new(["user"], [.. users.Value.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(AclWords.Split)], IsSecret: true);
+
+    /// <summary>Users add up from all places, and one that is named twice would stop the next start.</summary>
+    private string? FindUsersElsewhere()
+    {
+        NodeSettings settings = server.Settings;
+        List<Directive> users = [.. settings.AllDirectives.Where(directive => directive.Name == "user")];
+        string? place = users.Find(user => user.IsArgument || user.File != settings.RedisFile)?.Source ??
+            (settings.RedisFile is not null && settings.Get(SettingTable.Users).Count > users.Count ? SettingTable.Users.Name : null);
+        return place is null ? null : $"users are named outside it ({place}); move them into it, or into an aclfile";
+    }
+
     private void Report(string file, List<KeyValuePair<Setting, string>> values)
     {
         logger.LogInformation(
             "Written to {File}: {Settings}", file, string.Join(", ", values.Select(value => value.Key.Name)));
         foreach ((Setting setting, _) in values)
         {
-            if (server.Settings.FromEnvironment.Contains(setting))
+            if (server.Settings.Overrides.TryGetValue(setting, out string? source))
             {
                 logger.LogWarning(
-                    "{Setting} is in {File} now, but {Variable} in the environment will win at the next start",
-                    setting.Name, file, setting.Variable);
+                    "{Setting} is in {File} now, but {Source} will win at the next start",
+                    setting.Name, file, source);
             }
         }
     }

@@ -91,11 +91,15 @@ internal static class ConfigTable
             UntilTheEnd("dir", () => settings.DataDirectory, "can't set protected config"),
             new("maxmemory-clients",
                 static () => "0",
-                (string value, out Action change) => SetClientMemory(value, out change)),
+                (string value, out Action change) => SetClientMemory(value, out change))
+            { IsFixed = true },
             UntilTheEnd("port", () => Text(server.RespEndPoint?.Port ?? 0)),
             UntilTheEnd("bind", () => string.Join(' ', settings.ClientAddresses.Select(address => address?.ToString() ?? "*"))),
             UntilTheEnd("tls-port", () => Text(server.Ports.Own.Tls)),
             .. new TlsParameters(server.Tls).Create(),
+            new("logfile", () => settings.Get(SettingTable.LogFile)),
+            new("pidfile", () => settings.Get(SettingTable.PidFile)),
+            new("daemonize", () => settings.Get(SettingTable.Daemonizes) ? "yes" : "no"),
             new("unixsocket", () => settings.UnixSocket),
             new("unixsocketperm", () => Convert.ToString((int)settings.Get(SettingTable.UnixSocketMode), 8)),
             new("tcp-backlog", () => Text(settings.Get(SettingTable.Backlog))),
@@ -103,7 +107,7 @@ internal static class ConfigTable
             new("cluster-enabled", () => server.Cluster.IsDistributed ? "yes" : "no"),
         ];
         parameters.AddRange(FixedParameters.All);
-        parameters.AddRange(KeptParameters.Create());
+        parameters.AddRange(KeptParameters.Create().Select(parameter => parameter with { HasNoEffect = true }));
         return parameters;
     }
 

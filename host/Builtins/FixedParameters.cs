@@ -8,7 +8,8 @@ namespace Marekvs.Host.Builtins;
 /// </summary>
 internal static class FixedParameters
 {
-    public static IReadOnlyList<ConfigParameter> All { get; } = [.. Facts(), .. AtStart()];
+    public static IReadOnlyList<ConfigParameter> All { get; } =
+        [.. Facts(), .. AtStart().Select(parameter => parameter with { HasNoEffect = true })];
 
     private static IEnumerable<ConfigParameter> Facts() =>
     [
@@ -37,6 +38,8 @@ internal static class FixedParameters
         Fact("import-mode", "no"),
         Fact("rdma-bind", ""),
         Fact("rdma-port", "0"),
+        new("syslog-enabled", () => "no"),
+        UntilTheEnd("unixsocketgroup", () => ""),
         Fact("tls-ciphers", ""),
         Fact("tls-ciphersuites", ""),
         Fact("tls-dh-params-file", ""),
@@ -57,15 +60,12 @@ internal static class FixedParameters
         UntilTheEnd("bio_cpulist", () => "") with { Alias = "bio-cpulist" },
         new("cluster-config-file", () => ""),
         new("cluster-port", () => "0"),
-        new("daemonize", () => "no"),
         new("disable-thp", () => "no"),
         new("enable-module-command", () => "no"),
         new("enable-protected-configs", () => "no"),
         UntilTheEnd("hash-seed", () => ""),
         UntilTheEnd("io-threads-do-reads", () => "yes"),
-        new("logfile", () => ""),
         UntilTheEnd("mptcp", () => "no"),
-        new("pidfile", () => ""),
         new("rdbchecksum", () => "no"),
         UntilTheEnd("rdma-completion-vector", () => "-1"),
         UntilTheEnd("rdma-rx-size", () => "0"),
@@ -76,10 +76,8 @@ internal static class FixedParameters
         new("slaveof", () => ""),
         new("socket-mark-id", () => "0"),
         new("supervised", () => "no"),
-        new("syslog-enabled", () => "no"),
         new("syslog-facility", () => ""),
         new("syslog-ident", () => ""),
-        UntilTheEnd("unixsocketgroup", () => ""),
     ];
 
     private static IEnumerable<ConfigParameter> Named(string value, params IEnumerable<string> names) =>

@@ -88,7 +88,7 @@ internal sealed class InfoSections
         text.Add("hz", 10);
         text.Add("configured_hz", 10);
         text.Add("executable", Environment.ProcessPath ?? "");
-        text.Add("config_file", _server.Settings.File);
+        text.Add("config_file", _server.Settings.RedisFile ?? _server.Settings.File);
         text.Add("io_threads_active", _server.Settings.SocketThreads > 1);
         text.Add("node_id", _server.Settings.Get(SettingTable.NodeId));
         text.Add("shards", _server.Settings.Shards);

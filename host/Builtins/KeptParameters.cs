@@ -104,7 +104,7 @@ internal static class KeptParameters
         .. Size(0, least: 0, "repl-backlog-size"),
         .. Count(3600, least: 0, long.MaxValue, "repl-backlog-ttl"),
         .. Switch("no", "repl-disable-tcp-nodelay"),
-        .. Word("disabled", ["disabled", "on-empty-db", "swapdb"], "repl-diskless-load"),
+        .. Word("disabled", ["disabled", "on-empty-db", "swapdb", "flushdb", "flush-before-load"], "repl-diskless-load"),
         .. Switch("no", "repl-diskless-sync"),
         .. Count(5, least: 0, int.MaxValue, "repl-diskless-sync-delay"),
         .. Count(0, least: 0, int.MaxValue, "repl-diskless-sync-max-replicas"),

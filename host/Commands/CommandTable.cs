@@ -6,8 +6,11 @@ namespace Marekvs.Host.Commands;
 /// <summary>Every command of the node; does not change once the node serves.</summary>
 internal sealed class CommandTable
 {
-    private readonly NameIndex<CommandEntry> _index;
     private readonly List<CommandEntry> _commands;
+
+    // By their own names and by those that they were given; by the names that clients may use.
+    private NameIndex<CommandEntry> _index;
+    private NameIndex<CommandEntry> _offered;
 
     /// <summary>Builds the table.</summary>
     /// <param name="rows">The rows with the modules that brought them, each name once.</param>
@@ -43,7 +46,7 @@ internal sealed class CommandTable
 
         _commands = [.. commands.Values.OrderBy(entry => entry.Spec.Name, StringComparer.Ordinal)];
         _commands.ForEach(entry => entry.IndexSubcommands());
-        _index = new NameIndex<CommandEntry>(commands);
+        _offered = _index = new NameIndex<CommandEntry>(commands);
         foreach (CommandEntry entry in All)
         {
             entry.Index = Count++;
@@ -73,14 +76,43 @@ internal sealed class CommandTable
         return bar < 0 ? Find(bytes) : Find(bytes.AsSpan(0, bar))?.SubcommandIndex?.Find(bytes.AsSpan(bar + 1));
     }
 
-    /// <summary>Finds what a client asked for, the subcommand included.</summary>
+    /// <summary>Finds what this or another server asks for, the subcommand included, whatever clients have to call it.</summary>
     /// <param name="args">At least a name.</param>
     /// <param name="container">The container when its subcommand is unknown, else null.</param>
     /// <returns>The row, or null.</returns>
-    public CommandEntry? Find(CommandArgs args, out CommandEntry? container)
+    public CommandEntry? Find(CommandArgs args, out CommandEntry? container) => Find(_index, args, out container);
+
+    /// <summary>The same for a client or its script.</summary>
+    public CommandEntry? FindOffered(CommandArgs args, out CommandEntry? container) => Find(_offered, args, out container);
+
+    /// <summary>Gives commands other names for clients, or none. Access rules and figures keep the names they had.</summary>
+    /// <param name="lines">Each a name, and the new one if there is to be one.</param>
+    /// <param name="mistakes">Receives what is wrong, without the new names, which are secrets.</param>
+    public void Rename(IEnumerable<string> lines, List<string> mistakes)
+    {
+        var own = _commands.ToDictionary(entry => entry.Spec.Name, StringComparer.OrdinalIgnoreCase);
+        Dictionary<string, CommandEntry> offered = new(own, own.Comparer);
+        foreach (string[] names in lines.Select(line => line.Split(' ', 2, StringSplitOptions.TrimEntries)))
+        {
+            if (!offered.Remove(names[0], out CommandEntry? entry))
+            {
+                mistakes.Add($"rename-command: there is no command {names[0]}");
+            }
+            else if (names is [_, string name] &&
+                (!name.All(char.IsAscii) || own.GetValueOrDefault(name, entry) != entry || !offered.TryAdd(name, entry)))
+            {
+                mistakes.Add($"rename-command: the new name of {names[0]} is not ASCII, or is that of another command");
+            }
+        }
+
+        _offered = new NameIndex<CommandEntry>(offered);
+        _index = new NameIndex<CommandEntry>(own.UnionBy(offered, pair => pair.Key, own.Comparer));
+    }
+
+    private static CommandEntry? Find(NameIndex<CommandEntry> index, CommandArgs args, out CommandEntry? container)
     {
         container = null;
-        CommandEntry? entry = _index.Find(args[0]);
+        CommandEntry? entry = index.Find(args[0]);
         if (entry?.SubcommandIndex is null || args.Count == 1)
         {
             return entry;

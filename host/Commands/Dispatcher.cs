@@ -67,7 +67,7 @@ internal sealed class Dispatcher
     /// <param name="args">The command.</param>
     public Step Dispatch(Session session, CommandArgs args)
     {
-        CommandEntry? entry = _table.Find(args, out CommandEntry? container);
+        CommandEntry? entry = _table.FindOffered(args, out CommandEntry? container);
         if (entry is null)
         {
             return RejectUnknown(session, args, container);

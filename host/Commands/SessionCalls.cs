@@ -64,7 +64,7 @@ internal sealed class SessionCalls : NestedCalls
 
     /// <inheritdoc/>
     public override bool? MayRun(CommandArgs args) =>
-        _owner.Table.Find(args, out _) is not { } entry ? null
+        _owner.Table.FindOffered(args, out _) is not { } entry ? null
         : _seeker?.RestrictedUser is not { } user || user.Rules.Check(entry, args, Database).IsNone;
 
     /// <inheritdoc/>
@@ -82,7 +82,7 @@ internal sealed class SessionCalls : NestedCalls
     }
 
     /// <inheritdoc/>
-    protected override CommandSpec? Find(CommandArgs args) => (_entry = _owner.Table.Find(args, out _))?.Spec;
+    protected override CommandSpec? Find(CommandArgs args) => (_entry = _owner.Table.FindOffered(args, out _))?.Spec;
 
     /// <inheritdoc/>
     protected override ReadOnlySpan<byte> FindDenial(CommandSpec command, CommandArgs args)

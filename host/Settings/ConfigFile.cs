@@ -17,18 +17,17 @@ internal static class ConfigFile
     /// <exception cref="IOException">It cannot be written; it is as it was.</exception>
     /// <exception cref="UnauthorizedAccessException">As above.</exception>
     /// <exception cref="JsonException">It is not JSON any more; it is as it was.</exception>
-    public static void Write(string path, IEnumerable<KeyValuePair<Setting, string>> values)
+    public static void Write(string path, IReadOnlyList<KeyValuePair<Setting, string>> values) => Edit(
+        path, values.Any(pair => pair.Key.IsSecret && pair.Value.Length > 0),
+        saved => values.Aggregate(saved.Bytes, (text, pair) => JsonEdit.Set(text, pair.Key.Name, ToJson(pair.Key, pair.Value))));
+
+    /// <summary>The same for any file of settings, with what makes its new text.</summary>
+    public static void Edit(string path, bool hasSecret, Func<SavedText, byte[]> edit)
     {
         string target = FileReplacement.TargetOf(path);
         SavedText saved = SavedText.Read(target);
-        byte[] text = saved.Bytes;
-        UnixFileMode hidden = default;
-        foreach ((Setting setting, string value) in values)
-        {
-            text = JsonEdit.Set(text, setting.Name, ToJson(setting, value));
-            hidden |= setting.IsSecret && value.Length > 0 ? OfOthers : default;
-        }
-
+        byte[] text = edit(saved);
+        UnixFileMode hidden = hasSecret ? OfOthers : default;
         FileReplacement.Write(
             target, saved.Encode(text), OperatingSystem.IsWindows() ? default : File.GetUnixFileMode(target) & ~hidden);
     }

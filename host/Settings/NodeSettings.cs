@@ -1,4 +1,5 @@
 using System.Net;
+using Marekvs.Host.Settings.RedisConf;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Settings;
@@ -28,8 +29,17 @@ internal sealed class NodeSettings
     /// <summary>The configuration file, empty when there is none.</summary>
     public string File { get; init; } = "";
 
-    /// <summary>The settings that the environment gives, which wins over the file.</summary>
-    public IReadOnlySet<Setting> FromEnvironment { get; init; } = new HashSet<Setting>();
+    /// <summary>The redis.conf that the node was started with, or null.</summary>
+    public string? RedisFile { get; init; }
+
+    /// <summary>All that it and the command line say.</summary>
+    public IReadOnlyList<Directive> AllDirectives { get; init; } = [];
+
+    /// <summary>Those of them that are left for the parameters of CONFIG SET.</summary>
+    public IReadOnlyList<Directive> Directives { get; init; } = [];
+
+    /// <summary>The settings for which a variable or an argument wins over the files, with its name.</summary>
+    public Dictionary<Setting, string> Overrides { get; init; } = [];
 
     public ProviderChoice Storage { get; }
 
@@ -41,6 +51,20 @@ internal sealed class NodeSettings
     /// <summary>The value of a setting.</summary>
     public T Get<T>(Setting<T> setting)
         where T : notnull => (T)_values[setting];
+
+    /// <summary>Takes what a directive has made of a setting, before the node starts.</summary>
+    public void Amend(Setting setting, string text, Directive directive)
+    {
+        if (setting.TryRead(text, out object? value))
+        {
+            _values[setting] = value;
+        }
+
+        if (directive.IsArgument)
+        {
+            Overrides[setting] = directive.Source;
+        }
+    }
 
     /// <summary>What relative paths of files begin at.</summary>
     public string WorkingDirectory { get; init; } = "";

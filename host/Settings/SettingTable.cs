@@ -52,6 +52,18 @@ internal static class SettingTable
             ("error", LogLevel.Error), ("none", LogLevel.None)),
         "The least severe messages that are printed: debug, info, warning, error or none.");
 
+    public static readonly Setting<string> LogFile = new(
+        "node.logFile", "MAREKVS_LOGFILE", "", Text,
+        "The file that the log is added to; empty: standard output.");
+
+    public static readonly Setting<string> PidFile = new(
+        "node.pidFile", "MAREKVS_PIDFILE", "", Text,
+        "A file that holds the number of the process while it serves.");
+
+    public static readonly Setting<bool> Daemonizes = new(
+        "node.daemonize", "MAREKVS_DAEMONIZE", "false", TrueOrFalse,
+        "Go on in the background once the node is ready, unless systemd waits for it.");
+
     public static readonly Setting<ListenAddress> RespAddress = new(
         "listen.resp", "MAREKVS_RESP_ADDR", "127.0.0.1:6379", Address,
         "Where Redis clients connect; port 0 lets the system choose.");
@@ -107,6 +119,11 @@ internal static class SettingTable
     public static readonly Setting<string> AclFile = new(
         "access.file", "MAREKVS_ACLFILE", "", Text,
         "File of users for ACL LOAD and ACL SAVE, read at the start; instead of access.users.");
+
+    public static readonly Setting<IReadOnlyList<string>> RenamedCommands = new(
+        "access.renamedCommands", "MAREKVS_RENAMED_COMMANDS", "", Lines,
+        "Commands with another name, as in \"CONFIG b840fc\", or with none, as in \"FLUSHALL\"; in the environment one a line.")
+    { IsSecret = true };
 
     public static readonly Setting<long> AclLogLength = new(
         "access.logLength", "MAREKVS_ACLLOG_MAX_LEN", "128", LongNumber(0),
@@ -412,7 +429,8 @@ internal static class SettingTable
         TlsAuthorities, TlsAuthoritiesDirectory, TlsClientCertificates, TlsUserFrom, TlsProtocols, TlsResumesSessions,
         TlsReloadSeconds, TlsBetweenNodes, TlsToMaster, TlsChecksNames, TlsForHttp, TlsForSentinel,
         SentinelNames, SentinelPassword,
-        Users, AclFile, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
+        LogFile, PidFile, Daemonizes,
+        Users, AclFile, RenamedCommands, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
         RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable,
         IdempotencySeconds, IdempotentIdsMax,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,

@@ -1,10 +1,11 @@
 using System.Text;
+using Marekvs.Host.Settings.RedisConf;
 
 namespace Marekvs.Host.Settings;
 
 /// <summary>
-/// Reads the configuration file, lets the environment override it, and reports every mistake at once, in words that
-/// say what to do.
+/// Reads modules.json, redis.conf, the environment and the command line, of which each wins over those before it, and reports
+/// every mistake at once, in words that say what to do.
 /// </summary>
 internal sealed class SettingsReader
 {
@@ -19,7 +20,7 @@ internal sealed class SettingsReader
         ["cluster"] = [],
     };
 
-    private readonly HashSet<Setting> _fromEnvironment = [];
+    private readonly Dictionary<Setting, string> _sources = [];
     private readonly List<GivenSetting> _strays = [];
     private readonly List<string> _mistakes;
 
@@ -29,10 +30,11 @@ internal sealed class SettingsReader
     /// <param name="file">The configuration file.</param>
     /// <param name="environment">The environment variables.</param>
     /// <param name="mistakes">Receives what is wrong.</param>
+    /// <param name="redis">What redis-server would have been started with.</param>
     /// <returns>The settings; where there was a mistake, the default stands in, so that the rest can be checked too.
     /// </returns>
     public static NodeSettings Read(
-        string file, IReadOnlyDictionary<string, string> environment, List<string> mistakes)
+        string file, IReadOnlyDictionary<string, string> environment, List<string> mistakes, RedisArguments? redis = null)
     {
         var reader = new SettingsReader(mistakes);
         foreach (Setting setting in SettingTable.All)
@@ -43,18 +45,31 @@ internal sealed class SettingsReader
         }
 
         JsonSettings.Read(file, reader);
+        var conf = new ConfReader(redis ?? RedisArguments.None, mistakes);
+        var start = new StartDirectives(reader);
+        List<Directive> parameters = start.Take(conf.Directives.Where(directive => !directive.IsArgument));
+        reader._sources.Clear();
         reader.ReadEnvironment(environment);
+        parameters.AddRange(start.Take(conf.Directives.Where(directive => directive.IsArgument)));
         reader.CheckBounds();
         var settings = new NodeSettings(
             reader._values, reader.Choice("storage", SettingTable.Storage),
             reader.Choice("cluster", SettingTable.Cluster), reader._strays)
         {
             File = file,
-            FromEnvironment = reader._fromEnvironment,
+            RedisFile = redis?.File,
+            AllDirectives = conf.Directives,
+            Directives = parameters,
+            WorkingDirectory = conf.WorkingDirectory,
+            Overrides = reader._sources,
         };
         reader.CheckPorts(settings);
         return settings;
     }
+
+    /// <summary>The value of a setting so far.</summary>
+    public T Get<T>(Setting<T> setting)
+        where T : notnull => (T)_values[setting];
 
     /// <summary>Takes a value from a source.</summary>
     public void Take(string source, Setting setting, string text)
@@ -62,6 +77,7 @@ internal sealed class SettingsReader
         if (setting.TryRead(text, out object? value))
         {
             _values[setting] = value;
+            _sources[setting] = source;
         }
         else
         {
@@ -97,7 +113,6 @@ internal sealed class SettingsReader
             if (setting is not null)
             {
                 Take(variable, setting, text);
-                _fromEnvironment.Add(setting);
                 if (setting.IsSecret && text.Contains('\uFFFD', StringComparison.Ordinal))
                 {
                     // What it was typed in is lost, and nobody could give the password.

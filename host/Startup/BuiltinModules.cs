@@ -13,10 +13,9 @@ namespace Marekvs.Host.Startup;
 /// </summary>
 internal static class BuiltinModules
 {
-    public static IEnumerable<IModule> All(NodeBlueprint blueprint)
+    public static IEnumerable<IModule> All(NodeBlueprint blueprint, IReadOnlyList<ConfigParameter> parameters)
     {
         ServerContext server = blueprint.Server;
-        IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(server);
         var rewrite = new ConfigRewrite(server, parameters, blueprint.Logs.CreateLogger("config"));
         return
         [

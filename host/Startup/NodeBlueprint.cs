@@ -36,9 +36,12 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Plugins = plugins;
         Metrics = metrics;
         Sampler = new RateSampler(server);
+        Directives = new ConfigDirectives(settings);
     }
 
     public NodeSettings Settings { get; }
+
+    public ConfigDirectives Directives { get; }
 
     public ILoggerFactory Logs { get; }
 
@@ -182,7 +185,9 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
     private void Register(List<string> mistakes)
     {
-        foreach (IModule module in BuiltinModules.All(this).Concat(Plugins.Modules))
+        IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(Server);
+        Directives.Apply(parameters, mistakes);
+        foreach (IModule module in BuiltinModules.All(this, parameters).Concat(Plugins.Modules))
         {
             try
             {
@@ -199,6 +204,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
         mistakes.AddRange(Registry.Collisions);
         Server.Table = Registry.ToTable();
+        Server.Table.Rename(Settings.Get(SettingTable.RenamedCommands), mistakes);
         Server.Nested.Open(Server.Table, Server.Clients);
         Server.Clients.Users.Open(
             Server.Table, Settings.Get(SettingTable.Users), Settings.AclFile, mistakes);

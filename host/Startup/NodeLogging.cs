@@ -4,12 +4,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Startup;
 
-/// <summary>The log: one line a message on the console.</summary>
+/// <summary>The log: one line a message on the console or in a file.</summary>
 internal sealed class NodeLogging
 {
     private volatile LogLevel _from;
 
-    private NodeLogging(NodeSettings settings, TimeProvider time)
+    private NodeLogging(NodeSettings settings, LogFile? file, TimeProvider time)
     {
         _from = settings.Get(SettingTable.LogFrom);
         Factory = LoggerFactory.Create(logging =>
@@ -18,6 +18,12 @@ internal sealed class NodeLogging
             logging.SetMinimumLevel(LogLevel.Trace);
             logging.AddFilter(level => level >= _from);
             logging.AddFilter("Microsoft", LogLevel.Warning);
+            if (file is not null)
+            {
+                logging.AddProvider(file);
+                return;
+            }
+
             logging.AddConsole(console => console.FormatterName = LineFormatter.FormatterName);
             logging.AddConsoleFormatter<LineFormatter, Microsoft.Extensions.Logging.Console.ConsoleFormatterOptions>();
         });
@@ -25,9 +31,25 @@ internal sealed class NodeLogging
 
     public ILoggerFactory Factory { get; }
 
-    /// <summary>Opens the log.</summary>
-    public static NodeLogging Open(NodeSettings settings, TimeProvider time) => new(settings, time);
+    /// <summary>Opens the log on the console.</summary>
+    public static NodeLogging Open(NodeSettings settings, TimeProvider time) => new(settings, file: null, time);
+
+    /// <summary>Opens the log where the settings want it.</summary>
+    public static NodeLogging Open(NodeSettings settings, TimeProvider time, List<string> mistakes)
+    {
+        LogFile? file = settings.PathOf(settings.Get(SettingTable.LogFile)) is not ("" or "/dev/stdout") and var path ? new(path, time) : null;
+        if (file?.Append("") is { } reason)
+        {
+            mistakes.Add($"the log cannot be written: {reason}");
+        }
+
+        return new NodeLogging(settings, file, time);
+    }
 
     /// <summary>Lets the log follow a setting that changes while the node runs.</summary>
-    public void Follow(LiveSettings live) => live.LogFromChanged = from => _from = from;
+    public void Follow(LiveSettings live)
+    {
+        _from = live.LogFrom;
+        live.LogFromChanged = from => _from = from;
+    }
 }

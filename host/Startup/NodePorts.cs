@@ -82,7 +82,12 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
     private void AddHttp(KestrelServerOptions kestrel)
     {
         ListenAddress address = _settings.Get(SettingTable.HttpAddress);
-        _http = new NodePort(address.Address, () => address.Port);
+
+        // Who starts a node as redis-server has not thought of this port, which another node or an exporter may have.
+        _http = new NodePort(address.Address, () => address.Port)
+        {
+            Yields = _settings.AllDirectives.Count > 0 && $"{address}" == SettingTable.HttpAddress.Default,
+        };
         kestrel.Listen(_http, listen =>
         {
             var connections = new HttpConnections();

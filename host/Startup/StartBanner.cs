@@ -20,6 +20,22 @@ internal static class StartBanner
             settings.Storage.Name, settings.Cluster.Name, settings.Shards, settings.MemoryMax >> 20,
             settings.Get(SettingTable.Sync).ToString().ToLowerInvariant());
         logger.LogInformation("Data in {Directory}", settings.DataDirectory);
+        if (blueprint.Directives.Idle is { } idle)
+        {
+            logger.LogInformation("{Directives}", idle);
+        }
+
+        if (blueprint.Directives.Unmet is { } unmet)
+        {
+            logger.LogWarning("{Directives}", unmet);
+        }
+
+        if (settings.AllDirectives.Count > 0 && settings.AllDirectives.All(directive => directive.Name != "bind") &&
+            settings.Get(SettingTable.RespAddress).IsLoopback)
+        {
+            logger.LogInformation("Without \"bind\" only this machine is served; redis-server's own default is \"bind * -::*\"");
+        }
+
         WarnOfProtectedMode(logger, settings);
         if (settings.MemoryMax > MachineMemory.Bytes / 3)
         {

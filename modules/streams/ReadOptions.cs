@@ -75,7 +75,9 @@ internal struct ReadOptions
     internal static bool TryParse(CommandArgs args, out ReadOptions options, out Reply error)
     {
         options = new ReadOptions { Count = long.MaxValue, Timeout = NoBlock };
-        bool readsGroup = args[0].Is("XREADGROUP"u8);
+
+        // Either command may have been renamed.
+        bool readsGroup = args[0].Is("XREADGROUP"u8) || (!args[0].Is("XREAD"u8) && args[1].Is("GROUP"u8));
         for (int i = 1; options.FirstKey == 0; i++)
         {
             if (i == args.Count)

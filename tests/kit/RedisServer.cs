@@ -19,7 +19,8 @@ public sealed class RedisServer : IDisposable
     /// <summary>Starts the server and connects to it.</summary>
     /// <param name="program">Which one; that on the path is taken for Redis 7.0.</param>
     /// <param name="port">Where it listens on loopback as well; 0 for nowhere.</param>
-    public RedisServer(string program = "redis-server", int port = 0)
+    /// <param name="configuration">A redis.conf.</param>
+    public RedisServer(string program = "redis-server", int port = 0, string? configuration = null)
     {
         var start = new ProcessStartInfo(program)
         {
@@ -30,6 +31,11 @@ public sealed class RedisServer : IDisposable
                 "--unixsocket", SocketPath, "--dir", _directory.Path, "--save", "", "--appendonly", "no",
             },
         };
+        if (configuration is not null)
+        {
+            start.ArgumentList.Insert(0, configuration);
+        }
+
         _process = Process.Start(start)!;
         WaitUntilReadyAsync().WaitAsync(Patience).GetAwaiter().GetResult();
         Connection = Connect();

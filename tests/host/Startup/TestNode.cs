@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.Settings.RedisConf;
 using Marekvs.Host.Startup;
 using Marekvs.Host.Tests.Plugins;
 using Marekvs.Testing;
@@ -20,7 +21,7 @@ internal sealed class TestNode : IAsyncDisposable
     private Node? _node;
     private HttpClient? _http;
 
-    private TestNode(byte[] configuration, (string Name, string Value)[] environment)
+    private TestNode(byte[] configuration, (string Name, string Value)[] environment, RedisArguments? redis = null)
     {
         File.WriteAllBytes(ConfigFile, configuration);
         var variables = new Dictionary<string, string>
@@ -37,13 +38,15 @@ internal sealed class TestNode : IAsyncDisposable
             variables[name] = value;
         }
 
-        NodeSettings settings = SettingsReader.Read(ConfigFile, variables, Mistakes);
+        NodeSettings settings = SettingsReader.Read(ConfigFile, variables, Mistakes, redis);
         _blueprint = NodeBlueprint.Draw(settings, NullLoggerFactory.Instance, TimeProvider.System, Mistakes);
     }
 
     public List<string> Mistakes { get; } = [];
 
     public ServerContext Server => _blueprint.Server;
+
+    public ConfigDirectives Directives => _blueprint.Directives;
 
     public NodeLifetime Lifetime => Server.Lifetime;
 
@@ -68,6 +71,11 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>Puts a node together as another would be at its next start, on no data.</summary>
     public static TestNode DrawAgain(TestNode former, params (string Name, string Value)[] environment) =>
         new(File.ReadAllBytes(former.ConfigFile), environment);
+
+    /// <summary>Puts a node together from what redis-server would be started with.</summary>
+    public static TestNode DrawAsRedis(string? file, string[] args, params (string Name, string Value)[] environment) => new(
+        JsonSerializer.SerializeToUtf8Bytes(new { modules = Access.AclNode.Modules }), environment,
+        new RedisArguments(file, Input: null, SplitArguments.Of(args, []).Directives));
 
     /// <summary>Starts a node.</summary>
     public static async Task<TestNode> StartAsync(
