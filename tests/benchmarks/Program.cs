@@ -16,6 +16,9 @@ const string Usage = """
                   --seconds 3            about how long one run lasts
                   --subject node|redis   redis measures the noise: the same server twice
                   --storage rocksdb      the node's store
+      tls       the processor time that TLS adds to a request, in the node and in redis-server
+                  --rounds 3             interleaved rounds; the table shows medians
+                  --redis redis-server   which one
       size      small things by the million: memory, rate, pauses and restart, beside redis-server and others
                   --count 1000000        how many of each shape
                   --shapes hashes,...    small keys: hashes, sets, zsets, lists, strings, counters; parts of one large
@@ -62,6 +65,9 @@ try
     {
         case "compare":
             await Comparison.RunAsync(CompareOptions.From(options));
+            return 0;
+        case "tls":
+            await TlsCost.RunAsync(options);
             return 0;
         case "size":
             await SizeRun.RunAsync(SizeOptions.From(options));
