@@ -121,6 +121,25 @@ public static class Limits
     [EditorBrowsable(EditorBrowsableState.Never)]
     public const int ReplyDepthMax = 64;
 
+    /// <summary>Bytes at which a command that brings in keys or elements of an RDB file is sent; a larger collection
+    /// comes in several.</summary>
+    public const int ImportedBytes = 64 * 1024;
+
+    /// <summary>Arguments at which such a command is sent: others wait while it runs.</summary>
+    public const int ImportedArguments = 256;
+
+    /// <summary>Bytes of a value of an RDB file that has to come in one RESTORE, as a stream does.</summary>
+    public const int RestoredBytesMax = 500 * 1024 * 1024;
+
+    /// <summary>Bytes of memory that the templates of hashes in one RDB file may take.</summary>
+    public const int HashTemplateBytesMax = 256 * 1024 * 1024;
+
+    /// <summary>Bytes of what another server answers to a question of this one, such as CLUSTER NODES.</summary>
+    public const int ForeignReplyBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>Masters of a Redis Cluster that are followed at one time; each takes a thread.</summary>
+    public const int MastersMax = 1000;
+
     /// <summary>Keys that HOTKEYS follows at one time, for each metric; the lighter half makes room for others.</summary>
     public const int HotKeysFollowedMax = 4096;
 

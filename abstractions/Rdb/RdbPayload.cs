@@ -27,10 +27,24 @@ public static class RdbPayload
         ReadOnlySpan<byte> written = value.Written;
         byte[] payload = new byte[written.Length + FooterBytes];
         written.CopyTo(payload);
-        Span<byte> footer = payload.AsSpan(written.Length);
-        BinaryPrimitives.WriteUInt16LittleEndian(footer, value.Version);
-        BinaryPrimitives.WriteUInt64LittleEndian(footer[sizeof(ushort)..], Crc64.Of(payload.AsSpan(..^sizeof(ulong))));
+        WriteFooter(payload, value.Version);
         return payload;
+    }
+
+    /// <summary>How long the payload of a value of a file is.</summary>
+    /// <param name="valueBytes">The length of the value, without its type.</param>
+    public static int SealedLength(int valueBytes) => 1 + valueBytes + FooterBytes;
+
+    /// <summary>Completes a value as it stands in a file.</summary>
+    /// <param name="valueType">An encoding that <see cref="RdbValueType"/> knows.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="fileVersion">The version of the file.</param>
+    /// <param name="payload">Receives <see cref="SealedLength"/> bytes, and is no longer.</param>
+    public static void Seal(byte valueType, ReadOnlySpan<byte> value, int fileVersion, Span<byte> payload)
+    {
+        payload[0] = valueType;
+        value.CopyTo(payload[1..]);
+        WriteFooter(payload, valueType == RdbValueType.ValkeyHash ? ValkeyVersion : (ushort)Math.Min(fileVersion, VersionMax));
     }
 
     /// <summary>Checks version and checksum.</summary>
@@ -47,9 +61,12 @@ public static class RdbPayload
 
         value = payload[..^FooterBytes];
         ReadOnlySpan<byte> footer = payload[^FooterBytes..];
+        ulong checksum = BinaryPrimitives.ReadUInt64LittleEndian(footer[sizeof(ushort)..]);
+
+        // Redis tells its replicas of HIMPORT by such values, for which it spares itself the checksum.
+        bool mayLackChecksum = value is [RdbValueType.HashTemplateListpack or RdbValueType.HashTemplateArray, ..];
         return BinaryPrimitives.ReadUInt16LittleEndian(footer) is <= VersionMax or ValkeyVersion
-            && BinaryPrimitives.ReadUInt64LittleEndian(footer[sizeof(ushort)..]) ==
-                Crc64.Of(payload[..^sizeof(ulong)]);
+            && ((mayLackChecksum && checksum == 0) || checksum == Crc64.Of(payload[..^sizeof(ulong)]));
     }
 
     /// <summary>Whether the value type means something else than <see cref="RdbValueType"/> says: Redis and Valkey
@@ -59,4 +76,10 @@ public static class RdbPayload
         BinaryPrimitives.ReadUInt16LittleEndian(payload[^FooterBytes..]) == ValkeyVersion
             ? payload[0] > RdbValueType.ValkeyHash
             : payload[0] == RdbValueType.ValkeyHash;
+
+    private static void WriteFooter(Span<byte> payload, ushort version)
+    {
+        BinaryPrimitives.WriteUInt16LittleEndian(payload[^FooterBytes..], version);
+        BinaryPrimitives.WriteUInt64LittleEndian(payload[^sizeof(ulong)..], Crc64.Of(payload[..^sizeof(ulong)]));
+    }
 }

@@ -17,6 +17,11 @@ public abstract class KeyspaceCall
     /// a while.</summary>
     public virtual long TimeOfDay => Now;
 
+    /// <summary>Whether what is given a deadline is to be deleted instead. Never for the master that the node follows:
+    /// its command may have waited, and the next may prolong the life.</summary>
+    /// <param name="deadline">Unix milliseconds.</param>
+    public virtual bool EndsAtOnce(long deadline) => deadline <= Now;
+
     /// <summary>The identity of what the call writes now, newer than everything this node has seen. Names made of it are
     /// used by nobody else.</summary>
     public abstract Dot Dot { get; }

@@ -63,7 +63,7 @@ internal ref struct ChangedFields
     /// <summary>Tells that they were given a deadline; one that is past has removed them.</summary>
     internal readonly void NotifyDeadline(Key key, long deadline)
     {
-        if (deadline <= _call.Now)
+        if (_call.EndsAtOnce(deadline))
         {
             NotifyRemoved(key);
         }

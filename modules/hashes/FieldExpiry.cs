@@ -83,7 +83,7 @@ internal static class FieldExpiry
         call.Writer.Array(options.End - options.First);
         for (int i = options.First; i < options.End; i++)
         {
-            long result = Expire(key, call.Args[i], deadline, options.Words, call.Now);
+            long result = Expire(key, call.Args[i], deadline, options.Words, call.Keyspace.EndsAtOnce(deadline));
             call.Writer.Integer(result);
             if (result is Done or Removed)
             {
@@ -95,7 +95,7 @@ internal static class FieldExpiry
         return Reply.Written;
     }
 
-    private static long Expire(Key key, ReadOnlySpan<byte> field, long deadline, FieldWords condition, long now)
+    private static long Expire(Key key, ReadOnlySpan<byte> field, long deadline, FieldWords condition, bool isPast)
     {
         if (!key.TryGet(HashRecord.Kind, field, out ElementValue value))
         {
@@ -107,7 +107,7 @@ internal static class FieldExpiry
             return NotAllowed;
         }
 
-        if (deadline <= now)
+        if (isPast)
         {
             key.Remove(HashRecord.Kind, field);
             return Removed;

@@ -47,7 +47,7 @@ internal static class FieldTakes
         }
 
         var changed = new ChangedFields(call, key);
-        bool isPast = options.Deadline <= call.Now;
+        bool isPast = call.Keyspace.EndsAtOnce(options.Deadline);
         call.Writer.Array(options.End - options.First);
         for (int i = options.First; i < options.End; i++)
         {

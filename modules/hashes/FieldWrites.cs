@@ -24,7 +24,7 @@ internal static class FieldWrites
             return Reply.Boolean(false);
         }
 
-        bool isPast = options.Deadline <= call.Now;
+        bool isPast = call.Keyspace.EndsAtOnce(options.Deadline);
         var put = new PutOptions(
             options.Deadline,
             options.Has(FieldWords.KeepTtl),

@@ -57,6 +57,16 @@ internal static class HashDump
                 reader.ReadInt64();
                 ReadListpack(reader.ReadString(), hasDeadlines: true, key);
                 break;
+            case RdbValueType.HashTemplateListpack:
+                ReadPackedValues(ReadTemplate(ref reader), reader.ReadString(), key);
+                break;
+            case RdbValueType.HashTemplateArray:
+                foreach (byte[] field in ReadTemplate(ref reader))
+                {
+                    Add(key, field, reader.ReadString());
+                }
+
+                break;
             case RdbValueType.HashZiplist:
                 ReadZiplist(reader.ReadString(), key);
                 break;
@@ -187,6 +197,47 @@ internal static class HashDump
         }
 
         return deadline == 0 ? Cell.NoDeadline : CheckedDeadline(deadline);
+    }
+
+    /// <summary>The names of all fields: 0 and a listpack, or 1, a count and strings.</summary>
+    private static List<byte[]> ReadTemplate(ref RdbReader reader)
+    {
+        List<byte[]> fields = [];
+        switch (reader.ReadLength())
+        {
+            case 0:
+                for (var pack = new ListpackReader(reader.ReadString()); pack.MoveNext();)
+                {
+                    fields.Add(pack.Current.ToArray());
+                }
+
+                return fields;
+            case 1:
+                for (int left = reader.ReadCount(); left > 0; left--)
+                {
+                    fields.Add(reader.ReadString().ToArray());
+                }
+
+                return fields;
+            default:
+                throw new RecordFormatException("unknown form of a template");
+        }
+    }
+
+    private static void ReadPackedValues(List<byte[]> fields, ReadOnlySpan<byte> bytes, Key key)
+    {
+        // The first is the number that the template had where the hash comes from.
+        var pack = new ListpackReader(bytes);
+        bool hasNumber = pack.MoveNext();
+        foreach (byte[] field in fields)
+        {
+            Add(key, field, hasNumber && pack.MoveNext() ? pack.Current : throw EndsWithin());
+        }
+
+        if (pack.MoveNext())
+        {
+            throw new RecordFormatException("a hash has more values than fields");
+        }
     }
 
     private static void ReadZiplist(ReadOnlySpan<byte> bytes, Key key)

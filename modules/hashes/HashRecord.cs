@@ -31,7 +31,9 @@ internal static class HashRecord
             RdbValueType.HashListpack,
             RdbValueType.ValkeyHash,
             RdbValueType.HashMetadata,
-            RdbValueType.HashListpackMetadata),
+            RdbValueType.HashListpackMetadata,
+            RdbValueType.HashTemplateListpack,
+            RdbValueType.HashTemplateArray),
     };
 
     private static string EncodingOf(Key key)

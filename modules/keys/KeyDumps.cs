@@ -67,7 +67,7 @@ internal static class KeyDumps
         long deadline = timeToLive == 0 ? Cell.NoDeadline
             : timeToLive > long.MaxValue - 1 - from ? long.MaxValue - 1
             : from + timeToLive;
-        if (deadline <= call.Now)
+        if (call.Keyspace.EndsAtOnce(deadline))
         {
             key.Delete();
             if (existed)

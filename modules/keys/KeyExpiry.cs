@@ -57,7 +57,7 @@ internal static class KeyExpiry
             return Reply.Boolean(false);
         }
 
-        if (deadline <= call.Now)
+        if (call.Keyspace.EndsAtOnce(deadline))
         {
             key.Delete();
             call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);

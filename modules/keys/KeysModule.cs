@@ -119,5 +119,10 @@ public sealed class KeysModule : IModule
             Row("OBJECT|REFCOUNT", 3, ReadOnly | NoTouch, AfterSubcommand, ObjectCommands.ReferenceCount, "2.2.3",
                 "O(1)",
                 "Returns the number of references to a key's value, which is always 1."));
+        registry.AddCommands(
+            "server",
+            Row("RESTORE-ASKING", -4, Write | DenyOom | Dangerous, KeySpec.One.Used(OW | Update), KeyDumps.Restore, "3.0.0",
+                "O(N) where N is the size of the value.",
+                "RESTORE as MIGRATE sends it from a node of a Redis Cluster.").InCategories("keyspace"));
     }
 }

@@ -63,7 +63,7 @@ internal static class BoundedCounters
         }
 
         deadline = options.OnlyFirstExpiry && key.Deadline != Cell.NoDeadline ? Cell.NoDeadline : deadline;
-        if (deadline > call.Now)
+        if (!call.Keyspace.EndsAtOnce(deadline))
         {
             Store(key, current, applied, target);
             call.Keyspace.Notify(KeyspaceEvents.String, options.IsFloat ? "incrbyfloat" : "incrby", key.Name);

@@ -46,7 +46,7 @@ internal static class StringTakes
         {
             Persist(call, key);
         }
-        else if (deadline <= call.Now)
+        else if (call.Keyspace.EndsAtOnce(deadline))
         {
             key.Delete();
             call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);

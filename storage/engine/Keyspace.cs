@@ -264,6 +264,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <param name="reason">An error with its code, or null.</param>
     public void RefuseWrites(string? reason) => _refusals.Set(reason);
 
+    /// <summary>Says whether the data is a copy of a master's: see <see cref="CallTicket.IsOfMaster"/>. What expires is
+    /// then hidden from clients, and kept until the master deletes it.</summary>
+    /// <param name="hasMaster">Whether it is.</param>
+    /// <param name="isReadOnly">Whether clients may only read while it is.</param>
+    public void FollowMaster(bool hasMaster, bool isReadOnly) =>
+        (_context.HasMaster, _refusals.IsReadOnly) = (hasMaster, hasMaster && isReadOnly);
+
     /// <summary>Whether replies to writes must wait for <see cref="WhenSynced"/>.</summary>
     public bool SyncBeforeReply => _sync == SyncMode.Always;
 

@@ -248,8 +248,12 @@ internal sealed class CausalContext
         }
     }
 
+    /// <summary>Whether a master is followed, which may have prolonged any life unheard, and deletes what has ended.
+    /// </summary>
+    public bool HasMaster { get; set; }
+
     /// <summary>A deadline up to here is final: unix milliseconds.</summary>
-    public long ReapedThrough => Math.Min(
+    public long ReapedThrough => HasMaster ? 0 : Math.Min(
         Times.Read().Passed - Cluster.ClocksBehind(),
         StableIn(JournalEntry.EveryPartition).UnixMilliseconds);
 

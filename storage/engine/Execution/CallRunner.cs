@@ -140,6 +140,11 @@ internal sealed class CallRunner(
             return ticket.EndRevoked();
         }
 
+        if (refusals.IsReadOnly && command.Has(CommandFlags.Write) && !ticket.IsOfMaster)
+        {
+            return Refuse(WriteRefusals.ReadOnly, writer, ticket);
+        }
+
         int mark = writer.Length;
         Reply reply = command.Handler(
             new CommandCall(command, args, outside, writer, session, ticket.Retry));
@@ -188,7 +193,7 @@ internal sealed class CallRunner(
         Moment now = context.Times.Read();
         if (work.Writes)
         {
-            if (work.FindRefusal(refusals) is { IsEmpty: false } refusal)
+            if (work.FindRefusal(refusals, ticket) is { IsEmpty: false } refusal)
             {
                 return Refuse(refusal, writer, ticket);
             }
@@ -203,6 +208,11 @@ internal sealed class CallRunner(
             if (waits.Memory.Hold(first, grows, ticket, writer) is { } held)
             {
                 return held;
+            }
+
+            if (ticket.IsOfMaster)
+            {
+                now = now.SparingAll();
             }
 
             // Published before the tick, so that a closed stamp computed meanwhile stays below it.
@@ -293,7 +303,7 @@ internal sealed class CallRunner(
     /// <returns>Null when the write goes on.</returns>
     private ExecuteOutcome? HoldForRoom(CommandFlags flags, RespWriter writer, CallTicket ticket)
     {
-        if (ticket.HasRoom is null && data.Allowance.IsExhausted && !ticket.IsBlocked)
+        if (ticket.HasRoom is null && data.Allowance.IsExhausted && !ticket.IsBlocked && !ticket.IsOfMaster)
         {
             ticket.Park();
             data.Allowance.Wait(ticket.ResumeAfterEviction);

@@ -51,6 +51,10 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Position of the session's newest write in the journal, 0 for none.</summary>
     public long JournalPosition { get; set; }
 
+    /// <summary>Whether its calls are those of a master that the node follows. The master has decided about them: they
+    /// write where clients may only read, nothing has expired for them, and nothing is evicted for them.</summary>
+    public bool IsOfMaster { get; init; }
+
     /// <summary>The partition of that write; null when there is none, or it concerned all.</summary>
     public ushort? LastPartition { get; set; }
 

@@ -18,8 +18,8 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public bool OnlyDeletes => command.OnlyDeletes;
 
-    public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals) =>
-        command.Has(CommandFlags.Write) ? refusals.Find(command.OnlyDeletes) : [];
+    public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
+        command.Has(CommandFlags.Write) ? refusals.Find(command.OnlyDeletes, ticket) : [];
 
     public ulong FindShards(ShardLocks locks, List<int> indexes, ref KeysAhead ahead) =>
         locks.Of(command, _args, indexes, ref ahead);

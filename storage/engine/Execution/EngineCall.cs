@@ -108,6 +108,8 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override long TimeOfDay => _moment.Day;
 
+    public override bool EndsAtOnce(long deadline) => deadline <= (_ticket is { IsOfMaster: true } ? Passed : _now);
+
     /// <summary>Deadlines up to here have passed: unix milliseconds.</summary>
     public long Passed => _moment.Passed;
 
@@ -307,7 +309,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         if (command.Has(CommandFlags.Write) &&
-            _refusals.Find(command.OnlyDeletes) is { IsEmpty: false } refusal)
+            _refusals.Find(command.OnlyDeletes, _ticket) is { IsEmpty: false } refusal)
         {
             reply = Reply.Error(refusal);
             return true;
@@ -1320,6 +1322,15 @@ internal sealed class EngineCall : KeyspaceCall
     /// </summary>
     public void TellMoment()
     {
+        if (_ticket is { IsOfMaster: true })
+        {
+            // It also gives deadlines that have passed.
+            foreach (KeyEntry entry in _effects.Touched)
+            {
+                _nextDeadline = Math.Min(_nextDeadline, entry.Attention);
+            }
+        }
+
         if (_nextDeadline > Dot.Stamp.UnixMilliseconds || _effects.Touched.Count == 0 ||
             _context.Faults.HasFlag(ReplicationFault.ForgetMoment))
         {

@@ -23,7 +23,7 @@ internal interface ICallWork
     bool OnlyDeletes { get; }
 
     /// <summary>Why it may not write now, although it wants to: an error with its code, else empty.</summary>
-    ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals);
+    ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket);
 
     /// <summary>The shards of its keys.</summary>
     /// <param name="locks">Finds them.</param>

@@ -21,8 +21,8 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
 
     public bool OnlyDeletes => transaction.OnlyDeletes;
 
-    public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals) =>
-        transaction.Writes ? refusals.Find(transaction.OnlyDeletes) : [];
+    public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
+        transaction.Writes ? refusals.Find(transaction.OnlyDeletes, ticket) : [];
 
     public ulong FindShards(ShardLocks locks, List<int> indexes, ref KeysAhead ahead)
     {

@@ -7,12 +7,25 @@ namespace Marekvs.Storage.Engine.Execution;
 internal sealed class WriteRefusals(JournalLog journal)
 {
     private byte[]? _reason;
+    private volatile bool _isReadOnly;
+
+    public static ReadOnlySpan<byte> ReadOnly => "READONLY You can't write against a read only replica."u8;
+
+    /// <summary>Whether only the master that is followed may write.</summary>
+    public bool IsReadOnly
+    {
+        get => _isReadOnly;
+        set => _isReadOnly = value;
+    }
 
     /// <summary>An error with its code; empty when they may.</summary>
     /// <param name="onlyDeletes">Whether all that is written is to delete whole keys: that may take the last
     /// room.</param>
-    public ReadOnlySpan<byte> Find(bool onlyDeletes) =>
-        journal.IsWritable || (onlyDeletes && !journal.HasFailed) ? Volatile.Read(ref _reason) : journal.Refusal;
+    /// <param name="ticket">Who asks; null for any client.</param>
+    public ReadOnlySpan<byte> Find(bool onlyDeletes, CallTicket? ticket = null) =>
+        _isReadOnly && ticket?.IsOfMaster != true ? ReadOnly
+        : journal.IsWritable || (onlyDeletes && !journal.HasFailed) ? Volatile.Read(ref _reason)
+        : journal.Refusal;
 
     /// <summary>Refuses writes of clients from now on, or no longer.</summary>
     /// <param name="reason">An error with its code, or null.</param>

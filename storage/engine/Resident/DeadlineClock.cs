@@ -117,6 +117,9 @@ internal readonly record struct Moment(long Now, long Passed, long Spared, long 
     public static Moment At(long unixMilliseconds) =>
         new(unixMilliseconds, unixMilliseconds, unixMilliseconds, unixMilliseconds);
 
+    /// <summary>The same moment for one to whom no deadline has passed.</summary>
+    public Moment SparingAll() => this with { Passed = 0, Spared = long.MaxValue };
+
     /// <summary>Whether a deadline has passed.</summary>
     public bool IsPast(long deadline) => deadline <= Passed || (deadline <= Now && deadline > Spared);
 }

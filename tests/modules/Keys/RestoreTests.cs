@@ -5,6 +5,7 @@ using Marekvs.Testing;
 namespace Marekvs.Modules.Tests.Keys;
 
 [TestClass]
+[Covers("RESTORE-ASKING")]
 public sealed class RestoreTests : CommandTests
 {
     private const string BadFormat = "ERR Bad data format";
@@ -19,6 +20,23 @@ public sealed class RestoreTests : CommandTests
         Expect(Resp.Bulk("value"), "GET copy");
         Expect(Resp.Integer(2), "SCARD set");
         Expect(Resp.Integer(-1), "TTL set");
+    }
+
+    [TestMethod]
+    public void RestoreAsking_Dumped_MakesTheSameKey()
+    {
+        Given("SET k value");
+        Expect(Resp.Ok, $"RESTORE-ASKING copy 0 \"{string.Concat(Dumped("k").Select(c => $"\\x{(int)c:x2}"))}\"");
+        Expect(Resp.Bulk("value"), "GET copy");
+    }
+
+    [TestMethod]
+    public void Restore_WithoutChecksum_TakesOnlyAHashWithItsTemplate()
+    {
+        string footer = "\u000f" + new string('\0', 9);
+        Assert.AreEqual(Resp.Ok, Restore("h", "0", $"\u001f\u0001\u0001\u0001f\u0001v{footer}"));
+        Expect(Resp.Bulk("v"), "HGET h f");
+        Assert.AreEqual(Resp.Error("ERR DUMP payload version or checksum are wrong"), Restore("s", "0", $"\0\u0001v{footer}"));
     }
 
     [TestMethod]
