@@ -57,10 +57,9 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
         {
             List<Transfer> sent = _transfers;
             (_transfers, _hasSent) = ([], true);
-            await target.SendAsync(sent.Select(transfer => transfer.Command));
-            foreach (Transfer transfer in sent)
+            foreach ((Transfer transfer, string? refusal) in sent.Zip(await target.RunAsync([.. sent.Select(one => one.Command)])))
             {
-                if (await target.ReadAsync() is { } refusal)
+                if (refusal is not null)
                 {
                     _error ??= refusal;
                 }

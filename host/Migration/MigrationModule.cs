@@ -46,7 +46,7 @@ internal sealed class MigrationModule(ServerContext server) : IModule
 
     private async Task<byte[]> AnswerAsync(MigrateOptions options, InnerCalls calls, Session session, CancellationToken stop)
     {
-        using var target = new MigrationTarget(options, server.Tls, server.Time, stop);
+        using var target = new MigrationTarget(options, server.Tls, server.Time, stop) { MayAsk = server.Cluster.IsDistributed };
         try
         {
             return LateReplies.Simple(await new KeyMigration(options, calls, target).RunAsync() ? "OK" : "NOKEY");

@@ -15,6 +15,7 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
     private const int PartBytes = 64 * 1024;
 
     private const int LineBytesMax = 4096;
+    private const string Refused = "ERR Target instance replied with error: ";
     private const string Connecting = "IOERR error or timeout connecting to the client";
     private const string Writing = "IOERR error or timeout writing to target instance";
     private const string Reading = "IOERR error or timeout reading to target instance";
@@ -24,9 +25,38 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
     private Stream? _stream;
     private int _length;
 
+    /// <summary>Whether keys may go to a slot that a node of a Redis Cluster is only importing, as those of another
+    /// such node may.</summary>
+    public bool MayAsk { get; init; }
+
+    /// <returns>For each command null when it was done, else the error for the client.</returns>
+    /// <exception cref="MigrationException">The target cannot be reached, or is no server.</exception>
+    public async Task<string?[]> RunAsync(IReadOnlyList<byte[][]> commands)
+    {
+        await SendAsync(commands);
+        string?[] refusals = new string?[commands.Count];
+        for (int i = 0; i < refusals.Length; i++)
+        {
+            refusals[i] = await ReadAsync();
+        }
+
+        for (int i = 0; MayAsk && i < refusals.Length; i++)
+        {
+            // Not RESTORE-ASKING at once, which nodes of earlier versions do not know.
+            if (refusals[i]?.StartsWith($"{Refused}MOVED ", StringComparison.Ordinal) == true)
+            {
+                await SendAsync([[[.. "ASKING"u8]], commands[i]]);
+                await ReadAsync();
+                refusals[i] = await ReadAsync();
+            }
+        }
+
+        return refusals;
+    }
+
     /// <summary>Sends commands; before the first it connects, logs in and selects the database.</summary>
     /// <exception cref="MigrationException">That failed.</exception>
-    public async Task SendAsync(IEnumerable<byte[][]> commands)
+    private async Task SendAsync(IEnumerable<byte[][]> commands)
     {
         if (_socket is null)
         {
@@ -53,7 +83,7 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
     /// <summary>Reads the next reply.</summary>
     /// <returns>Null when the command was done; else the error for the client.</returns>
     /// <exception cref="MigrationException">There was none, or none that a server would give.</exception>
-    public async Task<string?> ReadAsync()
+    private async Task<string?> ReadAsync()
     {
         int end;
         while ((end = _received.AsSpan(0, _length).IndexOf("\r\n"u8)) < 0)
@@ -73,7 +103,7 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
         return line switch
         {
             "+OK" or ":0" or ":1" => null,
-            ['-', .. string error] => $"ERR Target instance replied with error: {error}",
+            ['-', .. string error] => Refused + error,
             _ => throw new MigrationException(Reading),
         };
     }
