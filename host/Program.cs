@@ -1,4 +1,5 @@
 using System.Collections;
+using Marekvs.Host.Import;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
 using Microsoft.Extensions.Logging;
@@ -6,6 +7,11 @@ using Microsoft.Extensions.Logging;
 Dictionary<string, string> environment = Environment.GetEnvironmentVariables()
     .Cast<DictionaryEntry>()
     .ToDictionary(v => (string)v.Key, v => (string?)v.Value ?? "", StringComparer.Ordinal);
+if (ImportTools.AreMeant(args))
+{
+    return new ImportTools(environment, Terminal.OfProcess(TimeProvider.System)).Run(args);
+}
+
 return await CommandLine.RunAsync(args, environment, async options =>
 {
     int? code = await LaunchAsync(options);

@@ -52,6 +52,7 @@ internal static class ConfigTable
                     return null;
                 })
             { Kept = SettingTable.Password, IsSecret = true },
+            .. server.Replica.Parameters(),
             UntilTheEnd("backupdirname", () => settings.Get(SettingTable.BackupDirectory)),
             new("aclfile", () => settings.AclFile),
             new("databases", () => $"{settings.Get(SettingTable.Databases)}"),

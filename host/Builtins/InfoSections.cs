@@ -265,7 +265,7 @@ internal sealed class InfoSections
     /// <summary>Every node takes writes, so to a Redis client each is a master without replicas.</summary>
     private void WriteReplication(InfoText text)
     {
-        text.Add("role", "master");
+        ReplicaReport.WriteInfo(_server.Replica, text);
         text.Add("connected_slaves", 0);
         text.Add("master_failover_state", "no-failover");
         text.Add("master_replid", _server.ReplicationId);

@@ -23,10 +23,6 @@ internal sealed class ReplicationModule : IModule
         ArgumentNullException.ThrowIfNull(registry);
         registry.AddCommands(
             "server",
-            Row("REPLICAOF", 3, Operator | Stale | NoAsyncLoading, Follow, "5.0.0", "O(1)",
-                "Would make the node a replica; every node takes writes."),
-            Row("SLAVEOF", 3, Operator | Stale | NoAsyncLoading, Follow, "1.0.0", "O(1)",
-                "Would make the node a replica; every node takes writes."),
             Row("FAILOVER", -1, Operator | Stale, FailOver, "6.2.0", "O(1)",
                 "Would hand the part of the master over; every node takes writes."),
             Row("SYNC", 1, Operator | NoAsyncLoading | NoMulti, Refuse, "1.0.0", "O(1)",
@@ -36,13 +32,6 @@ internal sealed class ReplicationModule : IModule
             Row("REPLCONF", -1, Operator | Loading | Stale | AllowBusy, Refuse, "3.0.0", "O(1)",
                 "Would agree with a Redis replica on how to copy the data."));
     }
-
-    private static Reply Follow(in CommandCall call) =>
-        Ascii.EqualsIgnoreCase(call.Args[1], "NO"u8) && Ascii.EqualsIgnoreCase(call.Args[2], "ONE"u8)
-            ? Reply.Ok
-            : Reply.Error(
-                "ERR this server is nobody's replica: every node takes writes, and nodes that belong together are told "u8 +
-                "so by the cluster provider of modules.json"u8);
 
     private static Reply FailOver(in CommandCall call) => call.Args.Count switch
     {

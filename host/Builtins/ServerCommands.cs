@@ -43,8 +43,13 @@ internal sealed class ServerCommands(ServerContext server)
     }
 
     /// <summary>Every node takes writes: to a Redis client each is a master without replicas.</summary>
-    public static Reply Role(in CommandCall call)
+    public Reply Role(in CommandCall call)
     {
+        if (server.Replica.Status is { } following)
+        {
+            return ReplicaReport.WriteRole(following, call.Writer);
+        }
+
         call.Writer.Array(3);
         call.Writer.Bulk("master"u8);
         call.Writer.Integer(0);

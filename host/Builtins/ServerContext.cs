@@ -19,6 +19,7 @@ internal sealed class ServerContext
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(20);
 
     private readonly Lock _opening = new();
+    private readonly Lock _refusing = new();
     private volatile Keyspace? _keyspace;
     private ICluster? _cluster;
     private long? _memoryMax;
@@ -42,6 +43,9 @@ internal sealed class ServerContext
     public required IReadOnlyList<IModule> Modules { get; init; }
 
     public required TimeProvider Time { get; init; }
+
+    /// <summary>How it follows a master, and whether it does.</summary>
+    public required ReplicaRole Replica { get; init; }
 
     /// <summary>What databases stand for.</summary>
     public required SwappedDatabases Swapped { get; init; }
@@ -163,11 +167,15 @@ internal sealed class ServerContext
             return;
         }
 
-        string? refusal = Cluster.Refusal;
-        string? writeRefusal = Cluster.WriteRefusal;
-        Lifetime.IsRefusing = refusal is not null || writeRefusal is not null;
-        Clients.Refuse(refusal);
-        Keyspace.RefuseWrites(writeRefusal);
+        // Whoever has looked last has the last word.
+        lock (_refusing)
+        {
+            string? refusal = Cluster.Refusal ?? Replica.Refusal;
+            string? writeRefusal = Cluster.WriteRefusal;
+            Lifetime.IsRefusing = refusal is not null || writeRefusal is not null;
+            Clients.Refuse(refusal);
+            Keyspace.RefuseWrites(writeRefusal);
+        }
     }
 
     /// <summary>Lets bound and policy hold as they are set now: together, for either alone might evict what both would

@@ -57,7 +57,7 @@ internal sealed class ServerModule : IModule
                 .InCategories("keyspace"),
             Row("TIME", 1, Anywhere | Fast, _server.Now, "2.6.0", "O(1)",
                 "Tells the node's clock.", Varying),
-            Row("ROLE", 1, Anywhere | Fast | NoScript | Dangerous, ServerCommands.Role, "2.8.12", "O(1)",
+            Row("ROLE", 1, Anywhere | Fast | NoScript | Dangerous, _server.Role, "2.8.12", "O(1)",
                 "Tells the node's part in replication.").InCategories("admin", "dangerous"),
             Row("SAVE", 1, Operator | NoMulti | NoAsyncLoading, _save.Save, "1.0.0", "",
                 "Brings the store up to date."),

@@ -56,6 +56,7 @@ internal static class StatusDocument
             group[path[1]] = Number(value);
         }
 
+        document["following"] = ReplicaReport.Describe(server.Replica);
         document["drain"] = new JsonObject
         {
             ["handover"] = server.Drain.Handover,

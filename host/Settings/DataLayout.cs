@@ -7,6 +7,7 @@ internal static class DataLayout
     public const string Journal = "journal";
     public const string RecordKinds = "record-kinds";
     public const string Shared = "shared";
+    public const string Following = "following";
 
     // The name of the provider follows.
     public const string StorePrefix = "store-";

@@ -394,6 +394,27 @@ internal static class SettingTable
         "diagnostics.slotStats", "MAREKVS_SLOT_STATS", "false", TrueOrFalse,
         "Count time and traffic of each slot, for CLUSTER SLOT-STATS.");
 
+    public static readonly Setting<string> ReplicaOf = new(
+        "replica.of", "MAREKVS_REPLICAOF", "", ServerAddress.Shape,
+        "Host and port of a Redis to follow, whose data replaces all that is here; not again after REPLICAOF NO ONE.");
+
+    public static readonly Setting<string> MasterUser = new(
+        "replica.masterUser", "MAREKVS_MASTERUSER", "", Text,
+        "The user to be at that Redis; empty for the default one.");
+
+    public static readonly Setting<string> MasterPassword = new(
+        "replica.masterPassword", "MAREKVS_MASTERAUTH", "", Text,
+        "The password to give to that Redis; empty for none.")
+    { IsSecret = true };
+
+    public static readonly Setting<long> MasterDatabase = new(
+        "replica.masterDatabase", "MAREKVS_MASTERDB", "-1", LongNumber(-1),
+        "The one database of that Redis to take, as database 0; -1: all, under their numbers.");
+
+    public static readonly Setting<bool> IsReplicaReadOnly = new(
+        "replica.readOnly", "MAREKVS_REPLICA_READ_ONLY", "true", TrueOrFalse,
+        "Refuse writes of clients while a Redis is followed.");
+
     public static readonly Setting<bool> HasLongReplies = new(
         "diagnostics.longReplies", "MAREKVS_LONG_REPLIES", "false", TrueOrFalse,
         "Answer SLOWLOG GET, LATENCY LATEST, CLUSTER SHARDS and INFO commandstats with the elements that Redis 8 and " +
@@ -433,6 +454,7 @@ internal static class SettingTable
         Users, AclFile, RenamedCommands, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
         RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable,
         IdempotencySeconds, IdempotentIdsMax,
+        ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
         Policy, DataMax, Samples, LogFactor, DecayMinutes,

@@ -5,6 +5,7 @@ using Marekvs.Host.Builtins;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Debugging;
 using Marekvs.Host.Diagnostics;
+using Marekvs.Host.Following;
 using Marekvs.Host.Migration;
 
 namespace Marekvs.Host.Startup;
@@ -29,6 +30,7 @@ internal static class BuiltinModules
             new ReplicationModule(),
             new BackupModule(server, blueprint.OpenStore, blueprint.Logs.CreateLogger("backup")),
             new MigrationModule(server),
+            new FollowingModule(blueprint.Following),
             new DebugModule(server, rewrite, blueprint.Logs.CreateLogger("debug")),
             new ClusterModule(server),
             new ServerModule(server, blueprint.Sampler, parameters, rewrite),

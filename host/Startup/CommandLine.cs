@@ -50,7 +50,9 @@ internal static class CommandLine
             Description = "A configuration of redis-server; - reads it from standard input. Each of its lines and each " +
                 "setting may follow as an option: --port 6380 --node.id 2.",
         };
-        var root = new RootCommand("Marekvs: a distributed key-value database that speaks Redis's protocol.")
+        var root = new RootCommand(
+            "Marekvs: a distributed key-value database that speaks Redis's protocol. " +
+            "For RDB files see 'import --help' and 'check --help'.")
         {
             conf, config, check, list, repair, detached,
         };

@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Following;
 using Marekvs.Host.Routing;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
@@ -171,7 +172,8 @@ internal sealed class Node : IAsyncDisposable
                 Messages = blueprint.Messages,
                 Executor = executor,
                 Tls = blueprint.Server.Tls.ForPeers,
-                CatchUp = () => blueprint.Shared.CatchUpAsync(SwappedDatabases.MapName),
+                CatchUp = () => Task.WhenAll(
+                    blueprint.Shared.CatchUpAsync(SwappedDatabases.MapName), blueprint.Shared.CatchUpAsync(FollowOrders.MapName)),
             });
         }
         catch
@@ -207,6 +209,7 @@ internal sealed class Node : IAsyncDisposable
         blueprint.Shared.Load(data.Shared, (ushort)settings.Get(SettingTable.NodeId));
         Keyspace keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
         blueprint.Server.Swapped.Open(keyspace);
+        blueprint.Following.Open(keyspace);
         var executor = new RoutedExecutor(keyspace, blueprint.Server.Table, blueprint.Logs.CreateLogger("routing"))
         {
             Questions = [blueprint.Shared, blueprint.Lookups],
@@ -233,6 +236,7 @@ internal sealed class Node : IAsyncDisposable
 
         blueprint.Server.Open(keyspace, cluster);
         listeners.Open(blueprint, executor);
+        blueprint.Following.Begin();
         cluster.OnChange(() =>
         {
             blueprint.Server.FollowCluster();

@@ -9,6 +9,7 @@ using Marekvs.Host.Builtins;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Following;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
@@ -60,6 +61,9 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
     /// <summary>What modules share with other nodes beside the data.</summary>
     public required SharedMaps Shared { get; init; }
+
+    /// <summary>Follows a master when told to.</summary>
+    public required FollowControl Following { get; init; }
 
     /// <summary>Lets modules ask those of other nodes.</summary>
     public required PeerLookups Lookups { get; init; }
@@ -141,6 +145,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Tls = new NodeTls(settings, time, logs.CreateLogger("tls")),
             Ports = new MemberPorts(shared, logs.CreateLogger("shared")),
             Nested = nested,
+            Replica = new ReplicaRole(settings),
             Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
             Lifetime = lifetime,
             Jobs = new BackgroundJobs(lifetime.StopRequested),
@@ -163,6 +168,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         DiagnosticParameters.Begin(settings, server.Clients.CallTimes, server.Clients.Accounts);
         var blueprint = new NodeBlueprint(settings, logs, server, plugins, metrics)
         {
+            Following = new FollowControl(server, shared, logs.CreateLogger("replica")),
             Shared = shared,
             Lookups = lookups,
         };

@@ -20,7 +20,8 @@ public sealed class RedisServer : IDisposable
     /// <param name="program">Which one; that on the path is taken for Redis 7.0.</param>
     /// <param name="port">Where it listens on loopback as well; 0 for nowhere.</param>
     /// <param name="configuration">A redis.conf.</param>
-    public RedisServer(string program = "redis-server", int port = 0, string? configuration = null)
+    /// <param name="options">More of its command line.</param>
+    public RedisServer(string program = "redis-server", int port = 0, string? configuration = null, string[]? options = null)
     {
         var start = new ProcessStartInfo(program)
         {
@@ -36,6 +37,7 @@ public sealed class RedisServer : IDisposable
             start.ArgumentList.Insert(0, configuration);
         }
 
+        Array.ForEach(options ?? [], start.ArgumentList.Add);
         _process = Process.Start(start)!;
         WaitUntilReadyAsync().WaitAsync(Patience).GetAwaiter().GetResult();
         Connection = Connect();

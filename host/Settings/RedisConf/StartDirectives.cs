@@ -21,6 +21,8 @@ internal sealed class StartDirectives(SettingsReader reader)
         ["io-threads"] = SettingTable.SocketThreads,
         ["logfile"] = SettingTable.LogFile,
         ["pidfile"] = SettingTable.PidFile,
+        ["replicaof"] = SettingTable.ReplicaOf,
+        ["slaveof"] = SettingTable.ReplicaOf,
         ["tcp-backlog"] = SettingTable.Backlog,
         ["tls-port"] = SettingTable.TlsPort,
         ["unixsocket"] = SettingTable.UnixSocket,

@@ -93,7 +93,6 @@ public sealed class WaitTests
         Assert.AreEqual(expected + "\r\n", _client.Run(command));
 
     [TestMethod]
-    [DataRow("REPLICAOF 127.0.0.1 6379", "this server is nobody's replica")]
     [DataRow("PSYNC ? -1", "this server has no Redis replicas")]
     [DataRow("SYNC", "this server has no Redis replicas")]
     [DataRow("REPLCONF listening-port 1", "this server has no Redis replicas")]

@@ -21,10 +21,10 @@ public sealed class LayerTests
     /// <summary>What serves connections knows each other by way of the session and the server's context.</summary>
     private static readonly string[][] Host =
     [
-        ["Resp", "Settings"], ["Plugins", "Tls"],
+        ["RdbReading", "Resp", "Settings"], ["Plugins", "Tls"],
         ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Routing",
             "Sharing", "Tracking"],
-        ["Backup", "Http", "Migration", "Sentinel"], ["Startup"], [""],
+        ["Backup", "Following", "Http", "Migration", "Sentinel"], ["Import"], ["Startup"], [""],
     ];
 
     private static Assembly GossipAssembly =>

@@ -1,0 +1,57 @@
+using Marekvs.Host.Settings;
+using static Marekvs.Host.Builtins.ConfigParameter;
+
+namespace Marekvs.Host.Builtins;
+
+/// <summary>The node as a replica of a Redis: what can be set of that while it runs, and where it stands.</summary>
+internal sealed class ReplicaRole(NodeSettings settings)
+{
+    public string User { get; private set; } = settings.Get(SettingTable.MasterUser);
+
+    public string Password { get; private set; } = settings.Get(SettingTable.MasterPassword);
+
+    /// <summary>The one database that the next REPLICAOF takes; -1 for all.</summary>
+    public long Database { get; private set; } = settings.Get(SettingTable.MasterDatabase);
+
+    public bool IsReadOnly { get; private set; } = settings.Get(SettingTable.IsReplicaReadOnly);
+
+    /// <summary>How long a master may be silent.</summary>
+    public TimeSpan Timeout { get; private set; } = TimeSpan.FromMinutes(1);
+
+    public Action? ReadOnlyChanged { get; set; }
+
+    /// <summary>Null while no master is followed.</summary>
+    public ReplicaStatus? Status { get; set; }
+
+    /// <summary>Why clients must not be served now: an error with its code, or null.</summary>
+    public string? Refusal => Status is { IsLoading: true } ? "LOADING Redis is loading the dataset in memory" : null;
+
+    public IEnumerable<ConfigParameter> Parameters() =>
+    [
+        new("replicaof", MasterText),
+        new("slaveof", MasterText),
+        Secret("masterauth", () => Password, v => Password = v) with { Alias = "primaryauth", Kept = SettingTable.MasterPassword },
+        Secret("masteruser", () => User, v => User = v) with { Alias = "primaryuser", Kept = SettingTable.MasterUser },
+        Number("masterdb", () => Database, v => Database = v, -1, int.MaxValue) with { Kept = SettingTable.MasterDatabase },
+        Number("repl-timeout", () => (long)Timeout.TotalSeconds, v => Timeout = TimeSpan.FromSeconds(v), 1, int.MaxValue),
+        YesNo("replica-read-only", () => IsReadOnly, SetReadOnly) with { Alias = "slave-read-only", Kept = SettingTable.IsReplicaReadOnly },
+    ];
+
+    private string MasterText() => Status is { Master: var master } ? $"{master.Host} {master.Port}" : "";
+
+    private void SetReadOnly(bool isReadOnly)
+    {
+        IsReadOnly = isReadOnly;
+        ReadOnlyChanged?.Invoke();
+    }
+
+    private static ConfigParameter Secret(string name, Func<string> get, Action<string> set) => new(
+        name,
+        get,
+        (string value, out Action change) =>
+        {
+            change = () => set(value);
+            return null;
+        })
+    { IsSecret = true };
+}

@@ -1,0 +1,187 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Settings;
+using Marekvs.Storage.Engine;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Host.Following;
+
+/// <summary>Keeps the node as the order in force wants it: a replica or not, and with a <see cref="Follower"/> where the
+/// order names this node.</summary>
+internal sealed class FollowControl
+{
+    private readonly Lock _lock = new();
+    private readonly ServerContext _server;
+    private readonly FollowOrders _orders;
+    private readonly ILogger _logger;
+    private Keyspace? _keyspace;
+    private bool _hasBegun;
+    private Job? _job;
+
+    public FollowControl(ServerContext server, ISharedMaps maps, ILogger logger)
+    {
+        ISharedMap map = maps.Open(FollowOrders.MapName);
+        (_server, _orders, _logger) = (server, new FollowOrders(server, map, Obey), logger);
+        map.OnChange(Obey);
+        server.Replica.ReadOnlyChanged = Obey;
+    }
+
+    private int Node => _server.Settings.Get(SettingTable.NodeId);
+
+    /// <summary>Whether a failure is that of the disk to keep an order.</summary>
+    public static bool IsOfDisk(Exception e) => e is SharedMapException or IOException or UnauthorizedAccessException;
+
+    /// <summary>The data is open, and nothing of it has been removed for its age yet.</summary>
+    public void Open(Keyspace keyspace)
+    {
+        _keyspace = keyspace;
+        Obey();
+    }
+
+    /// <summary>The node is about to serve.</summary>
+    public void Begin()
+    {
+        Task setting = ObeySettingAsync();
+        _ = _server.Jobs.Run(_ => Task.WhenAny(setting));
+        _hasBegun = true;
+        Obey();
+    }
+
+    /// <summary>REPLICAOF with a master.</summary>
+    /// <returns>Ends when the connected nodes know; null when this node follows that master already.</returns>
+    public Task? Follow(ServerAddress master, bool isOfSetting = false)
+    {
+        long? database = _server.Replica.Database < 0 ? null : _server.Replica.Database;
+        if (_job is { Ended.IsCompleted: false, Stop.IsCancellationRequested: false, Order: var running } &&
+            (running.Master, running.OnlyDatabase) == (master, database))
+        {
+            return null;
+        }
+
+        _logger.LogInformation("From now on a replica of {Master}", master);
+        return _orders.Give(new FollowOrder(ServerContext.NewId(), master, database, Node, isOfSetting));
+    }
+
+    /// <summary>REPLICAOF NO ONE. On a node alone it has happened when this returns.</summary>
+    public async Task EndAsync()
+    {
+        if (_orders.Current is not { } order)
+        {
+            return;
+        }
+
+        if (_server.Cluster.IsDistributed && _job is { } job)
+        {
+            // No node takes a client's write before it has the master's last.
+            await job.Stop.CancelAsync();
+            await job.Ended;
+            await PeerArrival.WaitAsync(_server, _server.Lifetime.StopRequested);
+        }
+
+        LogEnd(order);
+        await _orders.End(order);
+    }
+
+    private void LogEnd(FollowOrder order) => _logger.Log(
+        _orders.IsLoading ? LogLevel.Warning : LogLevel.Information, "No longer a replica of {Master}{Remark}",
+        order.Master, _orders.IsLoading ? ", of whose data only a part was loaded" : "");
+
+    /// <summary>A setting that is forgotten in a file must not wipe out, at some later start, what has become the
+    /// database: it counts once.</summary>
+    private async Task ObeySettingAsync()
+    {
+        try
+        {
+            if (ServerAddress.Parse(_server.Settings.Get(SettingTable.ReplicaOf)) is { } master)
+            {
+                await _orders.CatchUpAsync(_server.Lifetime.StopRequested);
+                if (!_orders.WasSetTo(master))
+                {
+                    await (Follow(master, isOfSetting: true) ?? Task.CompletedTask);
+                }
+                else if (_orders.Current?.Master != master)
+                {
+                    _logger.LogWarning("The settings still name the master {Master}, which REPLICAOF has left; it is not followed again", master);
+                }
+            }
+            else if (_orders.Current is { IsOfSetting: true } order && order.Node == Node)
+            {
+                LogEnd(order);
+                await _orders.Unset(order);
+            }
+        }
+        catch (Exception e) when (IsOfDisk(e))
+        {
+            _logger.LogError("What the settings say of a master has no effect: {Reason}", e.Message);
+        }
+    }
+
+    private void Obey()
+    {
+        lock (_lock)
+        {
+            FollowOrder? order = _orders.Current;
+            Job? former = _job;
+            if (former?.Order != order)
+            {
+                former?.Stop.Cancel();
+                _job = null;
+            }
+
+            _keyspace?.FollowMaster(order is not null, _server.Replica.IsReadOnly);
+            if (_hasBegun && order?.Node == Node)
+            {
+                _job ??= Start(order, former);
+            }
+
+            _server.Replica.Status = order is null
+                ? null
+                : new ReplicaStatus(order.Master, order.Node, _orders.IsLoading, _job is null ? null : _job.Monitor.Read);
+        }
+
+        if (_hasBegun)
+        {
+            _server.FollowCluster();
+        }
+    }
+
+    private Job Start(FollowOrder order, Job? former)
+    {
+        var monitor = new LinkMonitor(_server.Time, _logger);
+        var stop = new CancellationTokenSource();
+        return new Job(order, monitor, stop, _server.Jobs.Run(async shutdown =>
+        {
+            await using CancellationTokenRegistration stopping = shutdown.Register(stop.Cancel);
+            try
+            {
+                return await RunAsync(order, former?.Ended, monitor, stop.Token);
+            }
+            catch (Exception e) when (IsOfDisk(e))
+            {
+                monitor.Report($"{e.Message}; send REPLICAOF again, or REPLICAOF NO ONE");
+                return null;
+            }
+        }));
+    }
+
+    private async Task<FollowState?> RunAsync(FollowOrder order, Task<FollowState?>? former, LinkMonitor monitor, CancellationToken stop)
+    {
+        // A master that has taken another's place may know where that one was.
+        string directory = _server.Settings.DataDirectory;
+        FollowState? from = former is not null ? await former
+            : FollowState.Take(directory) is { } kept && kept.Order == order ? kept
+            : throw new IOException("this is not the data directory that followed it");
+        FollowState reached = await Task.Factory.StartNew(
+            () => new Follower(_server, _orders, order, monitor).Run(from, stop),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        if (_server.Lifetime.IsStopping && _orders.Current == order)
+        {
+            await _server.Keyspace.WhenSynced(_server.Figures.JournalBytes);
+            reached.Save(directory);
+        }
+
+        return reached;
+    }
+
+    private sealed record Job(FollowOrder Order, LinkMonitor Monitor, CancellationTokenSource Stop, Task<FollowState?> Ended);
+}

@@ -1,0 +1,112 @@
+using System.Text;
+using System.Text.Json;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Settings;
+
+namespace Marekvs.Host.Following;
+
+/// <summary>One REPLICAOF.</summary>
+/// <param name="Id">No other has it.</param>
+/// <param name="Master">Whom to follow.</param>
+/// <param name="OnlyDatabase">The one database that is taken; null for all.</param>
+/// <param name="Node">Who has the link.</param>
+/// <param name="IsOfSetting">Whether the settings of that node gave it, and no client.</param>
+internal sealed record FollowOrder(string Id, ServerAddress Master, long? OnlyDatabase, int Node, bool IsOfSetting);
+
+/// <summary>
+/// What all nodes know of following, in a shared map. Each change ends when the connected nodes have it.
+/// <code>
+/// order     the FollowOrder in force, as JSON
+/// loading   there while the data is but a part of the master's
+/// setting   the master that was last followed because a setting named it
+/// </code>
+/// </summary>
+internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action changed)
+{
+    public const string MapName = "following";
+
+    private static readonly byte[] OrderKey = [.. "order"u8];
+    private static readonly byte[] LoadingKey = [.. "loading"u8];
+    private static readonly byte[] SettingKey = [.. "setting"u8];
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+
+    private static readonly JsonSerializerOptions Strict = new()
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    private readonly Lock _lock = new();
+
+    public FollowOrder? Current => map.Entries.TryGetValue(OrderKey, out byte[]? json) ? Decode<FollowOrder>(json) : null;
+
+    public bool IsLoading => map.Entries.ContainsKey(LoadingKey);
+
+    /// <returns>Null for what is damaged.</returns>
+    public static T? Decode<T>(byte[] json)
+        where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(json, Strict);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    public bool WasSetTo(ServerAddress master) => map.Entries.GetValueOrDefault(SettingKey).AsSpan().SequenceEqual(BytesOf(master));
+
+    /// <summary>Ends when the node serves, and knows what those that it reaches know.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        while (server.Cluster.Refusal is not null)
+        {
+            await Task.Delay(LookEvery, server.Time, cancellation);
+        }
+
+        await map.Refresh().WaitAsync(cancellation);
+    }
+
+    public Task Give(FollowOrder order)
+    {
+        lock (_lock)
+        {
+            new FollowState(order, [], 0).Save(server.Settings.DataDirectory);
+            return Change(new()
+            {
+                [OrderKey] = JsonSerializer.SerializeToUtf8Bytes(order),
+                [LoadingKey] = Current is not null && IsLoading ? LoadingKey : null,
+                [SettingKey] = order.IsOfSetting ? BytesOf(order.Master) : map.Entries.GetValueOrDefault(SettingKey),
+            });
+        }
+    }
+
+    public Task End(FollowOrder order) => ChangeIfInForce(order, new() { [OrderKey] = null, [LoadingKey] = null });
+
+    /// <summary>Ends an order whose setting is gone, and lets the setting give it again.</summary>
+    public Task Unset(FollowOrder order) =>
+        ChangeIfInForce(order, new() { [OrderKey] = null, [LoadingKey] = null, [SettingKey] = null });
+
+    public Task SetLoading(FollowOrder order, bool isLoading) =>
+        ChangeIfInForce(order, new() { [LoadingKey] = isLoading ? LoadingKey : null });
+
+    private static byte[] BytesOf(ServerAddress master) => Encoding.UTF8.GetBytes(master.ToString());
+
+    private Task ChangeIfInForce(FollowOrder order, Dictionary<byte[], byte[]?> changes)
+    {
+        lock (_lock)
+        {
+            return Current == order ? Change(changes) : Task.CompletedTask;
+        }
+    }
+
+    private Task Change(Dictionary<byte[], byte[]?> changes)
+    {
+        Task known = map.Change(changes);
+        changed();
+        return known;
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Modules;
+using Marekvs.Host.Connections;
+using Marekvs.Host.Resp;
+using Marekvs.Host.Settings;
+using static Marekvs.Abstractions.Commands.CommandFlags;
+using static Marekvs.Abstractions.Commands.CommandRows;
+
+namespace Marekvs.Host.Following;
+
+/// <summary>REPLICAOF, under both its names.</summary>
+internal sealed class FollowingModule(FollowControl control) : IModule
+{
+    private const CommandFlags Flags = Admin | NoScript | Stale | NoAsyncLoading;
+    private const string Summary = "Makes the data a copy of that of a Redis and keeps it so, or ends that.";
+
+    public string Name => "following";
+
+    public void Register(IModuleRegistry registry) => registry.AddCommands(
+        "server",
+        Row("REPLICAOF", 3, Flags, ReplicaOf, "5.0.0", "O(1)", Summary),
+        Row("SLAVEOF", 3, Flags, ReplicaOf, "1.0.0", "O(1)", Summary));
+
+    private Reply ReplicaOf(in CommandCall call)
+    {
+        if (Ascii.EqualsIgnoreCase(call.Args[1], "NO"u8) && Ascii.EqualsIgnoreCase(call.Args[2], "ONE"u8))
+        {
+            return Answer(call, control.EndAsync);
+        }
+
+        if (!RedisNumber.TryParseInt64(call.Args[2], out long port) || port is < 0 or > ushort.MaxValue)
+        {
+            return Reply.Error("ERR Invalid master port"u8);
+        }
+
+        return ServerAddress.Parse($"{Encoding.UTF8.GetString(call.Args[1])} {port}") is { } master
+            ? Answer(call, () => control.Follow(master))
+            : Reply.Error("ERR Invalid master host"u8);
+    }
+
+    private static Reply Answer(in CommandCall call, Func<Task?> change)
+    {
+        Task<byte[]> reply = AnswerAsync(change);
+        if (reply.IsCompleted)
+        {
+            call.Writer.Raw(reply.Result);
+            return Reply.Written;
+        }
+
+        if (call.Session is Session { InTransaction: false } session)
+        {
+            session.ReplyLater(reply);
+            return Reply.None;
+        }
+
+        call.Session.HoldReply(reply);
+        return Reply.Ok;
+    }
+
+    private static async Task<byte[]> AnswerAsync(Func<Task?> change)
+    {
+        try
+        {
+            if (change() is not { } known)
+            {
+                return LateReplies.Simple("OK Already connected to specified master");
+            }
+
+            await known;
+            return LateReplies.Simple("OK");
+        }
+        catch (Exception e) when (FollowControl.IsOfDisk(e) || e is OperationCanceledException)
+        {
+            return LateReplies.Error($"ERR {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using Marekvs.Host.Builtins;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Host.Following;
+
+/// <summary>Is told by the threads that follow how they fare, and tells the log and whoever asks.</summary>
+internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
+{
+    /// <summary>So much of what is left out is logged one by one.</summary>
+    private const int LoggedMax = 100;
+
+    private volatile Stage _stage = new(LinkPhase.Connecting, time.GetTimestamp(), null);
+    private volatile string? _trouble;
+    private long _upOrDownSince = time.GetTimestamp();
+    private long _leftOut;
+    private long _logged;
+
+    public ILogger Logger => logger;
+
+    public IReadOnlyList<MasterLink> Links { get; set; } = [];
+
+    public long LeftOut
+    {
+        get => Volatile.Read(ref _leftOut);
+        set => Volatile.Write(ref _leftOut, value);
+    }
+
+    public LinkStatus Read()
+    {
+        Stage stage = _stage;
+        return new LinkStatus(
+            stage.Phase,
+            (long)time.GetElapsedTime(_upOrDownSince).TotalSeconds,
+            stage.Progress?.Invoke(time.GetElapsedTime(stage.Since)),
+            [
+                .. Links.Select(link => new MasterStatus(
+                    link.Connection.Address, Math.Max(0, link.Applied), (long)link.Connection.Silence.TotalSeconds)),
+            ],
+            LeftOut,
+            _trouble);
+    }
+
+    /// <param name="phase">What begins.</param>
+    /// <param name="progress">Tells how far that is after some time.</param>
+    public void Enter(LinkPhase phase, Func<TimeSpan, TransferProgress>? progress = null)
+    {
+        if (phase == LinkPhase.Following || _stage.Phase == LinkPhase.Following)
+        {
+            (_upOrDownSince, _trouble) = (time.GetTimestamp(), null);
+        }
+
+        _stage = new Stage(phase, time.GetTimestamp(), progress);
+    }
+
+    /// <summary>Says why nothing goes on, or with null that it does again. The same is logged once.</summary>
+    public void Report(string? trouble)
+    {
+        if (Interlocked.Exchange(ref _trouble, trouble) != trouble && trouble is not null)
+        {
+            logger.LogWarning("The master is not followed for now: {Trouble}", trouble);
+        }
+    }
+
+    public void CountLeftOut(string what, long count = 1)
+    {
+        Interlocked.Add(ref _leftOut, count);
+        if (Interlocked.Increment(ref _logged) <= LoggedMax)
+        {
+            logger.LogWarning("Left out of what the master sent ({Count}): {What}", count, what);
+        }
+    }
+
+    public void LogProgress()
+    {
+        if (Read() is { Transfer: { } transfer } status)
+        {
+            logger.LogInformation("{Phase} the master's data: {Progress}", status.Phase, transfer);
+        }
+    }
+
+    private sealed record Stage(LinkPhase Phase, long Since, Func<TimeSpan, TransferProgress>? Progress);
+}

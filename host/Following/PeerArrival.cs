@@ -1,0 +1,28 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Host.Builtins;
+
+namespace Marekvs.Host.Following;
+
+/// <summary>Other nodes learn by a shorter way that loading or following is over than they get the data by.</summary>
+internal static class PeerArrival
+{
+    /// <summary>Nothing tells when a node that is waited for is lost.</summary>
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Ends when the nodes that are connected have all that was written here so far.</summary>
+    public static async Task WaitAsync(ServerContext server, CancellationToken cancellation)
+    {
+        if (server.Cluster is not IJournalWitnesses witnesses)
+        {
+            return;
+        }
+
+        long position = server.Figures.JournalBytes;
+        for (Task grown = witnesses.WhenGrown();
+            witnesses.Count(position, partition: null).Having < server.Cluster.ConnectedWriters.Count;
+            grown = witnesses.WhenGrown())
+        {
+            await await Task.WhenAny(grown, Task.Delay(LookEvery, server.Time, cancellation));
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using Marekvs.Host.Following;
+using Marekvs.Host.Settings;
+
+namespace Marekvs.Host.Import;
+
+/// <summary><c>marekvs import</c> and <c>marekvs check</c>, which start no node.</summary>
+internal sealed class ImportTools(IReadOnlyDictionary<string, string> environment, Terminal terminal)
+{
+    private const int Fine = 0;
+    private const int Failed = 1;
+    private const int LeftOut = 4;
+
+    private readonly Argument<string[]> _sources = new("sources")
+    {
+        Description = "RDB files, - for standard input, or redis[s]://[[user]:password@]host[:port] of a running server " +
+            $"(its password also in {SettingTable.MasterPassword.Variable}).",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
+    private readonly Option<string> _target = new("--to")
+    {
+        Description = $"The node, as host:port or a URL (its password also in {SettingTable.Password.Variable}).",
+        DefaultValueFactory = _ => "127.0.0.1:6379",
+    };
+
+    private readonly Option<bool> _resume = new("--resume") { Description = "Go on where an import of the same data broke off." };
+
+    private readonly Option<string> _state = new("--state")
+    {
+        Description = "Where it is noted how far the import is, until it is complete.",
+        DefaultValueFactory = _ => "marekvs-import.json",
+    };
+
+    public static bool AreMeant(string[] args) => args is ["import" or "check", ..];
+
+    /// <returns>The exit code.</returns>
+    public int Run(string[] args)
+    {
+        var import = new Command("import", "Bring the keys and functions of RDB files into a running node; keys of the same names are replaced.")
+        {
+            _sources, _target, _resume, _state,
+        };
+        var check = new Command("check", "Say what is in RDB files, and what would differ after an import.") { _sources };
+        using var urls = new ServerUrls(environment, terminal.Time);
+        import.SetAction(parsed => Run(parsed, urls, sources => Import(parsed, urls, sources)));
+        check.SetAction(parsed => Run(parsed, urls, Check));
+        return new RootCommand { import, check }.Parse(args).Invoke();
+    }
+
+    private int Run(ParseResult parsed, ServerUrls urls, Func<IEnumerable<RdbSource>, bool> tool)
+    {
+        try
+        {
+            using var sources = new RdbSources(terminal, urls);
+            return tool(parsed.GetRequiredValue(_sources).SelectMany(sources.Open)) ? Fine : LeftOut;
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ArgumentException or OutOfMemoryException)
+        {
+            terminal.Complain($"marekvs {parsed.CommandResult.Command.Name}: {e.Message}");
+            return Failed;
+        }
+    }
+
+    private bool Check(IEnumerable<RdbSource> sources) =>
+        sources.Aggregate(true, (isWhole, source) => FileCheck.Run(source, terminal) && isWhole);
+
+    private bool Import(ParseResult parsed, ServerUrls urls, IEnumerable<RdbSource> opening)
+    {
+        ServerUrl target = urls.Parse(parsed.GetRequiredValue(_target), SettingTable.Password);
+        var progress = new ImportProgress(Path.GetFullPath(parsed.GetRequiredValue(_state)), target.Address, terminal);
+        progress.Load();
+        if (!parsed.GetValue(_resume))
+        {
+            progress.Forget();
+        }
+
+        // All that can be known to fail does so before the first key is touched, and the cheapest first.
+        Connect(target, databases: [0]).Dispose();
+        RdbSource[] sources = [.. opening];
+        using ServerConnection node = Connect(target, sources.SelectMany(source => source.Survey.KeysByDatabase.Keys).Distinct());
+        bool isWhole = sources.Aggregate(true, (isWhole, source) => new FileImport(source, node, progress, terminal).Run() && isWhole);
+        progress.Complete();
+        return isWhole;
+    }
+
+    private static ServerConnection Connect(ServerUrl target, IEnumerable<int> databases)
+    {
+        var node = new ServerConnection(target.Address, target.Access, CancellationToken.None);
+        foreach (int database in databases)
+        {
+            if (node.Ask("SELECT", $"{database}") is ['-', .. string error])
+            {
+                node.Dispose();
+                throw new IOException($"{target.Address} refuses database {database}: {error}");
+            }
+        }
+
+        return node;
+    }
+}

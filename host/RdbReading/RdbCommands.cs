@@ -1,0 +1,125 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Rdb;
+
+namespace Marekvs.Host.RdbReading;
+
+/// <summary>
+/// Tells a file as the commands that make its content. They are those that any client may send, so access rules, other
+/// nodes and replicas need know nothing of files. Those of an item replace what is there, and may be sent again.
+/// </summary>
+internal sealed class RdbCommands
+{
+    private readonly RdbFileReader _file;
+    private readonly CommandBuilder _command;
+    private readonly ElementCommands _elements;
+
+    /// <summary>Strings without a deadline wait for each other, to go in one MSET.</summary>
+    private readonly CommandBuilder _strings;
+
+    private long _items;
+    private long _firstString;
+    private int _selected = -1;
+
+    /// <param name="file">One that can seek.</param>
+    /// <param name="receiver">Takes the commands.</param>
+    public RdbCommands(Stream file, CommandReceiver receiver)
+    {
+        _file = new RdbFileReader(file);
+        (_command, _strings) = (new CommandBuilder(receiver), new CommandBuilder(receiver));
+        _elements = new ElementCommands(_file, _command);
+    }
+
+    /// <summary>How many items from the first on the receiver has taken whole.</summary>
+    public long ItemsSent => _strings.IsEmpty ? _items : _firstString;
+
+    /// <summary>How far the file is read.</summary>
+    public long Position => _file.Input.Position;
+
+    /// <summary>Sends the items.</summary>
+    /// <param name="skipped">How many of the first ones are there already.</param>
+    /// <exception cref="InvalidDataException">The file is damaged.</exception>
+    public void Send(long skipped = 0)
+    {
+        try
+        {
+            for (; _file.MoveNext(); _items++)
+            {
+                if (_items >= skipped)
+                {
+                    SendItem();
+                }
+            }
+
+            _strings.Send();
+        }
+        catch (RecordFormatException e)
+        {
+            throw _file.Damaged($"{e.Message}, in the key \"{RdbFileReader.Shown(_file.Name)}\"");
+        }
+    }
+
+    private void SendItem()
+    {
+        if (_file.Database != _selected)
+        {
+            _strings.Send();
+            _command.Add("SELECT"u8).Add(_selected = _file.Database).Send();
+        }
+
+        RdbInput input = _file.Input;
+        input.Position = _file.ValueStart;
+        long bytes = _file.ValueEnd - _file.ValueStart;
+        switch (_file.ValueType)
+        {
+            case RdbOpcode.Function:
+                _command.Add("FUNCTION"u8).Add("LOAD"u8).Add("REPLACE"u8).Add(input.ReadString()).Send();
+                break;
+            case RdbValueType.String when _file.Deadline == Cell.NoDeadline:
+                AddString(input.ReadString());
+                break;
+            case RdbValueType.String:
+                _command.Add("SET"u8).Add(_file.Name).Add(input.ReadString()).Add("PXAT"u8).Add(_file.Deadline).Send();
+                break;
+            case byte type when bytes > Limits.ImportedBytes ? ElementCommands.CanSplit(type) : ElementCommands.MustSplit(type):
+                SendInParts();
+                break;
+            default:
+                SendWhole(input.ReadBytes((int)bytes));
+                break;
+        }
+
+        if (_strings.IsFull || _items - _firstString > Limits.ImportedArguments)
+        {
+            _strings.Send();
+        }
+    }
+
+    private void AddString(ReadOnlySpan<byte> value)
+    {
+        if (_strings.IsEmpty)
+        {
+            _strings.Add("MSET"u8);
+            _firstString = _items;
+        }
+
+        _strings.Add(_file.Name).Add(value);
+    }
+
+    private void SendInParts()
+    {
+        _command.Add("DEL"u8).Add(_file.Name).Send();
+        _elements.Send();
+        if (_file.Deadline != Cell.NoDeadline)
+        {
+            _command.Add("PEXPIREAT"u8).Add(_file.Name).Add(_file.Deadline).Send();
+        }
+    }
+
+    private void SendWhole(ReadOnlySpan<byte> value)
+    {
+        _command.Add("RESTORE"u8).Add(_file.Name).Add(_file.Deadline == Cell.NoDeadline ? 0 : _file.Deadline);
+        RdbPayload.Seal(_file.ValueType, value, _file.Version, _command.Reserve(RdbPayload.SealedLength(value.Length)));
+        _command.Add("REPLACE"u8).Add("ABSTTL"u8).Send();
+    }
+}

@@ -1,0 +1,257 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Rdb;
+
+namespace Marekvs.Host.RdbReading;
+
+/// <summary>
+/// Walks over the items of an RDB file, which <see cref="RdbOpcode"/> draws: keys, and libraries of functions. It says
+/// where the value of each lies and holds none, so files and values may be of any size.
+/// </summary>
+internal sealed class RdbFileReader
+{
+    private const int HeaderBytes = 9;
+    private const int VersionMax = 80;
+    private const int VersionOfChecksums = 5;
+    private const int ShownBytesMax = 64;
+
+    private readonly RecordWriter _name = new();
+
+    /// <param name="file">One that can seek.</param>
+    /// <exception cref="InvalidDataException">It is no RDB file, or too new.</exception>
+    public RdbFileReader(Stream file)
+    {
+        Input = new RdbInput(file);
+        ReadOnlySpan<byte> header = Input.Length < HeaderBytes ? [] : Input.ReadBytes(HeaderBytes);
+        IsValkey = header.StartsWith("VALKEY"u8);
+        ReadOnlySpan<byte> digits = IsValkey ? header[^3..] : header.StartsWith("REDIS"u8) ? header[^4..] : [];
+        if (!int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int version) || version == 0)
+        {
+            throw new InvalidDataException("this is no RDB file: it begins with neither REDIS nor VALKEY and a version");
+        }
+
+        Version = version <= VersionMax
+            ? version
+            : throw new InvalidDataException($"the file has RDB version {version}; versions up to {VersionMax} are read");
+        ValueEnd = HeaderBytes;
+    }
+
+    /// <summary>The bytes; whoever reads a value may leave it anywhere.</summary>
+    public RdbInput Input { get; }
+
+    public int Version { get; }
+
+    public bool IsValkey { get; }
+
+    /// <summary>The server that wrote the file, where that says so.</summary>
+    public string? Writer { get; private set; }
+
+    /// <summary>The database that is selected in the commands which a master sends behind the file.</summary>
+    public int StreamDatabase { get; private set; }
+
+    public HashTemplates Templates { get; } = new();
+
+    /// <summary>Is told in words of everything that is passed over because it has no place here.</summary>
+    public Action<string>? LeftOut { get; init; }
+
+    /// <summary>The <see cref="RdbValueType"/> of the item, or <see cref="RdbOpcode.Function"/>.</summary>
+    public byte ValueType { get; private set; }
+
+    public int Database { get; private set; }
+
+    public ReadOnlySpan<byte> Name => _name.Written;
+
+    /// <summary>Unix milliseconds, 1 at least, or <see cref="Cell.NoDeadline"/>.</summary>
+    public long Deadline { get; private set; }
+
+    public long ValueStart { get; private set; }
+
+    public long ValueEnd { get; private set; }
+
+    /// <summary>Bytes of strangers as they may stand in a line for people.</summary>
+    public static string Shown(ReadOnlySpan<byte> bytes) => string.Concat(
+        bytes[..Math.Min(bytes.Length, ShownBytesMax)].ToArray().Select(b => b is >= 32 and < 127 ? $"{(char)b}" : $"\\x{b:x2}"));
+
+    /// <summary>Goes to the next item.</summary>
+    /// <exception cref="InvalidDataException">The file is damaged.</exception>
+    public bool MoveNext()
+    {
+        (Input.Position, Deadline) = (ValueEnd, Cell.NoDeadline);
+        try
+        {
+            while ((ValueType = Input.ReadByte()) != RdbOpcode.End)
+            {
+                if (!TryReadOpcode() && TryReadItem())
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+        catch (RecordFormatException e)
+        {
+            throw Damaged(e.Message);
+        }
+    }
+
+    /// <summary>Checks what follows the last item.</summary>
+    /// <returns>The checksum of the content, and whether the file has one to compare it with.</returns>
+    /// <exception cref="InvalidDataException">The file is damaged.</exception>
+    public (ulong Checksum, bool IsGiven) CheckEnd()
+    {
+        int footerBytes = Version >= VersionOfChecksums ? sizeof(ulong) : 0;
+        long beyond = Input.Length - Input.Position - footerBytes;
+        if (beyond != 0)
+        {
+            throw Damaged(beyond < 0 ? "it ends too early" : $"{beyond} bytes follow its end, as in an append-only file");
+        }
+
+        ulong checksum = Input.SumUpTo(Input.Position);
+        ulong given = footerBytes == 0 ? 0 : (ulong)Input.ReadInt64();
+        return given == 0 || given == checksum
+            ? (checksum, given != 0)
+            : throw new InvalidDataException("the file is damaged: its checksum is not that of its content");
+    }
+
+    public InvalidDataException Damaged(string how) =>
+        new($"the file cannot be read at byte {Input.Position} of {Input.Length}: {how}");
+
+    private bool TryReadOpcode()
+    {
+        switch (ValueType)
+        {
+            case RdbOpcode.Deadline:
+                Deadline = Math.Max(1, Input.ReadInt64());
+                break;
+            case RdbOpcode.DeadlineSeconds:
+                Deadline = Math.Max(1, 1000L * BinaryPrimitives.ReadInt32LittleEndian(Input.ReadBytes(sizeof(int))));
+                break;
+            case RdbOpcode.SelectDatabase:
+                Database = ToDatabase(Input.ReadLength());
+                break;
+            case RdbOpcode.Aux:
+                ReadAux();
+                break;
+            case RdbOpcode.HashTemplate when !IsValkey:
+                Templates.Read(Input);
+                break;
+            case RdbOpcode.Frequency:
+                Input.Skip(1);
+                break;
+            case RdbOpcode.Idle:
+                Input.SkipLengths(1);
+                break;
+            case RdbOpcode.DatabaseSize:
+                Input.SkipLengths(2);
+                break;
+            case RdbOpcode.SlotSize:
+                Input.SkipLengths(3);
+                break;
+            case RdbOpcode.ModuleData:
+                string module = RdbValueLayout.NameOfModule(Input.ReadLength());
+                RdbValueLayout.SkipModuleParts(Input);
+                LeftOut?.Invoke($"data that the module {module} keeps beside keys");
+                break;
+            case RdbOpcode.ValkeySlotImport when IsValkey:
+                SkipSlotImport();
+                break;
+            case RdbOpcode.KeyMetadata:
+                SkipKeyMetadata();
+                break;
+            default:
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <returns>False when it is left out.</returns>
+    private bool TryReadItem()
+    {
+        _name.Clear();
+        bool isKey = ValueType != RdbOpcode.Function;
+        if (isKey)
+        {
+            _name.WriteBytes(RdbValueLayout.TypeOf(ValueType, IsValkey) is not null
+                ? Input.ReadString()
+                : throw new RecordFormatException($"{ValueType} is no known type of a value"));
+        }
+
+        ValueStart = Input.Position;
+        RdbValueLayout.Skip(Input, isKey ? ValueType : RdbValueType.String, Templates);
+        ValueEnd = Input.Position;
+        if (FindObstacle() is not { } obstacle)
+        {
+            return true;
+        }
+
+        LeftOut?.Invoke(obstacle);
+        (Input.Position, Deadline) = (ValueEnd, Cell.NoDeadline);
+        return false;
+    }
+
+    private string? FindObstacle()
+    {
+        if (ValueType == RdbValueType.Module)
+        {
+            Input.Position = ValueStart;
+            return $"keys of the module type {RdbValueLayout.NameOfModule(Input.ReadLength())}";
+        }
+
+        bool isTooLarge = ValueEnd - ValueStart > Limits.RestoredBytesMax && ValueType != RdbValueType.String &&
+            !ElementCommands.CanSplit(ValueType);
+        return isTooLarge ? $"the key \"{Shown(Name)}\", too large to be restored in one piece" : null;
+    }
+
+    private void ReadAux()
+    {
+        ReadOnlySpan<byte> name = Input.ReadString();
+        if (name.SequenceEqual("redis-ver"u8) || name.SequenceEqual("valkey-ver"u8))
+        {
+            Writer = (name[0] == 'r' ? "Redis " : "Valkey ") + Shown(Input.ReadString());
+        }
+        else if (name.SequenceEqual("repl-stream-db"u8))
+        {
+            bool isNumber = RedisNumber.TryParseInt64(Input.ReadString(), out long database);
+            StreamDatabase = isNumber && database > 0 ? ToDatabase((ulong)database) : 0;
+        }
+        else
+        {
+            if (name.SequenceEqual("keydb-subexpire-when"u8))
+            {
+                LeftOut?.Invoke("deadlines that KeyDB has for members");
+            }
+
+            Input.SkipStrings(1);
+        }
+    }
+
+    private void SkipSlotImport()
+    {
+        Input.SkipStrings(1);
+        for (ulong ranges = Input.ReadLength(); ranges > 0; ranges--)
+        {
+            Input.SkipLengths(2);
+        }
+
+        LeftOut?.Invoke("unfinished migrations of slots, of whose keys the file may have a part");
+    }
+
+    private void SkipKeyMetadata()
+    {
+        for (ulong classes = Input.ReadLength(); classes > 0; classes--)
+        {
+            Input.Skip(sizeof(uint));
+            RdbValueLayout.SkipModuleParts(Input);
+        }
+
+        LeftOut?.Invoke("what modules have attached to keys");
+    }
+
+    private static int ToDatabase(ulong number) =>
+        number <= ushort.MaxValue ? (int)number : throw new RecordFormatException("the number of a database is out of range");
+}

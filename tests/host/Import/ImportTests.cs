@@ -1,0 +1,198 @@
+using System.Globalization;
+using Marekvs.Abstractions.Rdb;
+using Marekvs.Host.Import;
+using Marekvs.Host.RdbReading;
+using Marekvs.Host.Tests.Access;
+using Marekvs.Host.Tests.Following;
+using Marekvs.Host.Tests.Startup;
+using Marekvs.Testing;
+using static Marekvs.Abstractions.Rdb.RdbOpcode;
+using static Marekvs.Abstractions.Rdb.RdbValueType;
+using static Marekvs.Host.Tests.Following.HandMadeRdb;
+using File = System.IO.File;
+
+namespace Marekvs.Host.Tests.Import;
+
+[TestClass]
+public sealed class ImportTests : IDisposable
+{
+    private const long Later = 4_100_000_000_000;
+    private const byte Text = RdbValueType.String;
+
+    /// <summary>The id of the type ReJSON-RL, as a length.</summary>
+    private static readonly byte[] Json = [0x81, 0x45, 0xE2, 0x52, 0x38, 0xDF, 0x91, 0x2C, 0x03];
+
+    private static readonly byte[] Newest = HandMadeRdb.File(
+        "REDIS0015", Aux, "redis-ver", "8.10.0", ModuleData, Json, 2, 2, 5, "x", 0, HashTemplate, 7, 2, "f", "g",
+        SelectDatabase, 0, DatabaseSize, 9, 1, SlotSize, 1, 2, 0,
+        Deadline, 5000L, Module, "json", Json, 1, 3, 4, 0L, 5, "{}", 0,
+        HashTemplateListpack, "h29", 0, Listpack("f", "g"), Listpack("7", "1", "2"),
+        Deadline, Later, Idle, 300, HashTemplateListpackReference, "h30", Listpack("7", "1", "2"),
+        Frequency, (byte)200, HashTemplateArray, "h31", 1, 2, "f", "g", "1", "2",
+        KeyMetadata, 1, new byte[4], 2, 9, 0, HashTemplateArrayReference, "h32", 7, "1", "2",
+        DeadlineSeconds, new byte[] { 1, 0, 0, 0 }, Text, "expired", new string('v', 100),
+        Zset, "z", 2, "a", "1.5", "b", (byte)254);
+
+    private readonly TemporaryDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [TestMethod]
+    [TestCategory(RedisServer.Category)]
+    [DataRow(false, "file")]
+    [DataRow(false, "url")]
+    [DataRow(true, "input")]
+    public async Task Import_WhatRedisHas_MakesTheSameData(bool isNewest, string way)
+    {
+        using var redis = new RealMaster(isNewest);
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        redis.Client.Fill(isNewest);
+        redis.Client.Do("SAVE", "CONFIG SET requirepass p@ss");
+        client.Do("RPUSH L replaced", "SADD S replaced", "SET X replaced EX 1000");
+        string file = Path.Combine(redis.Client.Run("CONFIG GET dir").Split("\r\n")[4], "dump.rdb");
+        string source = way switch { "file" => file, "url" => $"redis://:p%40ss@127.0.0.1:{redis.Port}", _ => "-" };
+
+        Run(0, await File.ReadAllBytesAsync(file), [.. ImportTo(node), source]);
+        Dataset.AssertSame(redis.Client, client);
+        Assert.AreEqual(":1\r\n", client.Run("FCALL one 0"));
+    }
+
+    [TestMethod]
+    public async Task Import_NewerVersions_TakesAllThatHasAPlaceAndNamesTheRest()
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        byte[] valkey = HandMadeRdb.File(
+            "VALKEY080", ValkeySlotImport, "job", 1, 0, 99, ValkeyHash, "small", 2, "timed", "1", Later, "g", "2", -1L,
+            Set, "twice", 2, "m", "m",
+            ValkeyHash, "large", 2, "timed", "1", Later, "g", 70_000, new byte[70_000], -1L);
+
+        string told = Run(4, valkey, [.. ImportTo(node), Save(Newest), "-"]);
+        Assert.Contains("left out (1): keys of the module type ReJSON-RL", told);
+        Assert.Contains("left out: RESTORE twice: ERR Bad data format", told);
+        Assert.AreEqual($"*2\r\n:{Later}\r\n:-1\r\n", client.Run("HPEXPIRETIME large FIELDS 2 timed g"));
+        client.Do("DEL large");
+        Assert.AreEqual(
+            $"h29 :-1 f=1 g=2\nh30 :{Later} f=1 g=2\nh31 :-1 f=1 g=2\nh32 :-1 f=1 g=2\nsmall :-1 g=2 timed=1*1:{Later}\nz :-1 *4$1a$31.5$1b$3inf\n",
+            client.ReadAll().Replace("\r\n", "", StringComparison.Ordinal));
+    }
+
+    [TestMethod]
+    public async Task Import_WithOneFileThatCannotBeTaken_TouchesNothing()
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        byte[] sound = With("k", "v");
+        (byte[] File, string Message)[] cases =
+        [
+            ([], "no RDB file"),
+            (HandMadeRdb.File("VALKEY081"), "version 81"),
+            (sound[..^12], "ends too early"),
+            ([.. sound[..^1], (byte)~sound[^1]], "checksum"),
+            ([.. sound, .. "*1\r\n"u8], "4 bytes follow"),
+            (HandMadeRdb.File("REDIS0012", ValkeyHash, "k"), "22 is no known type"),
+            (HandMadeRdb.File("REDIS0009", Text, "k", int.MaxValue), "longer than any"),
+            (HandMadeRdb.File("REDIS0009", SelectDatabase, 99, Text, "k", "v"), "database 99"),
+        ];
+        foreach ((byte[] file, string message) in cases)
+        {
+            Assert.Contains(message, Run(1, file, [.. ImportTo(node), Save(sound), "-"]));
+        }
+
+        Assert.AreEqual(":0\r\n", client.Run("DBSIZE"));
+    }
+
+    [TestMethod]
+    public async Task Import_ThatBrokeOff_GoesOnFromThere()
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        object[] list = [List, "list", 30_000, .. Enumerable.Repeat("element", 30_000)];
+        byte[] file = HandMadeRdb.File("REDIS0009", [Set, "first", 1, "m", Text, "waits", "v", Deadline, Later, .. list, Text, "last", "v"]);
+        client.Do("ACL SETUSER default -pexpireat -mset");
+
+        string told = Run(1, file, [.. ImportTo(node), "-"]);
+        Assert.Contains("The first 1 of its 4 keys", told);
+        Assert.Contains("[####", told);
+        client.Do("ACL SETUSER default +@all", "DEL first");
+        Run(0, file, [.. ImportTo(node), "-", "--resume"]);
+        Assert.AreEqual(":0\r\n:2\r\n:30000\r\n", client.Run("EXISTS first") + client.Run("EXISTS waits last") + client.Run("LLEN list"));
+        Assert.IsEmpty(Directory.GetFiles(_directory.Path));
+    }
+
+    [TestMethod]
+    public void Check_File_SaysWhatIsInItAndWhatDiffers() => Assert.AreEqual(
+        $"""
+        standard input: RDB version 15 of Redis 8.10.0, {Newest.Length} bytes, checksum right
+          keys         6, 2 with a time to live
+          string       1
+          zset         1
+          hash         4
+          database 0   6
+          libraries    0
+          largest key  "h29", 29 bytes
+          expired      1 keys by now
+          left out     data that the module ReJSON-RL keeps beside keys (1)
+          left out     keys of the module type ReJSON-RL (1)
+          left out     what modules have attached to keys (1)
+
+        """,
+        Run(4, Newest, ["check", "-"]));
+
+    /// <summary>Without a checksum it may pass; any exception but the one with a message for people fails the test.</summary>
+    [TestMethod]
+    public void Reading_CutOrChangedAnywhere_EndsWithAMessage()
+    {
+        static bool isRead(byte[] bytes)
+        {
+            using var file = new MemoryStream(bytes);
+            try
+            {
+                _ = new RdbSurvey(file, now: 0, CancellationToken.None);
+                new RdbCommands(file, _ => { }).Send();
+                return true;
+            }
+            catch (InvalidDataException)
+            {
+                return false;
+            }
+        }
+
+        for (int at = 0; at < Newest.Length; at++)
+        {
+            Assert.IsFalse(isRead(Newest[..at]));
+            foreach (byte other in new byte[] { Stream5, RdbValueType.Array, 0x80, 0x81, 0xC3 })
+            {
+                byte[] changed = [.. Newest[..at], other, .. Newest[(at + 1)..]];
+                Assert.AreEqual(other == Newest[at], isRead(changed));
+                isRead([.. changed[..^8], .. new byte[8]]);
+            }
+        }
+    }
+
+    private static string Run(int exitCode, byte[] input, string[] args)
+    {
+        using var told = new StringWriter(CultureInfo.InvariantCulture);
+        using var stream = new MemoryStream(input);
+        var terminal = new Terminal(stream, told, told, isWatched: false, new HastyTime());
+        Assert.AreEqual(exitCode, new ImportTools(new Dictionary<string, string>(), terminal).Run(args), told.ToString());
+        return told.ToString();
+    }
+
+    private string[] ImportTo(TestNode node) => ["import", "--to", $"{node.Server.RespEndPoint}", "--state", _directory.Combine("state")];
+
+    private string Save(byte[] file)
+    {
+        File.WriteAllBytes(_directory.Combine("dump.rdb"), file);
+        return _directory.Combine("dump.rdb");
+    }
+
+    /// <summary>Whatever is done from time to time is due at every look.</summary>
+    private sealed class HastyTime : TimeProvider
+    {
+        private long _looks;
+
+        public override long GetTimestamp() => ++_looks * 10 * TimestampFrequency;
+    }
+}
