@@ -2,6 +2,7 @@ using Marekvs.Benchmarks;
 using Marekvs.Benchmarks.Cluster;
 using Marekvs.Benchmarks.Cold;
 using Marekvs.Benchmarks.Compare;
+using Marekvs.Benchmarks.Import;
 using Marekvs.Benchmarks.Large;
 using Marekvs.Benchmarks.Micro;
 using Marekvs.Benchmarks.Size;
@@ -30,6 +31,11 @@ const string Usage = """
                   --memory 64            the limit, in megabytes
                   --value 1000           bytes of a value
                   --seconds 5            how long each step lasts
+      import    an RDB file: loaded by redis-server, imported, and taken from a master, which is then followed under load
+                  --keys 2000000         small strings in the file
+                  --memory 1024          the node's limit, in megabytes
+                  --rate 50000           writes a second at the master
+                  --seconds 10           for how long
       large     one collection far larger than memory: large [hash] [set] [zset] [list], all four without one
                   --elements 10000000    how many elements it gets
                   --memory 128           the limit, in megabytes
@@ -74,6 +80,9 @@ try
             return 0;
         case "cold":
             await ColdRun.RunAsync(ColdOptions.From(options));
+            return 0;
+        case "import":
+            await new ImportRun(ImportOptions.From(options)).RunAsync();
             return 0;
         case "large":
             await LargeRun.RunAsync(LargeOptions.From(words, options));

@@ -35,6 +35,9 @@ internal sealed partial class ServerProcess : IDisposable
         _process.BeginErrorReadLine();
     }
 
+    public static string HostAssembly => typeof(ServerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+        .Single(attribute => attribute.Key == "HostAssembly").Value!;
+
     public string Name { get; }
 
     public int Port { get; private set; }
@@ -64,7 +67,7 @@ internal sealed partial class ServerProcess : IDisposable
     }
 
     /// <summary>Redis as most people run it when they want to keep their data.</summary>
-    public static Task<ServerProcess> StartRedisAsync(string name, string program = "redis-server")
+    public static Task<ServerProcess> StartRedisAsync(string name, string program = "redis-server", string[]? options = null)
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory("marekvs-bench-");
         int port = FreePort();
@@ -72,7 +75,7 @@ internal sealed partial class ServerProcess : IDisposable
             program,
             [
                 "--port", port.ToString(CultureInfo.InvariantCulture), "--bind", "127.0.0.1",
-                "--dir", directory.FullName, "--appendonly", "yes", "--appendfsync", "everysec", "--save", "",
+                "--dir", directory.FullName, "--appendonly", "yes", "--appendfsync", "everysec", "--save", "", .. options ?? [],
             ]);
         return new ServerProcess(name, start, directory, line => IsReady(line) ? port : null).WhenReadyAsync();
     }
@@ -95,9 +98,7 @@ internal sealed partial class ServerProcess : IDisposable
     public static Task<ServerProcess> StartNodeAsync(string name, params (string Name, string Value)[] settings)
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory("marekvs-bench-");
-        string assembly = typeof(ServerProcess).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
-            .Single(attribute => attribute.Key == "HostAssembly").Value!;
-        var start = new ProcessStartInfo("dotnet", ["exec", assembly]) { WorkingDirectory = directory.FullName };
+        var start = new ProcessStartInfo("dotnet", ["exec", HostAssembly]) { WorkingDirectory = directory.FullName };
         start.Environment["MAREKVS_DATA_DIR"] = directory.FullName;
         start.Environment["MAREKVS_RESP_ADDR"] = "127.0.0.1:0";
         start.Environment["MAREKVS_HTTP_ADDR"] = "127.0.0.1:0";
