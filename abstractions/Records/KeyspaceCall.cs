@@ -17,10 +17,14 @@ public abstract class KeyspaceCall
     /// a while.</summary>
     public virtual long TimeOfDay => Now;
 
-    /// <summary>Whether what is given a deadline is to be deleted instead. Never for the master that the node follows:
+    /// <summary>Whether the command is one that the master has run which the node follows. It may have a form that
+    /// clients are refused, in which the master tells what it has decided.</summary>
+    public virtual bool IsOfMaster => false;
+
+    /// <summary>Whether what is given a deadline is to be deleted instead. Never for a master:
     /// its command may have waited, and the next may prolong the life.</summary>
     /// <param name="deadline">Unix milliseconds.</param>
-    public virtual bool EndsAtOnce(long deadline) => deadline <= Now;
+    public bool EndsAtOnce(long deadline) => deadline <= (IsOfMaster ? 0 : Now);
 
     /// <summary>The identity of what the call writes now, newer than everything this node has seen. Names made of it are
     /// used by nobody else.</summary>

@@ -68,7 +68,8 @@ internal sealed class MasterCommands(ServerContext server, MasterCalls calls)
 
         switch (command.Name)
         {
-            case "PING" or "REPLCONF":
+            case "PING" or "REPLCONF" or "PFCOUNT":
+                // The last is sent for the estimate that it has cached.
                 break;
             case ConnectionBasics.SelectName:
                 Select(command, args);

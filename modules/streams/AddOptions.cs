@@ -28,7 +28,7 @@ internal struct AddOptions
     internal readonly byte[]? ReceiptName(CommandArgs args) => _producer == 0 ? null : StreamRecords.ReceiptName(
         args[_producer], _idempotentId != 0 ? args[_idempotentId] : EntryFields.Digest(args, FirstField));
 
-    internal static bool TryParse(CommandArgs args, out AddOptions options, out Reply error)
+    internal static bool TryParse(CommandArgs args, out AddOptions options, out Reply error, bool isOfMaster = false)
     {
         options = default;
         var trim = default(TrimOptions);
@@ -60,13 +60,13 @@ internal struct AddOptions
             return false;
         }
 
-        if (options._producer != 0 && id.HasMilliseconds)
+        if (options._producer != 0 && id.HasMilliseconds && !isOfMaster)
         {
             error = Reply.Error("ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs"u8);
             return false;
         }
 
-        if (!trim.TryComplete(isTrim: false, out error))
+        if (!trim.TryComplete(isTrim: false, isOfMaster, out error))
         {
             return false;
         }

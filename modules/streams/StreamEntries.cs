@@ -13,7 +13,7 @@ internal static class StreamEntries
 
     internal static Reply Add(in CommandCall call, IdempotencyDefaults defaults)
     {
-        if (!AddOptions.TryParse(call.Args, out AddOptions options, out Reply error))
+        if (!AddOptions.TryParse(call.Args, out AddOptions options, out Reply error, call.Keyspace.IsOfMaster))
         {
             return error;
         }
@@ -30,7 +30,7 @@ internal static class StreamEntries
 
         var receipts = new Receipts(stream.Key, defaults);
         byte[]? receipt = options.ReceiptName(call.Args);
-        if (receipt is not null && receipts.Find(receipt) is { } first)
+        if (receipt is not null && FindFirst(call, options, receipts, receipt) is { } first)
         {
             receipts.CountDuplicate();
             EntryFields.Answer(call.Writer, first);
@@ -92,7 +92,7 @@ internal static class StreamEntries
 
     internal static Reply Trim(in CommandCall call)
     {
-        if (!TrimOptions.TryParse(call.Args, out TrimOptions trim, out Reply error))
+        if (!TrimOptions.TryParse(call.Args, out TrimOptions trim, out Reply error, call.Keyspace.IsOfMaster))
         {
             return error;
         }
@@ -208,4 +208,9 @@ internal static class StreamEntries
             call.Keyspace.Notify(KeyspaceEvents.Stream, "xtrim", stream.Key.Name);
         }
     }
+
+    /// <summary>The entry of which this one is a duplicate. A master has judged by its own receipts, and gives an id to
+    /// what it has added.</summary>
+    private static StreamId? FindFirst(in CommandCall call, in AddOptions options, Receipts receipts, byte[] receipt) =>
+        !call.Keyspace.IsOfMaster ? receipts.Find(receipt) : options.Id.HasMilliseconds ? null : StreamId.Zero;
 }

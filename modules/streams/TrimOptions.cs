@@ -63,7 +63,7 @@ internal struct TrimOptions
     internal static bool LooksFirst(CommandArgs args) => TryParse(args, out TrimOptions trim, out _) && trim.ConcernsGroups;
 
     /// <summary>Reads the arguments of XTRIM.</summary>
-    internal static bool TryParse(CommandArgs args, out TrimOptions trim, out Reply error)
+    internal static bool TryParse(CommandArgs args, out TrimOptions trim, out Reply error, bool isOfMaster = false)
     {
         trim = default;
         for (int i = 2; i < args.Count; i++)
@@ -75,7 +75,7 @@ internal struct TrimOptions
             }
         }
 
-        return trim.TryComplete(isTrim: true, out error);
+        return trim.TryComplete(isTrim: true, isOfMaster, out error);
     }
 
     /// <summary>Takes one option, if it is one.</summary>
@@ -124,8 +124,9 @@ internal struct TrimOptions
 
     /// <summary>Checks what the options say together.</summary>
     /// <param name="isTrim">Whether there has to be a strategy.</param>
+    /// <param name="isOfMaster">A master makes an approximate trim exact, and leaves its limit standing.</param>
     /// <param name="error">What is wrong.</param>
-    internal bool TryComplete(bool isTrim, out Reply error)
+    internal bool TryComplete(bool isTrim, bool isOfMaster, out Reply error)
     {
         error = default;
         if (Limit > 0 && Strategy == TrimStrategy.None)
@@ -136,12 +137,12 @@ internal struct TrimOptions
         {
             error = Reply.Error("ERR syntax error, XTRIM must be called with a trimming strategy"u8);
         }
-        else if (_hasLimit && !IsApproximate)
+        else if (_hasLimit && !IsApproximate && !isOfMaster)
         {
             error = Reply.Error("ERR syntax error, LIMIT cannot be used without the special ~ option"u8);
         }
 
-        Limit = IsApproximate && !_hasLimit ? ApproximateLimit : Limit;
+        Limit = !IsApproximate ? 0 : _hasLimit ? Limit : ApproximateLimit;
         return !error.IsError;
     }
 

@@ -108,7 +108,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override long TimeOfDay => _moment.Day;
 
-    public override bool EndsAtOnce(long deadline) => deadline <= (_ticket is { IsOfMaster: true } ? Passed : _now);
+    public override bool IsOfMaster => _ticket is { IsOfMaster: true };
 
     /// <summary>Deadlines up to here have passed: unix milliseconds.</summary>
     public long Passed => _moment.Passed;
@@ -1322,7 +1322,7 @@ internal sealed class EngineCall : KeyspaceCall
     /// </summary>
     public void TellMoment()
     {
-        if (_ticket is { IsOfMaster: true })
+        if (IsOfMaster)
         {
             // It also gives deadlines that have passed.
             foreach (KeyEntry entry in _effects.Touched)

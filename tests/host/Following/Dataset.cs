@@ -15,7 +15,8 @@ internal static class Dataset
         "SELECT #", "INCR n#", "APPEND s# #", "SET s# v EX 90000", "PERSIST s#", "DEL s# l#", "RPUSH l# a# #", "LPOP l#", "LMOVE l# l# LEFT RIGHT",
         "HINCRBY h# f# 1#", "HSET h# g# v#", "EXPIRE h# 90000", "SADD t# m# #", "SADD i# # 1#", "SPOP t#", "ZINCRBY z# 0.5 m#", "ZPOPMIN z#",
         "INCRBYFLOAT f# 0.25", "SETBIT b# 9#9# 1", "XADD x MAXLEN 5 * f #", "XGROUP CREATE x g 0 MKSTREAM", "XREADGROUP GROUP g c# COUNT 1 STREAMS x >",
-        "MOVE n# #", "COPY h# h# DB # REPLACE", "RENAME z# z#", "PUBLISH news #", "SORT i# STORE l#",
+        "MOVE n# #", "COPY h# h# DB # REPLACE", "RENAME z# z#", "PUBLISH news #", "SORT i# STORE l#", "PFADD p ###", "PFCOUNT p",
+        "XADD y MAXLEN ~ 0 LIMIT 1000 * f #", "XADD y * f #", "XTRIM y MAXLEN ~ 0 LIMIT 1000", "XADD x IDMP p ## * f #", "XADD x IDMPAUTO p * f ##",
         "EVAL \"redis.call('incr','n#') redis.call('select',#) redis.call('rpush','l#','x')\" 0",
     ];
 
@@ -92,6 +93,7 @@ internal static class Dataset
         "+zset" => client.Run($"ZRANGE {key} 0 -1 WITHSCORES"),
         "+stream" => client.Run($"XRANGE {key} - +") + client.Run($"XPENDING {key} g"),
         "+array" => client.Run($"ARGETRANGE {key} 0 9"),
+        _ when key == "\"p\"" => client.Run("PFCOUNT p"),
         _ => client.Run($"GET {key}"),
     };
 
