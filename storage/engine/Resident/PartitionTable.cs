@@ -31,7 +31,17 @@ internal sealed class PartitionTable
 
     public void Toggle(ushort partition, ulong keyHash, ulong contribution)
     {
-        Buckets(partition)[(int)(keyHash % Limits.DigestBuckets)] ^= contribution;
+        // Apart, or the compiler tests for null by reading the head of the digest, which nobody has fetched.
+        int bucket = (int)(keyHash % Limits.DigestBuckets);
+        if (_digests[partition] is { } digest)
+        {
+            digest.Sums[bucket] ^= contribution;
+        }
+        else
+        {
+            Buckets(partition)[bucket] = contribution;
+        }
+
         _versions[partition]++;
     }
 
