@@ -36,7 +36,7 @@ internal static class BoundedCounters
             return error;
         }
 
-        if (!double.IsFinite(current.AsDouble))
+        if (!IsFinite(current))
         {
             return Reply.Error("ERR value cannot be Infinity"u8);
         }
@@ -50,14 +50,14 @@ internal static class BoundedCounters
         }
 
         target = bound ?? target;
-        CounterSum applied = target - current;
+        CounterSum applied = bound is null && target.IsInteger ? amount : target - current;
         if (!options.IsFloat && !(applied.TryGetInteger(out Int128 whole) && whole >= long.MinValue &&
             whole <= long.MaxValue))
         {
             return Reply.Error("ERR applied increment would overflow"u8);
         }
 
-        if (!double.IsFinite(applied.AsDouble))
+        if (!IsFinite(applied))
         {
             return Reply.Error("ERR applied increment would be Infinity"u8);
         }
@@ -81,7 +81,7 @@ internal static class BoundedCounters
     /// <summary>Adds; but a bound that rounding would miss, coming from far away, is written as it is.</summary>
     private static void Store(Key key, CounterSum current, CounterSum applied, CounterSum target)
     {
-        if (Compare(current + applied, target) == 0)
+        if (applied.IsInteger || Compare(current + applied, target) == 0)
         {
             key.Increment(StringRecord.Kind, default, applied);
             return;
@@ -103,7 +103,7 @@ internal static class BoundedCounters
             return false;
         }
 
-        if (!double.IsFinite(amount.AsDouble))
+        if (!IsFinite(amount))
         {
             error = Reply.Error("ERR BYFLOAT increment cannot be Infinity"u8);
             return false;
@@ -195,6 +195,8 @@ internal static class BoundedCounters
             call.Keyspace.Notify(KeyspaceEvents.Generic, "expire", key.Name);
         }
     }
+
+    private static bool IsFinite(in CounterSum number) => number.IsInteger || double.IsFinite(number.AsDouble);
 
     private static int Compare(CounterSum left, CounterSum right) =>
         left.TryGetInteger(out Int128 wholeLeft) && right.TryGetInteger(out Int128 wholeRight)
