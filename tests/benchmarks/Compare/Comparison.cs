@@ -52,6 +52,13 @@ internal static class Comparison
             fastest = Math.Max(fastest, warm.RequestsPerSecond);
         }
 
-        return (int)(fastest * seconds);
+        // .NET compiles what is hot twice more, which takes it seconds beside a load.
+        int chosen = (int)(fastest * seconds);
+        foreach (ServerProcess server in servers)
+        {
+            await LoadGenerator.RunAsync(server, test, pipeline, chosen);
+        }
+
+        return chosen;
     }
 }
