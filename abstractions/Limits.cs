@@ -149,6 +149,9 @@ public static class Limits
     /// <summary>Connections that HTTP has at one time.</summary>
     public const int HttpConnectionsMax = 256;
 
+    /// <summary>Bytes of one command that the console sends.</summary>
+    public const int ConsoleMessageBytesMax = 64 * 1024;
+
     /// <summary>Seconds that a client has for its TLS handshake.</summary>
     public const int HandshakeSecondsMax = 30;
 

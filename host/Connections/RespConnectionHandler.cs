@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.WebSockets;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Tls;
 using Microsoft.AspNetCore.Connections;
@@ -62,7 +63,7 @@ internal sealed class RespConnectionHandler : ConnectionHandler
         {
             await new ConnectionLoop(session, connection, _dispatcher).RunAsync();
         }
-        catch (Exception gone) when (gone is IOException or OperationCanceledException)
+        catch (Exception gone) when (gone is IOException or OperationCanceledException or WebSocketException)
         {
             _logger.LogDebug("Client id={Id} addr={Address} left: {Reason}", session.Id, session.RemoteAddress,
                 gone.Message);

@@ -116,8 +116,8 @@ internal sealed class DebugModule : IModule
 
     private bool IsOpenTo(ISession session) => _server.Settings.Get(SettingTable.DebugCommand) switch
     {
-        DebugAccess.Yes => true,
-        DebugAccess.Local => session is Session { IsOnThisMachine: true },
+        Audience.Yes => true,
+        Audience.Local => session is Session { IsOnThisMachine: true },
         _ => false,
     };
 

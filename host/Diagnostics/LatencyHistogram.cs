@@ -52,6 +52,23 @@ internal sealed class LatencyHistogram
         return ((long)(Steps + (bucket & (Steps - 1)) + 1) << shift) - 1;
     }
 
+    /// <summary>The calls of several commands together, by bucket.</summary>
+    /// <param name="histograms">Those of the commands.</param>
+    public static long[] Sum(IEnumerable<LatencyHistogram> histograms)
+    {
+        var sums = new long[Buckets];
+        foreach (LatencyHistogram histogram in histograms)
+        {
+            long[] counts = Volatile.Read(ref histogram._counts) ?? [];
+            for (int bucket = 0; bucket < counts.Length; bucket++)
+            {
+                sums[bucket] += counts[bucket];
+            }
+        }
+
+        return sums;
+    }
+
     /// <summary>Counts calls.</summary>
     /// <param name="buckets">The bucket of each; see <see cref="BucketOf"/>.</param>
     public void Add(ReadOnlySpan<ushort> buckets)

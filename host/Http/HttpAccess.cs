@@ -22,9 +22,11 @@ internal sealed class HttpAccess(ClientRegistry clients, HostNames names, ILogge
 {
     private const int NamesToldMax = 16;
 
-    /// <summary>What browsers say of a page's request, and proxies of one that they pass on.</summary>
-    private static readonly string[] SignsOfOthers =
-        [HeaderNames.Origin, "Sec-Fetch-Site", "Forwarded", "X-Forwarded-For", "X-Real-IP", HeaderNames.Via];
+    /// <summary>What proxies say of a request that they pass on.</summary>
+    private static readonly string[] SignsOfProxies = ["Forwarded", "X-Forwarded-For", "X-Real-IP", HeaderNames.Via];
+
+    /// <summary>That, and what browsers say of a page's request.</summary>
+    private static readonly string[] SignsOfOthers = [HeaderNames.Origin, "Sec-Fetch-Site", .. SignsOfProxies];
 
     private readonly HashSet<string> _told = new(StringComparer.OrdinalIgnoreCase);
 
@@ -57,18 +59,15 @@ internal sealed class HttpAccess(ClientRegistry clients, HostNames names, ILogge
         HttpRequest request = context.Request;
         string authorization = request.Headers.Authorization.ToString();
         IPAddress? from = context.Connection.RemoteIpAddress;
-        bool isLocal = from is null || Session.IsLoopback(from) || from.Equals(context.Connection.LocalIpAddress);
+        bool isLocal = IsLocal(context.Connection);
         if (isLocal && authorization.Length == 0 && !Array.Exists(SignsOfOthers, request.Headers.ContainsKey))
         {
             return null;
         }
 
-        if (!isLocal && clients.Settings.ProtectedMode && !clients.Users.NeedsPassword)
+        if (!isLocal && CheckProtectedMode() is { } refusal)
         {
-            return new HttpRefusal(
-                StatusCodes.Status403Forbidden,
-                "no password is set, so only programs on the same machine may do this: set " +
-                $"{SettingTable.Password.Variable}, or turn {SettingTable.ProtectedMode.Name} off");
+            return refusal;
         }
 
         string client = $"addr={from}:{context.Connection.RemotePort} cmd={request.Method} {request.Path}";
@@ -86,6 +85,37 @@ internal sealed class HttpAccess(ClientRegistry clients, HostNames names, ILogge
             : new HttpRefusal(
                 StatusCodes.Status403Forbidden, $"this takes a user who may run {command}, and {user.Name} may not");
     }
+
+    /// <summary>Decides whether a request may reach the console, which then asks for a login as clients are asked.
+    /// </summary>
+    /// <param name="context">The request.</param>
+    /// <param name="settings">Whom it is for.</param>
+    /// <returns>Null when it may.</returns>
+    public HttpRefusal? CheckConsole(HttpContext context, NodeSettings settings)
+    {
+        bool isLocal = IsLocal(context.Connection) && !Array.Exists(SignsOfProxies, context.Request.Headers.ContainsKey);
+        string? reason = settings.Get(SettingTable.ConsoleAudience) switch
+        {
+            Audience.No => "the console is off",
+            Audience.Local when !isLocal => "the console is for browsers on the node's machine",
+            Audience.Local when !settings.Get(SettingTable.HasPlainPort) =>
+                "clients come in by TLS or the Unix socket only, and the console would be a way around that",
+            _ => null,
+        };
+        return reason is not null
+            ? new HttpRefusal(StatusCodes.Status403Forbidden, $"{reason}: {SettingTable.ConsoleAudience.Variable}=yes opens it")
+            : isLocal ? null : CheckProtectedMode();
+    }
+
+    private static bool IsLocal(ConnectionInfo connection) =>
+        connection.RemoteIpAddress is not { } from || Session.IsLoopback(from) || from.Equals(connection.LocalIpAddress);
+
+    private HttpRefusal? CheckProtectedMode() => !clients.Settings.ProtectedMode || clients.Users.NeedsPassword
+        ? null
+        : new HttpRefusal(
+            StatusCodes.Status403Forbidden,
+            "no password is set, so only programs on the same machine may do this: set " +
+            $"{SettingTable.Password.Variable}, or turn {SettingTable.ProtectedMode.Name} off");
 
     private static HttpRefusal Unauthorized(string reason) => new(StatusCodes.Status401Unauthorized, reason);
 

@@ -2,24 +2,27 @@ using System.Text;
 using System.Text.Json;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.WebConsole;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Prometheus;
 
 namespace Marekvs.Host.Http;
 
-/// <summary>What operators and their tools ask over HTTP: /metrics, /status, /alive, /ready and /drain.</summary>
+/// <summary>What operators and their tools ask over HTTP: the console, /metrics, /status, /alive, /ready and /drain.</summary>
 internal sealed class NodeEndpoints
 {
     private readonly ServerContext _server;
     private readonly CollectorRegistry _metrics;
+    private readonly ConsoleEndpoints _console;
     private readonly HttpAccess _access;
     private readonly Lazy<IReadOnlyList<string>> _machineNames = new(HostNames.OfMachine);
 
-    public NodeEndpoints(ServerContext server, CollectorRegistry metrics, ILoggerFactory logs)
+    public NodeEndpoints(ServerContext server, CollectorRegistry metrics, ConsoleEndpoints console, ILoggerFactory logs)
     {
         _server = server;
         _metrics = metrics;
+        _console = console;
         _access = new HttpAccess(
             server.Clients, new HostNames(server.Settings.Get(SettingTable.HttpNames), OwnNames),
             logs.CreateLogger("Marekvs"));
@@ -41,9 +44,12 @@ internal sealed class NodeEndpoints
         ("/drain", "POST") when _access.CheckChange(context, "SHUTDOWN") is { } refusal => RefuseAsync(context, refusal),
         ("/drain", "POST") => DrainAsync(context),
         ("/drain", "GET") => WriteProgressAsync(context, 200),
-        ("/metrics" or "/status" or "/alive" or "/ready" or "/drain", _) =>
+        (var path, "GET") when ConsoleEndpoints.Owns(path) => _access.CheckConsole(context, _server.Settings) is { } refusal
+            ? RefuseAsync(context, refusal)
+            : _console.AnswerAsync(context),
+        ("/" or "/metrics" or "/status" or "/alive" or "/ready" or "/drain", _) =>
             WriteAsync(context, 405, "method not allowed\n"),
-        _ => WriteAsync(context, 404, "not found; there are /metrics, /status, /alive, /ready and /drain\n"),
+        _ => WriteAsync(context, 404, "not found; there are /, /metrics, /status, /alive, /ready and /drain\n"),
     };
 
     /// <summary>What is out of reach here is so at the neighbours too: sending clients there would help nobody.</summary>

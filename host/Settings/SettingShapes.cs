@@ -34,6 +34,9 @@ internal static class SettingShapes
     public static SettingShape<UnixFileMode> Permissions { get; } = new(
         "an octal mode such as 770", JsonForm.Number | JsonForm.Text, TryPermissions);
 
+    public static SettingShape<Audience> Audiences { get; } =
+        OneOf(("no", Audience.No), ("yes", Audience.Yes), ("local", Audience.Local));
+
     public static SettingShape<Demand> Demands { get; } =
         OneOf(("no", Demand.No), ("optional", Demand.Optional), ("yes", Demand.Yes));
 

@@ -101,6 +101,10 @@ internal static class SettingTable
         "Public names under which HTTP is asked, such as db1.example.com or *.example.com; addresses and private names " +
         "always work.");
 
+    public static readonly Setting<Audience> ConsoleAudience = new(
+        "listen.console", "MAREKVS_CONSOLE", "local", Audiences,
+        "Who may open the console at listen.http: no (nobody), local (browsers on this machine) or yes (everybody).");
+
     public static readonly Setting<string> Password = new(
         "listen.password", "MAREKVS_REQUIREPASS", "", Text,
         "The password clients must give; empty for none.")
@@ -432,9 +436,8 @@ internal static class SettingTable
         "diagnostics.latencyPercentiles", "MAREKVS_LATENCY_PERCENTILES", "50 99 99.9", Percentages,
         "The percentiles that INFO latencystats shows.");
 
-    public static readonly Setting<DebugAccess> DebugCommand = new(
-        "access.debugCommand", "MAREKVS_ENABLE_DEBUG_COMMAND", "no",
-        OneOf(("no", DebugAccess.No), ("yes", DebugAccess.Yes), ("local", DebugAccess.Local)),
+    public static readonly Setting<Audience> DebugCommand = new(
+        "access.debugCommand", "MAREKVS_ENABLE_DEBUG_COMMAND", "no", Audiences,
         "Who may use DEBUG: no (nobody), local (clients of this machine) or yes (everybody).");
 
     /// <summary>The variable that names the configuration file; the one setting the file cannot hold.</summary>
@@ -444,7 +447,7 @@ internal static class SettingTable
     public static IReadOnlyList<Setting> All { get; } =
     [
         Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, PluginsDirectory, Shards, Databases, LogFrom,
-        RespAddress, HttpAddress, HttpNames, Password, ProtectedMode, ShowsCluster, Backlog,
+        RespAddress, HttpAddress, HttpNames, ConsoleAudience, Password, ProtectedMode, ShowsCluster, Backlog,
         KeepAliveSeconds, SocketThreads, FurtherAddresses, HasPlainPort, TlsPort, SentinelPort, UnixSocket, UnixSocketMode,
         TlsCertificate, TlsKey, TlsKeyPassword, TlsClientCertificate, TlsClientKey, TlsClientKeyPassword,
         TlsAuthorities, TlsAuthoritiesDirectory, TlsClientCertificates, TlsUserFrom, TlsProtocols, TlsResumesSessions,

@@ -6,6 +6,7 @@ using Marekvs.Host.Http;
 using Marekvs.Host.Routing;
 using Marekvs.Host.Sentinel;
 using Marekvs.Host.Settings;
+using Marekvs.Host.WebConsole;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -63,7 +64,9 @@ internal sealed class Listeners : IAsyncDisposable
         builder.Services.AddSingleton<IConnectionListenerFactory>(new ClientListenerFactory(
             server.Live, settings, server.Time, blueprint.Logs));
         WebApplication application = builder.Build();
-        var endpoints = new NodeEndpoints(server, blueprint.Metrics, blueprint.Logs);
+        var endpoints = new NodeEndpoints(
+            server, blueprint.Metrics, new ConsoleEndpoints(blueprint.Sampler.History, serve), blueprint.Logs);
+        application.UseWebSockets();
         application.Run(endpoints.HandleAsync);
         return new Listeners(application, dispatcher, ports, sentinel);
     }

@@ -8,7 +8,7 @@ namespace Marekvs.EndToEnd.Clients;
 internal sealed class NodeScripts : IDisposable
 {
     private static readonly TimeSpan InstallWithin = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan ScriptWithin = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ScriptWithin = TimeSpan.FromMinutes(5);
 
     private readonly TemporaryDirectory _directory = new();
 

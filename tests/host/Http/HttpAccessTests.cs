@@ -97,6 +97,24 @@ public sealed class HttpAccessTests
         Assert.AreEqual("addr=10.0.0.3:5000 cmd=POST /drain", entry.Client);
     }
 
+    [TestMethod]
+    [DataRow("", "127.0.0.1", "", true)]
+    [DataRow("", "127.0.0.1", "X-Forwarded-For: 10.0.0.3", false)]
+    [DataRow("PROTECTED_MODE=false", "10.0.0.3", "", false)]
+    [DataRow("REQUIREPASS=d", "10.0.0.3", "", false)]
+    [DataRow("PLAIN=false UNIXSOCKET=node.sock", "127.0.0.1", "", false)]
+    [DataRow("CONSOLE=no", "127.0.0.1", "", false)]
+    [DataRow("CONSOLE=yes", "10.0.0.3", "", false)]
+    [DataRow("CONSOLE=yes", "127.0.0.1", "Via: proxy", false)]
+    [DataRow("CONSOLE=yes REQUIREPASS=d", "10.0.0.3", "", true)]
+    public async Task Console_OpensNoWayThatWasNotAskedFor(string settings, string from, string header, bool isOpen)
+    {
+        await using TestNode node = TestNode.Draw(AclNode.Modules, [.. settings
+            .Split([' ', '='], StringSplitOptions.RemoveEmptyEntries).Chunk(2).Select(pair => ("MAREKVS_" + pair[0], pair[1]))]);
+
+        Assert.AreEqual(isOpen, Access(node).CheckConsole(Request(from, header), node.Server.Settings) is null);
+    }
+
     private static HttpAccess Access(TestNode node) => new(
         node.Server.Clients, new HostNames(["listed.example"], () => []), NullLogger.Instance);
 

@@ -24,7 +24,7 @@ public sealed class LayerTests
         ["RdbReading", "Resp", "Settings"], ["Plugins", "Tls"],
         ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Routing",
             "Sharing", "Tracking"],
-        ["Backup", "Following", "Http", "Migration", "Sentinel"], ["Import"], ["Startup"], [""],
+        ["Backup", "Following", "Http", "Migration", "Sentinel", "WebConsole"], ["Import"], ["Startup"], [""],
     ];
 
     private static Assembly GossipAssembly =>

@@ -72,7 +72,7 @@ public sealed class NodeTests
 
         Assert.AreEqual("alive\n", await node.Http.GetStringAsync("/alive"));
         Assert.AreEqual("ready\n", await node.Http.GetStringAsync("/ready"));
-        Assert.AreEqual(HttpStatusCode.NotFound, (await node.Http.GetAsync("/")).StatusCode);
+        Assert.AreEqual(HttpStatusCode.NotFound, (await node.Http.GetAsync("/nothing")).StatusCode);
         Assert.AreEqual(HttpStatusCode.MethodNotAllowed, (await node.Http.DeleteAsync("/ready")).StatusCode);
         Assert.AreEqual(HttpStatusCode.MethodNotAllowed, (await node.Http.PostAsync("/metrics", null)).StatusCode);
     }

@@ -1,7 +1,7 @@
 namespace Marekvs.Host.Settings;
 
-/// <summary>Who may use DEBUG.</summary>
-internal enum DebugAccess
+/// <summary>Who may use something that is not for all clients.</summary>
+internal enum Audience
 {
     /// <summary>Nobody.</summary>
     No,

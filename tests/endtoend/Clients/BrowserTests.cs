@@ -1,0 +1,40 @@
+using System.Net.Sockets;
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.EndToEnd.Clients;
+
+[TestClass]
+public sealed class BrowserTests
+{
+    private static readonly string[] Data =
+    [
+        "AUTH \"s\\xc3\\xa9same\"", "SET <b>key</b> '<img src=x onerror=alert(1)>'", "SET \"\\xff\\x00\" \"\\xc3\\xa9\"",
+        "SETRANGE long 100000 x", "HSET hash field value", "SADD set member", "ZADD zset 1.5 first", "RPUSH list head tail",
+        "XADD stream 1-1 what happened", "ARSET array 7 seventh", "SELECT 3", "SET elsewhere v",
+    ];
+
+    [TestMethod]
+    public async Task Console_InChromium_ShowsTheNodeAndItsKeysAfterALogin()
+    {
+        if (!Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
+            .Any(folder => File.Exists(Path.Combine(folder, "chromium"))))
+        {
+            Assert.Inconclusive("chromium is not installed");
+        }
+
+        using var directory = new TemporaryDirectory();
+        using NodeScripts scripts = await NodeScripts.InstallAsync("console");
+        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
+        {
+            DataDirectory = directory.Path,
+            Environment = new Dictionary<string, string> { ["MAREKVS_REQUIREPASS"] = "s\u00E9same" },
+        });
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(node.Resp);
+        using var client = new RedisConnection(socket.GetStream());
+        Array.ForEach(Data, line => Assert.DoesNotStartWith("-", client.Run(line)));
+
+        await scripts.AssertAsync("console.mjs", $"http://{node.Http}/");
+    }
+}

@@ -1,0 +1,58 @@
+// The console in a browser, used with the keyboard. usage: node console.mjs URL
+import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
+import { chromium } from 'playwright-core';
+
+const url = process.argv[2];
+const browser = await chromium.launch({ executablePath: execSync('command -v chromium').toString().trim() });
+const page = await browser.newPage();
+page.setDefaultTimeout(120_000);
+const complaints = [];
+page.on('pageerror', error => complaints.push(error.message));
+page.on('console', message => message.type() === 'error' && complaints.push(message.text()));
+page.on('request', request => request.url().startsWith(url) || complaints.push(request.url()));
+
+const press = (role, name) => page.getByRole(role, { name, exact: true }).press('Enter');
+function sees(id, text) {
+  return page.locator(`#${id}`).filter({ hasText: text }).waitFor();
+}
+
+await page.goto(url);
+await sees('login', 'Password');
+assert.doesNotMatch(await page.textContent('body'), /version|All is well/);
+await page.keyboard.type('wrong\n');
+await sees('login-error', 'WRONGPASS');
+await page.keyboard.type('sésame\n');
+await sees('health', 'All is well');
+await sees('members', '(this one)');
+await sees('charts', 'Commands a second');
+await sees('clients', 'console');
+await press('button', 'Watch for 10 s');
+await sees('hot', /Watching…|Watched at/);
+await press('button', 'Look at 5,000 keys');
+await sees('large', 'In memorylong0');
+
+await press('link', 'Keys');
+for (const [key, text] of [
+  ['<b>key</b>', '<img src=x onerror=alert(1)>'], ['\\xff\\x00', 'é'], ['long', '…'], ['hash', 'fieldvalue'], ['set', 'member'],
+  ['zset', 'first1.5'], ['list', '0head1tail'], ['stream', '1-1what happened'], ['array', '7seventh'],
+]) {
+  await press('button', key);
+  await sees('value', text);
+  assert.equal(await page.locator('main b, main img').count(), 0);
+}
+await page.getByLabel('Database').fill('3');
+await press('button', 'Search');
+await sees('found', 'elsewhere');
+
+const verdict = await page.evaluate(async () => {
+  const status = await (await fetch('status')).json();
+  status.cluster.members.push({ node: 2, state: 'down', compatible: true });
+  return (await import('./console/health.js')).judge(status);
+});
+assert.deepEqual(verdict, { tone: 'doubtful', title: 'Needs a look', findings: ['Node 2 cannot be reached.'] });
+assert.deepEqual(complaints, []);
+
+await press('button', 'Log out');
+await sees('login', 'Password');
+await browser.close();
