@@ -1,0 +1,68 @@
+# Alert rules for Prometheus. Critical: clients get errors, or data is at risk.
+groups:
+  - name: marekvs
+    rules:
+      - alert: MarekvsNodeDown
+        expr: up == 0 and on (job, instance) max_over_time(marekvs_ready[1d]) >= 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+      - alert: MarekvsNodeNotReady
+        expr: marekvs_ready == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} serves no clients; its /status says why."
+      - alert: MarekvsJournalNotWritable
+        expr: marekvs_journal_writable == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} takes no writes: its disk is full or refused a sync."
+      - alert: MarekvsStoreFailing
+        expr: increase(marekvs_checkpoint_failures_total[10m]) > 0 or increase(marekvs_storage_failures_total[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The store of {{ $labels.instance }} fails; its log says why."
+      - alert: MarekvsDataDamaged
+        expr: increase(marekvs_digest_mismatches_total[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Memory or disk of {{ $labels.instance }} returned what was not written."
+      - alert: MarekvsPartitionsOutOfReach
+        expr: max by (job) (marekvs_cluster_partitions_out_of_reach) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "All nodes that have {{ $value }} partitions of {{ $labels.job }} are out of reach."
+      - alert: MarekvsUnderreplicated
+        expr: max by (job) (marekvs_underreplicated_partitions) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have too few copies."
+      - alert: MarekvsPeerCutOff
+        expr: marekvs_cluster_peer_connected == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no connection with node {{ $labels.peer }}."
+      - alert: MarekvsPeerBehind
+        expr: marekvs_cluster_peer_lag_bytes > 16 * 2^20
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.peer }} is {{ $value | humanize1024 }}B behind {{ $labels.instance }}."
+      - alert: MarekvsClockWrong
+        expr: abs(marekvs_cluster_peer_clock_ahead_seconds) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clocks of node {{ $labels.peer }} and {{ $labels.instance }} differ by {{ $value }} s."
+      - alert: MarekvsConnectionsRunningOut
+        expr: marekvs_clients / marekvs_clients_max > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} will soon turn clients away."
