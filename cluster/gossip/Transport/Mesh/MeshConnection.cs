@@ -25,7 +25,7 @@ internal sealed class MeshConnection : IDisposable
     private readonly FrameReader _reader;
     private readonly FrameWriter _writer;
     private readonly TimeProvider _time;
-    private readonly Channel<byte[]> _queue;
+    private readonly Channel<byte[][]> _queue;
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _shut = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _queuedBytes;
@@ -51,7 +51,7 @@ internal sealed class MeshConnection : IDisposable
 
         // Whoever has a message to send sends it himself as far as the socket takes it, which costs less than waking a thread
         // for that. Compressing is left to other threads.
-        _queue = Channel.CreateUnbounded<byte[]>(new()
+        _queue = Channel.CreateUnbounded<byte[][]>(new()
         {
             SingleReader = true,
             AllowSynchronousContinuations = !peer.Compresses,
@@ -84,10 +84,13 @@ internal sealed class MeshConnection : IDisposable
     public long QueuedBytes => Volatile.Read(ref _queuedBytes);
 
     /// <summary>Queues a message.</summary>
-    public void Send(byte[] message)
+    public void Send(byte[] message) => SendTogether([message]);
+
+    /// <summary>Queues messages, for one write to the socket as far as they fit.</summary>
+    public void SendTogether(byte[][] messages)
     {
-        if (Interlocked.Add(ref _queuedBytes, MeshFrames.WeightOf(message)) > QueuedBytesMax ||
-            !_queue.Writer.TryWrite(message))
+        long weight = messages.Sum(message => (long)MeshFrames.WeightOf(message));
+        if (Interlocked.Add(ref _queuedBytes, weight) > QueuedBytesMax || !_queue.Writer.TryWrite(messages))
         {
             Close();
         }
@@ -194,9 +197,12 @@ internal sealed class MeshConnection : IDisposable
         {
             while (await _queue.Reader.WaitToReadAsync(_end.Token))
             {
-                while (_queue.Reader.TryRead(out byte[]? message))
+                while (_queue.Reader.TryRead(out byte[][]? messages))
                 {
-                    await WriteAsync(message);
+                    foreach (byte[] message in messages)
+                    {
+                        await WriteAsync(message);
+                    }
                 }
 
                 await FlushAsync();

@@ -163,7 +163,10 @@ internal sealed class MeshTransport : IAsyncDisposable
     }
 
     /// <summary>Sends a message, or drops it when the node is not connected.</summary>
-    public void Send(ushort node, byte lane, byte[] message)
+    public void Send(ushort node, byte lane, byte[] message) => SendTogether(node, lane, [message]);
+
+    /// <summary>The same for several, which then cost one call of the system.</summary>
+    public void SendTogether(ushort node, byte lane, byte[][] messages)
     {
         MeshConnection? connection;
         lock (_lock)
@@ -171,7 +174,7 @@ internal sealed class MeshTransport : IAsyncDisposable
             connection = _open.GetValueOrDefault(node)?[lane];
         }
 
-        connection?.Send(message);
+        connection?.SendTogether(messages);
     }
 
     /// <summary>Bytes that wait to be sent to a node.</summary>

@@ -1,0 +1,32 @@
+using Marekvs.Cluster.Gossip.Transport.Mesh;
+using Marekvs.Cluster.Gossip.Wire;
+
+namespace Marekvs.Cluster.Gossip.Transport;
+
+/// <summary>Gathers the messages of one turn by connection: to send a small one costs far more than to make it.</summary>
+internal sealed class OutgoingBatches
+{
+    private readonly Dictionary<(ushort Node, Lane Lane), List<byte[]>> _batches = [];
+
+    public void Add(in Outgoing message)
+    {
+        if (!_batches.TryGetValue((message.Node, message.Lane), out List<byte[]>? batch))
+        {
+            _batches.Add((message.Node, message.Lane), batch = []);
+        }
+
+        batch.Add(message.Bytes);
+    }
+
+    public void SendTo(MeshTransport mesh)
+    {
+        foreach (((ushort node, Lane lane), List<byte[]> batch) in _batches)
+        {
+            if (batch.Count > 0)
+            {
+                mesh.SendTogether(node, (byte)lane, [.. batch]);
+                batch.Clear();
+            }
+        }
+    }
+}
