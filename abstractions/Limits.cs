@@ -146,6 +146,13 @@ public static class Limits
     /// <summary>Bytes of a name that HOTKEYS looks at; keys that differ only behind them count as one.</summary>
     public const int HotKeyBytesMax = 1024;
 
+    /// <summary>A call that has waited so long for keys of other nodes, and still lacks some, is refused.</summary>
+    public const int FetchSecondsMax = 15;
+
+    /// <summary>Commands of a pipeline whose keys are fetched from other nodes together with those of the first.
+    /// </summary>
+    public const int KeysFetchedAheadMax = 256;
+
     /// <summary>Connections that HTTP has at one time.</summary>
     public const int HttpConnectionsMax = 256;
 

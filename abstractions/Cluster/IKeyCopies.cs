@@ -46,6 +46,11 @@ public interface IKeyCopies
     /// <param name="chunk">Receives it.</param>
     void ReadRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> record, RecordWriter chunk);
 
+    /// <summary>Keeps all other threads out of a partition, until this one disposes of the result: what it reads
+    /// meanwhile is of one moment, and what it joins appears at one.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    IDisposable? Freeze(ushort partition) => null;
+
     /// <summary>A hash of what is live in a key, the same on every node; 0 for nothing.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="name">The key; it need not exist.</param>

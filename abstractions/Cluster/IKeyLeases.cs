@@ -33,6 +33,42 @@ public interface IKeyLeases
     /// <summary>A key that clients used within so many milliseconds stays here as a copy when its partition goes:
     /// should the owners be out of reach next, who has seen it must not find less.</summary>
     long KeptMilliseconds => 0;
+
+    /// <summary>A client of this node has written at another one.</summary>
+    /// <param name="node">Where.</param>
+    /// <param name="position">Where the write ends in that node's journal.</param>
+    /// <param name="partition">Of its keys; null when they may be anywhere.</param>
+    /// <returns>A mark, which stands for this write and for all of smaller marks.</returns>
+    long MarkWrite(ushort node, long position, ushort? partition) => 0;
+
+    /// <summary>Whether a key is leased, and its copy has the writes that a mark stands for. <see cref="Bring"/> sees
+    /// to that.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="name">The key; it need not exist.</param>
+    /// <param name="mark">0 for no writes.</param>
+    bool IsCurrent(ushort partition, ReadOnlySpan<byte> name, long mark) => IsLeased(partition, name);
+
+    /// <summary>A call has written here; it still has the partition to itself.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="position">Where the write ends in this node's journal.</param>
+    void NoteWritten(ushort partition, long position)
+    {
+    }
+
+    /// <summary>Whether another node has a <see cref="Fence"/> around a partition, so that calls must not write there.
+    /// </summary>
+    /// <param name="partition">0 to 4095.</param>
+    bool IsFenced(ushort partition) => false;
+
+    /// <summary>Begins to raise a fence; <see cref="LiftFence"/> has to follow.</summary>
+    /// <param name="fence">It is told what becomes of it.</param>
+    void RaiseFence(Fence fence) => fence?.Stand(mark: 0);
+
+    /// <summary>A call needs its fence no longer, whether that stands or not.</summary>
+    /// <param name="fence">The fence.</param>
+    void LiftFence(Fence fence)
+    {
+    }
 }
 
 /// <summary>A key and where it belongs.</summary>

@@ -93,6 +93,9 @@ internal sealed class Dispatcher
         return Run(session, entry, args);
     }
 
+    /// <summary>The row of a command; null when there is none of that name.</summary>
+    public CommandSpec? Find(ReadOnlySpan<byte> name) => _table.Find(name)?.Spec;
+
     /// <summary>Runs a command again that was parked.</summary>
     /// <param name="session">Who sent it.</param>
     /// <param name="args">The command.</param>
@@ -142,6 +145,12 @@ internal sealed class Dispatcher
         switch (reply.End)
         {
             case RoutedEnd.Answered:
+                if (node != 0 && reply.JournalPosition > 0)
+                {
+                    _keyspace!.NoteWriteElsewhere(
+                        session.Ticket, node, reply.JournalPosition, RoutingRules.OnlyPartitionOf(entry.Spec, args));
+                }
+
                 session.Writer.Raw(reply.Bytes);
                 session.Transaction.Commands.IsAborted = session.Transaction.IsRunning &&
                     reply.Bytes is ([(byte)'*', (byte)'-', ..] or [(byte)'_' or (byte)'-', ..]);

@@ -304,6 +304,8 @@ internal sealed class ConnectionLoop
     {
         Task ahead = _session.Ticket.HasMissedKeys
             ? PipelineKeys.ReadAsync(_dispatcher.Keyspace!, _session, _input.Segment.Span, _input.Offset)
+            : _session.Ticket.HasMissedCopies
+            ? PipelineKeys.CopyAsync(_dispatcher, _session, _input.Segment.Span, _input.Offset)
             : Task.CompletedTask;
         await _session.Ticket.WhenReady();
         await ahead;

@@ -1,4 +1,6 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Host.Commands;
 using Marekvs.Host.Resp;
 using Marekvs.Storage.Engine;
 
@@ -38,6 +40,30 @@ internal static class PipelineKeys
         }
 
         return names.Count > 0 ? keyspace.ReadAheadAsync(session.Database, names) : Task.CompletedTask;
+    }
+
+    /// <summary>Copies them from their owners, in one round trip instead of one each. Here a wrong guess would cost more,
+    /// so each command is looked up: those that probably run at the owner need no copy.</summary>
+    public static Task CopyAsync(Dispatcher dispatcher, Session session, ReadOnlySpan<byte> received, int at)
+    {
+        List<byte[]> names = [];
+        for (int i = 0; i < Limits.KeysFetchedAheadMax; i++)
+        {
+            int start = at;
+            if (!RespReader.TryPeek(received, ref at, out var name, firstAt: 0))
+            {
+                break;
+            }
+
+            if (dispatcher.Find(name) is { Keys: { Finder: null, First: > 0 } } command &&
+                (command.Routing is null || ReferenceEquals(command, session.LastCommand!.Spec)) &&
+                RespReader.TryPeek(received, ref start, out var key, command.Keys.First))
+            {
+                names.Add(key.ToArray());
+            }
+        }
+
+        return dispatcher.Keyspace!.FetchAheadAsync(session.Database, names);
     }
 
     /// <summary>The keys of a script stand behind its name and their number.</summary>

@@ -34,12 +34,16 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
         (_keyspace, _command, _listener, _logger) = (keyspace, command, listener, logger);
         _writer.ProtocolVersion = command.ProtocolVersion;
         Transaction = command.IsTransaction ? new Transaction() : null;
-        Ticket.JournalPosition = command.LastWrite;
-        Ticket.LastPartition = command.LastPartition;
-        Ticket.WaitedMilliseconds = command.WaitedMilliseconds;
+        Ticket = new CallTicket
+        {
+            IsRouted = command.Partition is not null,
+            JournalPosition = command.LastWrite,
+            LastPartition = command.LastPartition,
+            WaitedMilliseconds = command.WaitedMilliseconds,
+        };
     }
 
-    public CallTicket Ticket { get; } = new();
+    public CallTicket Ticket { get; }
 
     /// <summary>No connection of this node has the number 0.</summary>
     long ISession.Id => 0;

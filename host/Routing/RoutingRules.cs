@@ -33,6 +33,12 @@ internal static class RoutingRules
         return true;
     }
 
+    /// <summary>The partition of a command that never has more than one key; null for all others.</summary>
+    public static ushort? OnlyPartitionOf(CommandSpec command, CommandArgs args) =>
+        command.Keys is { Finder: null, HasUnnamed: null, First: > 0 } keys && keys.Last == keys.First
+            ? KeyAddress.PartitionOf(args[keys.First])
+            : null;
+
     /// <summary>Adds the partitions that a command looks at before it writes. One whose keys cannot be told has a
     /// mistake, and looks at nothing.</summary>
     /// <param name="command">The row.</param>

@@ -128,7 +128,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, peerLock);
         _exchange = new PartitionExchange(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, peerLock);
-        _copies = new KeyCopies(_data, _context, journal, _reader, _tombstones, _changes, _copyStamps);
+        _copies = new KeyCopies(_data, _context, journal, _reader, _tombstones, _changes, _copyStamps, peerLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes);
         _holdings = new PartitionHoldings(
             _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, peerLock);
@@ -516,6 +516,23 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <param name="name">The key's <see cref="StoredName"/>; it need not exist.</param>
     /// <returns>Null when it is held or copied; else completes when it is, or no owner can be reached.</returns>
     public Task? WhenCopied(ReadOnlySpan<byte> name) => _context.Presence.WhenHere(name);
+
+    /// <summary>Brings copies of keys that the next commands of a client will ask for.</summary>
+    /// <param name="database">The client's database.</param>
+    /// <param name="names">Their keys.</param>
+    public Task FetchAheadAsync(int database, IEnumerable<byte[]> names) =>
+        _context.Presence.WhenAllHere(names.Select(name => StoredName.Of(_data.Databases.Spaces[database], name)));
+
+    /// <summary>A client has written at another node: it reads no copy here that lacks this.</summary>
+    /// <param name="ticket">The client's.</param>
+    /// <param name="node">Where.</param>
+    /// <param name="position">Where the write ends in that node's journal.</param>
+    /// <param name="partition">Of its keys; null when they may be anywhere.</param>
+    public void NoteWriteElsewhere(CallTicket ticket, ushort node, long position, ushort? partition)
+    {
+        ArgumentNullException.ThrowIfNull(ticket);
+        ticket.Mark = _context.Cluster.Leases?.MarkWrite(node, position, partition) ?? 0;
+    }
 
     /// <summary>Connected nodes have said how far they are: whoever waits for that looks again.</summary>
     public void LookForArrivals() => _waits.Arrivals.RunAgain();

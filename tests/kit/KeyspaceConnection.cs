@@ -130,7 +130,12 @@ public sealed class KeyspaceConnection : ISession
 
     /// <summary>Runs commands as a transaction, as EXEC does, and waits for its reply.</summary>
     /// <param name="commands">Their names and arguments; the rows must accept them.</param>
-    public string RunTransaction(IEnumerable<IReadOnlyList<string>> commands)
+    public string RunTransaction(IEnumerable<IReadOnlyList<string>> commands) =>
+        StartTransaction(commands).WaitAsync(Patience).GetAwaiter().GetResult();
+
+    /// <summary>Starts commands as a transaction.</summary>
+    /// <param name="commands">Their names and arguments; the rows must accept them.</param>
+    public Task<string> StartTransaction(IEnumerable<IReadOnlyList<string>> commands)
     {
         ArgumentNullException.ThrowIfNull(commands);
         var transaction = new Transaction();
@@ -139,8 +144,7 @@ public sealed class KeyspaceConnection : ISession
             transaction.Add(_modules.Find(args)!, CommandLine.ToArgs(CommandLine.ToBytes(args)));
         }
 
-        return Finish(() => _keyspace.Execute(transaction, this, _writer, Ticket))
-            .WaitAsync(Patience).GetAwaiter().GetResult();
+        return Finish(() => _keyspace.Execute(transaction, this, _writer, Ticket));
     }
 
     /// <summary>Executes something, again and again while it is parked.</summary>

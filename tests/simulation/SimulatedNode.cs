@@ -125,7 +125,7 @@ internal sealed class SimulatedNode : IDisposable
         Replicator = new Replicator(
             _keyspace, Keeper, _options.Replication with { Fault = _options.ExchangeFault }, _random, outbox);
         Reads = _options.Reads is { } reads
-            ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, wake: static () => { })
+            ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, wake: static () => { })
             : null;
         cluster.Leases = Reads?.Table;
         Clients = new RoutedClients(this, Replicator, outbox);
@@ -266,7 +266,7 @@ internal sealed class SimulatedNode : IDisposable
     {
         while (!reply.IsCompleted)
         {
-            if (Reads is { } reads && (reads.Table.HasRequests || reads.Holder.Waiting > 0))
+            if (Reads is { IsAwaited: true })
             {
                 return false;
             }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Wire;
@@ -9,8 +8,10 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// One who asks this node for keys, and is told of what changes in them. What is under way to it is bounded; changes that
 /// have to wait are told once, as things are then.
 /// </summary>
+/// <remarks>A partition is frozen while its changes are gathered and read, and they go before any key of it. So all copies
+/// that the asker has of a partition from here are of one moment, and show no half of a command.</remarks>
 internal sealed class Asker(
-    ushort node, IReplica replica, ReadOptions options, Queue<Outgoing> outbox, Action wake)
+    ushort node, IReplica replica, ReadOptions options, Queue<Outgoing> outbox, Action readChanges, Action wake)
 {
     private const int LifeShift = 32;
 
@@ -21,6 +22,9 @@ internal sealed class Asker(
     private readonly Queue<(ulong Number, int Bytes)> _underWay = new();
     private readonly RecordWriter _message = new();
     private readonly RecordWriter _chunk = new();
+    private readonly ChangeWriter _told = new(replica, options);
+    private readonly List<UpdateMessage> _updates = [];
+    private (long Mark, long Served)? _updated;
     private ulong _number;
     private long _bytesUnderWay;
     private long _beatAt;
@@ -98,6 +102,31 @@ internal sealed class Asker(
     /// <returns>False when more waits for it than may: it has to begin anew.</returns>
     public bool Note(ChangedKey key, ReadOnlySpan<byte> record) => _changes.Add(key, record);
 
+    /// <summary>It wants to be told of certain writes. The oldest question is kept, since a node that is behind might never
+    /// get to the newest, and the newest, since the oldest may name a journal that is no more.</summary>
+    public void Await(UpdateMessage update)
+    {
+        if (_updates.Count > 1)
+        {
+            _updates.RemoveAt(1);
+        }
+
+        _updates.Add(update);
+    }
+
+    /// <summary>All changes are noted: writes that are taken in are told with what stands in line now.</summary>
+    public void LookAtUpdates(PeerJournals journals)
+    {
+        for (int i = _updates.Count - 1; i >= 0 && _updated is null; i--)
+        {
+            if (journals.Await(_updates[i].Writes))
+            {
+                _updated = (_updates[i].Mark, _changes.Served + _changes.Count);
+                _updates.RemoveRange(0, i + 1);
+            }
+        }
+    }
+
     public void End(IReadOnlyList<KeyName> keys)
     {
         Begin(MessageKind.Ended);
@@ -131,6 +160,14 @@ internal sealed class Asker(
             {
                 Send(fetch);
             }
+        }
+
+        if (_updated is var (mark, served) && _changes.Served >= served)
+        {
+            _updated = null;
+            Begin(MessageKind.Updated);
+            _message.WriteInt64(mark);
+            Send();
         }
 
         if (_isBehind || ((HasLeases || _underWay.Count > 0) && now >= _beatAt))
@@ -169,63 +206,58 @@ internal sealed class Asker(
 
     private void TellChanges()
     {
-        Begin(MessageKind.Changed);
-        int count = _message.Length;
-        _message.WriteUInt16(0);
-        ushort partitions = 0;
-        while (_message.Length < options.ChunkBytes && partitions < ushort.MaxValue && _changes.TryTake(out ChangedCopy? copy))
+        _told.Clear();
+        while (!_told.IsFull && _changes.Count > 0)
         {
-            if (replica.Holdings.IsHeld(copy!.Key.Partition))
+            ushort partition = _changes.Next();
+            using IDisposable? frozen = replica.Copies.Freeze(partition);
+            readChanges();
+            Gather(partition);
+        }
+
+        SendGathered();
+    }
+
+    /// <summary>Tells the changes of a frozen partition before their turn.</summary>
+    /// <returns>False when some are left.</returns>
+    private bool TryTellChangesOf(ushort partition)
+    {
+        readChanges();
+        if (_changes.Has(partition))
+        {
+            _told.Clear();
+            Gather(partition);
+            SendGathered();
+        }
+
+        return !_changes.Has(partition);
+    }
+
+    private void Gather(ushort partition)
+    {
+        List<ChangedCopy> copies = _changes.Take(partition);
+        if (copies.Count == 0 || !replica.Holdings.IsHeld(partition))
+        {
+            return;
+        }
+
+        _told.Add(partition, copies);
+        if (copies.FindAll(copy => !copy.IsTold) is [_, ..] left)
+        {
+            // The rest is still told, for keys that are on their way.
+            left.ForEach(_changes.Return);
+            foreach (KeyName[] keys in copies.Select(copy => copy.Key).Chunk(ushort.MaxValue))
             {
-                partitions++;
-                TellChanges(copy);
+                End(keys);
             }
         }
+    }
 
-        BinaryPrimitives.WriteUInt16LittleEndian(_message.At(count, sizeof(ushort)), partitions);
+    private void SendGathered()
+    {
+        Begin(MessageKind.Changed);
+        _told.MoveTo(_message);
         Send();
-    }
-
-    /// <summary>Writes what is to be told of a key, or the first part of it.</summary>
-    private void TellChanges(ChangedCopy copy)
-    {
-        _message.WriteUInt16(copy.Key.Partition);
-
-        // Taken before the records are read.
-        Vectors.Write(_message, replica.Partitions.AppliedIn(copy.Key.Partition));
-        int count = _message.Length;
-        ushort chunks = 0;
-        _message.WriteUInt16(0);
-        bool hasRoom() => chunks == 0 || (_message.Length < options.ChunkBytes && chunks < ushort.MaxValue);
-        while (hasRoom() && copy.TryTake(out byte[] record))
-        {
-            chunks++;
-            _chunk.Clear();
-            replica.Copies.ReadRecord(copy.Key.Partition, copy.Key.Name, record, _chunk);
-            WriteChunk();
-        }
-
-        if (copy.IsWhole && hasRoom())
-        {
-            chunks++;
-            _chunk.Clear();
-            copy.From = replica.Partitions.ReadChunk(
-                copy.Key.Partition, copy.Key.Name, copy.From, options.ChunkBytes, _chunk) ?? [];
-            copy.IsWhole = copy.From.Length > 0;
-            WriteChunk();
-        }
-
-        BinaryPrimitives.WriteUInt16LittleEndian(_message.At(count, sizeof(ushort)), chunks);
-        if (copy.Count > 0 || copy.IsWhole)
-        {
-            _changes.Return(copy);
-        }
-    }
-
-    private void WriteChunk()
-    {
-        _message.WriteLength(_chunk.Length);
-        _message.WriteBytes(_chunk.Written);
     }
 
     /// <summary>Sends the next piece of a key; the others get their turn before the one after.</summary>
@@ -236,6 +268,13 @@ internal sealed class Asker(
         {
             fetch.Kept.Dispose();
             Answer(MessageKind.Refused, fetch.Asked.Id);
+            return;
+        }
+
+        using IDisposable? frozen = replica.Copies.Freeze(partition);
+        if (!TryTellChangesOf(partition))
+        {
+            _served.Enqueue(fetch);
             return;
         }
 

@@ -2,14 +2,16 @@ using Marekvs.Abstractions.Cluster;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
-/// <summary>What a holder of leases has to be told of: which records changed, however often.</summary>
+/// <summary>What a holder of leases has to be told of: which records changed, however often, partition by partition.
+/// </summary>
 internal sealed class ChangedRecords
 {
     private readonly int _recordsMax;
     private readonly long _bytesMax;
     private readonly Dictionary<byte[], ChangedCopy> _keys;
     private readonly Dictionary<byte[], ChangedCopy>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
-    private readonly Queue<ChangedCopy> _order = new();
+    private readonly Dictionary<ushort, List<ChangedCopy>> _partitions = [];
+    private readonly Queue<ushort> _line = new();
     private int _records;
     private long _bytes;
 
@@ -22,8 +24,11 @@ internal sealed class ChangedRecords
         _lookup = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
 
-    /// <summary>Keys of which something has to be told.</summary>
-    public int Count => _order.Count;
+    /// <summary>Partitions that stand in line.</summary>
+    public int Count => _line.Count;
+
+    /// <summary>How many have ever left the line.</summary>
+    public long Served { get; private set; }
 
     /// <param name="key">The key.</param>
     /// <param name="record">Which record of it; empty for all.</param>
@@ -41,43 +46,63 @@ internal sealed class ChangedRecords
             copy.IsWhole = true;
             copy.From = [];
         }
-        else
+        else if (copy is not { IsWhole: true, From: [] } && copy.Add(record))
         {
-            bool isNew = copy.Add(record);
-            _records += isNew ? 1 : 0;
-            _bytes += isNew ? record.Length : 0;
+            _records++;
+            _bytes += record.Length;
         }
 
         return _records <= _recordsMax && _bytes <= _bytesMax;
     }
 
-    /// <summary>Takes the key that waits longest.</summary>
-    public bool TryTake(out ChangedCopy? copy)
-    {
-        if (!_order.TryDequeue(out copy))
-        {
-            return false;
-        }
+    public bool Has(ushort partition) => _partitions.ContainsKey(partition);
 
-        _keys.Remove(copy.Key.Name);
-        _records -= copy.Count + 1;
-        _bytes -= copy.Bytes;
-        return true;
+    /// <summary>The partition that waits longest leaves the line; <see cref="Take"/> has to follow.</summary>
+    public ushort Next()
+    {
+        Served++;
+        return _line.Dequeue();
     }
 
-    /// <summary>Puts a key at the end of the line.</summary>
+    /// <summary>Takes the keys of a partition, in its turn or before.</summary>
+    public List<ChangedCopy> Take(ushort partition)
+    {
+        if (!_partitions.Remove(partition, out List<ChangedCopy>? copies))
+        {
+            return [];
+        }
+
+        foreach (ChangedCopy copy in copies)
+        {
+            _keys.Remove(copy.Key.Name);
+            _records -= copy.Count + 1;
+            _bytes -= copy.Bytes;
+        }
+
+        return copies;
+    }
+
+    /// <summary>Puts a key in line, with the others of its partition.</summary>
     public void Return(ChangedCopy copy)
     {
+        if (!_partitions.TryGetValue(copy.Key.Partition, out List<ChangedCopy>? copies))
+        {
+            _partitions.Add(copy.Key.Partition, copies = []);
+            _line.Enqueue(copy.Key.Partition);
+        }
+
+        copies.Add(copy);
         _keys.Add(copy.Key.Name, copy);
-        _order.Enqueue(copy);
         _records += copy.Count + 1;
         _bytes += copy.Bytes;
     }
 
     public void Clear()
     {
+        Served += _line.Count;
         _keys.Clear();
-        _order.Clear();
+        _partitions.Clear();
+        _line.Clear();
         (_records, _bytes) = (0, 0);
     }
 }
@@ -86,6 +111,7 @@ internal sealed class ChangedRecords
 internal sealed class ChangedCopy(KeyName key)
 {
     private readonly HashSet<byte[]> _records = new(new NameComparer(seed: 0));
+    private readonly Queue<byte[]> _order = new();
 
     public KeyName Key => key;
 
@@ -100,25 +126,29 @@ internal sealed class ChangedCopy(KeyName key)
 
     public byte[] From { get; set; } = [];
 
+    public bool IsTold => Count == 0 && !IsWhole;
+
     /// <returns>False when it was there.</returns>
     public bool Add(ReadOnlySpan<byte> record)
     {
-        bool isNew = _records.GetAlternateLookup<ReadOnlySpan<byte>>().Add(record);
-        Bytes += isNew ? record.Length : 0;
-        return isNew;
-    }
-
-    public bool TryTake(out byte[] record)
-    {
-        foreach (byte[] first in _records)
+        if (_records.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(record))
         {
-            record = first;
-            _records.Remove(first);
-            Bytes -= first.Length;
-            return true;
+            return false;
         }
 
-        record = [];
-        return false;
+        byte[] kept = record.ToArray();
+        _records.Add(kept);
+        _order.Enqueue(kept);
+        Bytes += kept.Length;
+        return true;
+    }
+
+    /// <summary>Takes the record that waits longest.</summary>
+    public byte[] Take()
+    {
+        byte[] record = _order.Dequeue();
+        _records.Remove(record);
+        Bytes -= record.Length;
+        return record;
     }
 }

@@ -18,8 +18,12 @@ internal sealed class KeyFetch(KeyName key, KeyLease? lease, Queue<ushort> owner
 
     public long PatientUntil { get; private set; } = patientUntil;
 
-    /// <summary>Up to when owners are waited for that are there and cannot answer yet.</summary>
-    public long HopefulUntil { get; init; }
+    /// <summary>Up to when it is waited for, whatever keeps it: owners that are busy, the disk, a partition that is being
+    /// removed. Only a piece of the key that had not come before puts that off.</summary>
+    public long HopefulUntil { get; set; }
+
+    /// <summary>The most pieces that one owner has sent.</summary>
+    public uint Pieces { get; set; }
 
     /// <summary>What is here of the key; null for a partition.</summary>
     public KeptKey? Kept { get; init; }

@@ -7,6 +7,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 internal sealed class LeaseSource(ushort node, long now)
 {
     private long _heardAt;
+    private long _mark;
     private int _epoch;
     private volatile bool _isConnected;
 
@@ -25,9 +26,19 @@ internal sealed class LeaseSource(ushort node, long now)
     /// <summary>Whether it waits to hear how far it has been listened to.</summary>
     public bool IsOwedTaken { get; set; }
 
-    public void Connect(long now)
+    /// <summary>Up to which of the <see cref="WriteMarks"/> it has told what was written.</summary>
+    public long Mark
+    {
+        get => Volatile.Read(ref _mark);
+        set => Volatile.Write(ref _mark, value);
+    }
+
+    /// <param name="now">Milliseconds.</param>
+    /// <param name="takesUpdates">False for an earlier version, whose copies are taken as they are.</param>
+    public void Connect(long now, bool takesUpdates)
     {
         BeginEpoch();
+        Mark = takesUpdates ? 0 : long.MaxValue;
         LastNumber = 0;
         Hear(now);
         _isConnected = true;

@@ -13,7 +13,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// </para>
 /// </summary>
 internal sealed class LeaseGiver(
-    IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, Action wake)
+    IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, PeerJournals journals, Action wake)
 {
     private const int EndedAtOnce = 1024;
 
@@ -22,6 +22,7 @@ internal sealed class LeaseGiver(
     private readonly HashSet<Asker> _overrun = [];
     private PartitionSet _held = replica.Holdings.Held;
     private long _changesAt;
+    private long _now;
 
     /// <summary>Leases given, on keys and on partitions.</summary>
     public int Leases => _registry.Count + _askers.Values.Sum(asker => asker.Partitions.Count);
@@ -32,13 +33,16 @@ internal sealed class LeaseGiver(
     /// <summary>Keys that were asked for.</summary>
     public long Fetches { get; private set; }
 
-    public void Connect(ushort node) => _askers[node] = new Asker(node, replica, options, outbox, wake);
+    private bool HasLeases => _registry.Count > 0 || Leases > 0;
+
+    public void Connect(ushort node) => _askers[node] = new Asker(node, replica, options, outbox, ReadChanges, wake);
 
     public void Disconnect(ushort node)
     {
         if (_askers.Remove(node, out Asker? asker))
         {
             asker.Leave();
+            _overrun.Remove(asker);
         }
 
         _registry.RemoveAll(node);
@@ -55,7 +59,7 @@ internal sealed class LeaseGiver(
             return;
         }
 
-        if (Leases == 0)
+        if (!HasLeases)
         {
             // Nobody needed to know what happened before.
             _changesAt = replica.Copies.End;
@@ -78,6 +82,8 @@ internal sealed class LeaseGiver(
         asker.Serve(fetch);
     }
 
+    public void Take(ushort node, UpdateMessage update) => _askers[node].Await(update);
+
     public void Taken(ushort node, ulong number) => _askers[node].Taken(number);
 
     public void Release(ushort node, KeyName[] keys)
@@ -90,12 +96,20 @@ internal sealed class LeaseGiver(
 
     public void Tick(long now)
     {
+        _now = now;
         FollowHoldings();
-        ReadChanges(now);
+        ReadChanges();
+        foreach (Asker asker in _overrun)
+        {
+            Reset(asker);
+        }
+
+        _overrun.Clear();
         Forget(now);
         foreach (Asker asker in _askers.Values)
         {
             asker.HasLeases = _registry.CountOf(asker.Node) > 0 || asker.Partitions.Count > 0;
+            asker.LookAtUpdates(journals);
             asker.Tick(now);
         }
     }
@@ -120,29 +134,24 @@ internal sealed class LeaseGiver(
         }
     }
 
-    private void ReadChanges(long now)
+    /// <summary>Notes all that has changed by now for those who have copies of it.</summary>
+    private void ReadChanges()
     {
-        if (Leases == 0)
+        long end = replica.Copies.End;
+        while (_changesAt < end && HasLeases)
         {
-            _changesAt = replica.Copies.End;
-            return;
+            long next = replica.Copies.ReadChanges(
+                _changesAt, options.ChangesBytes, (origin, key, record) => Note(origin, key, record, _now));
+            if (next < 0)
+            {
+                // The journal has gone on without it.
+                _overrun.UnionWith(_askers.Values);
+            }
+
+            _changesAt = next > _changesAt ? next : end;
         }
 
-        long next = replica.Copies.ReadChanges(_changesAt, options.ChangesBytes, (origin, key, record) => Note(origin, key, record, now));
-        if (next < 0)
-        {
-            // The journal has gone on without it.
-            next = replica.Copies.End;
-            _overrun.UnionWith(_askers.Values);
-        }
-
-        _changesAt = next;
-        foreach (Asker asker in _overrun)
-        {
-            Reset(asker);
-        }
-
-        _overrun.Clear();
+        _changesAt = Math.Max(_changesAt, end);
     }
 
     private void Note(Origin origin, ChangedKey key, ReadOnlySpan<byte> record, long now)

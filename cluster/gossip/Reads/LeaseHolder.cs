@@ -22,6 +22,7 @@ internal sealed class LeaseHolder
     private readonly OwnerQuestions _questions;
     private readonly WholeLeases _wholes;
     private readonly CopyKeeper _keeper;
+    private readonly CopyUpdates _updates;
     private readonly int[] _drops = new int[Limits.Partitions];
     private readonly RecordWriter _message = new();
     private long _dropped;
@@ -35,6 +36,7 @@ internal sealed class LeaseHolder
         _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, wake) { GiveUp = GoOnAlone };
         _wholes = new WholeLeases(replica, options, table, _questions);
         _keeper = new CopyKeeper(replica, options, table, partitions, wake);
+        _updates = new CopyUpdates(table.Marks, options, outbox);
     }
 
     /// <summary>Keys that calls needed and for which no owner could be reached.</summary>
@@ -47,11 +49,15 @@ internal sealed class LeaseHolder
     public long Told { get; private set; }
 
     /// <summary>Keys that calls wait for.</summary>
-    public int Waiting => _questions.Waiting;
+    public int Waiting => _questions.Waiting + _updates.Waiting;
 
     public void Follow(ClusterView view) => _sources.Follow(view);
 
-    public void Connect(ushort node, long now) => _sources.Of(node).Connect(now);
+    public void Connect(ushort node, long now, byte version)
+    {
+        _table.Marks.Forget(node);
+        _sources.Of(node).Connect(now, takesUpdates: version >= MessageVersions.Of(MessageKind.Update));
+    }
 
     public void Disconnect(ushort node)
     {
@@ -95,6 +101,9 @@ internal sealed class LeaseHolder
             case MessageKind.Changed:
                 JoinChanges(source, ref reader, message, now);
                 break;
+            case MessageKind.Updated:
+                source.Mark = Math.Max(source.Mark, reader.ReadInt64());
+                break;
             case MessageKind.Ended:
                 End(source, KeyNames.Read(ref reader), now);
                 break;
@@ -118,6 +127,7 @@ internal sealed class LeaseHolder
         }
 
         _questions.Tick(now);
+        _updates.Tick(now);
         _keeper.Tick(now, lease => _questions.Ask(lease, now), Release);
         _wholes.Tick(now);
         foreach (LeaseSource source in _sources.All.Where(source => source.IsOwedTaken))
@@ -142,13 +152,18 @@ internal sealed class LeaseHolder
 
         KeyLease lease = _table.GetOrAdd(key);
         lease.Use(now);
-        if (_table.IsValid(lease, now))
+        if (!_table.IsValid(lease, now))
+        {
+            _questions.Ask(lease, now, request);
+        }
+        else if (lease.Grant!.Source is { } source)
+        {
+            _updates.Add(source, _table.Marks.Of(key.Partition), request, now);
+        }
+        else
         {
             request.Brought();
-            return;
         }
-
-        _questions.Ask(lease, now, request);
     }
 
     private void Join(LeaseSource source, in FetchedMessage fetched, ReadOnlySpan<byte> chunk, long now)
@@ -170,7 +185,11 @@ internal sealed class LeaseHolder
             return;
         }
 
-        question.Pieces++;
+        if (++question.Pieces > fetch.Pieces)
+        {
+            (fetch.Pieces, fetch.HopefulUntil) = (question.Pieces, now + _options.AnswerMilliseconds);
+        }
+
         fetch.NextAt = now + _options.NextOwnerMilliseconds;
         if (fetched.IsLast)
         {
@@ -246,6 +265,9 @@ internal sealed class LeaseHolder
         {
             ushort partition = PartitionCodec.Partition(ref reader);
             VersionVector applied = Vectors.Read(ref reader, message);
+
+            // What one command or transaction wrote there appears at one moment.
+            using IDisposable? frozen = _replica.Copies.Freeze(partition);
             for (int chunks = reader.ReadUInt16(); chunks > 0; chunks--)
             {
                 ReadOnlySpan<byte> chunk = reader.ReadBytes(reader.ReadLength());

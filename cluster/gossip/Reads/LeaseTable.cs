@@ -12,6 +12,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 internal sealed class LeaseTable : IKeyLeases
 {
     private readonly ReadOptions _options;
+    private readonly FenceTable _fences;
     private readonly Action _wake;
     private readonly ConcurrentDictionary<byte[], KeyLease> _keys;
     private readonly ConcurrentDictionary<byte[], KeyLease>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
@@ -21,9 +22,9 @@ internal sealed class LeaseTable : IKeyLeases
     private readonly ulong[] _seen = new ulong[Limits.Partitions];
     private long _now;
 
-    public LeaseTable(ReadOptions options, long seed, Action wake)
+    public LeaseTable(ReadOptions options, long seed, FenceTable fences, Action wake)
     {
-        (_options, _wake) = (options, wake);
+        (_options, _fences, _wake) = (options, fences, wake);
         _keys = new ConcurrentDictionary<byte[], KeyLease>(new NameComparer(seed));
         _lookup = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
@@ -40,8 +41,10 @@ internal sealed class LeaseTable : IKeyLeases
 
     public long KeptMilliseconds => _options.DropAfterMilliseconds;
 
-    /// <summary>Whether calls have asked for keys since the last turn.</summary>
-    public bool HasRequests => !_requests.IsEmpty;
+    /// <summary>Whether calls have asked for keys or fences since the last turn.</summary>
+    public bool HasRequests => !_requests.IsEmpty || _fences.HasRequests;
+
+    public WriteMarks Marks { get; } = new();
 
     public IEnumerable<KeyLease> All => _keys.Values;
 
@@ -54,6 +57,21 @@ internal sealed class LeaseTable : IKeyLeases
         _requests.Enqueue(new BringRequest(keys, done));
         _wake();
     }
+
+    public long MarkWrite(ushort node, long position, ushort? partition) =>
+        Marks.Add([(node, position)], partition is { } only ? [only] : []);
+
+    public bool IsCurrent(ushort partition, ReadOnlySpan<byte> name, long mark) => Use(name) is { IsBlind: false } grant &&
+        (mark == 0 || grant.Source is null || grant.Source.Mark >= Math.Min(mark, Marks.Of(partition)) ||
+            _options.Fault == ReadFault.IgnoreMarks);
+
+    public void NoteWritten(ushort partition, long position) => _fences.NoteWritten(partition, position);
+
+    public bool IsFenced(ushort partition) => _fences.IsFenced(partition) && _options.Fault != ReadFault.WriteThroughFence;
+
+    public void RaiseFence(Fence fence) => _fences.Request(fence, isLifted: false);
+
+    public void LiftFence(Fence fence) => _fences.Request(fence, isLifted: true);
 
     public Stamp SeenThrough(ushort partition) => new(Volatile.Read(ref _seen[partition]));
 

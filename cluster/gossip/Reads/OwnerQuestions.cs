@@ -62,7 +62,10 @@ internal sealed class OwnerQuestions(
     {
         if (!_partitions.ContainsKey(partition))
         {
-            var fetch = new KeyFetch(new KeyName(partition, []), lease: null, sources.ToAsk(partition), patientUntil: now);
+            var fetch = new KeyFetch(new KeyName(partition, []), lease: null, sources.ToAsk(partition), patientUntil: now)
+            {
+                HopefulUntil = now + options.AnswerMilliseconds,
+            };
             _partitions.Add(partition, fetch);
             AskNext(fetch, now);
         }
@@ -137,6 +140,12 @@ internal sealed class OwnerQuestions(
     /// <summary>Asks the next owner, waits a last time for those that were asked, or looks for owners anew.</summary>
     private void AskNext(KeyFetch fetch, long now)
     {
+        if (now >= Math.Max(fetch.HopefulUntil, fetch.PatientUntil))
+        {
+            GiveUp(fetch, now);
+            return;
+        }
+
         if (fetch.Kept is { IsHere: false })
         {
             Wait(fetch, now + 1);
@@ -170,7 +179,7 @@ internal sealed class OwnerQuestions(
         {
             Wait(fetch, fetch.NextAt);
         }
-        else if (now < fetch.PatientUntil || (isOpen && now < fetch.HopefulUntil))
+        else if (now < fetch.PatientUntil || isOpen)
         {
             fetch.Owners = sources.ToAsk(fetch.Key.Partition);
             Wait(fetch, now + options.RetryMilliseconds);
@@ -197,7 +206,10 @@ internal sealed class OwnerQuestions(
             : FetchScope.KeyUnlessSame;
         _asked.Add(id, new OwnerQuestion(fetch, owner, partitions.DropsOf(fetch.Key.Partition), now));
         fetch.Asked.Add(id);
-        Wait(fetch, now + options.NextOwnerMilliseconds);
+
+        // Owners that are slow would get slower if they had to send a large key again and again.
+        int open = fetch.Asked.Count(_asked.ContainsKey);
+        Wait(fetch, Math.Min(now + (open * options.NextOwnerMilliseconds), Math.Max(now + 1, fetch.HopefulUntil)));
         outbox.Enqueue(new Outgoing(owner.Node, Lane.Prompt, new FetchMessage(id, scope, hash, fetch.Key).Write()));
     }
 }

@@ -9,6 +9,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 //   Fetch     kind u8 | id u32 | what u8 | hash u64 | partition u16 | name to the end
 //   Taken     kind u8 | number u64
 //   Released  kind u8 | n u16 x { partition u16 | length varint, name }
+//   Update    kind u8 | mark i64 | n u16 x { node u16 | position i64 }
 // What is told to an asker. Numbers rise by one; where one is missing something may have been said that was not heard,
 // and no lease counts any more:
 //   Fetched   kind u8 | number u64 | id u32 | piece u32 | is last u8 | vector | chunk to the end
@@ -16,6 +17,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 //   Refused   kind u8 | number u64 | id u32
 //   Changed   kind u8 | number u64 | n u16 x { partition u16 | vector | m u16 x { length varint, chunk } }; n = 0: a beat
 //   Ended     kind u8 | number u64 | n u16 x { partition u16 | length varint, name }
+//   Updated   kind u8 | number u64 | mark i64
 
 /// <summary>What is fetched.</summary>
 internal enum FetchScope : byte
@@ -76,6 +78,39 @@ internal readonly record struct FetchedMessage(uint Id, uint Piece, bool IsLast,
             reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadByte() != 0, Vectors.Read(ref reader, message));
         chunk = reader.ReadRest();
         return fetched;
+    }
+}
+
+/// <summary>Asks for all changes of copies that some writes have made.</summary>
+/// <param name="Mark">What the asker calls these writes.</param>
+/// <param name="Writes">Where they end in the journals of their nodes.</param>
+internal sealed record UpdateMessage(long Mark, IReadOnlyList<(ushort Node, long Position)> Writes)
+{
+    public byte[] Write()
+    {
+        var writer = new RecordWriter(64);
+        writer.WriteByte((byte)MessageKind.Update);
+        writer.WriteInt64(Mark);
+        writer.WriteUInt16((ushort)Writes.Count);
+        foreach ((ushort node, long position) in Writes)
+        {
+            writer.WriteUInt16(node);
+            writer.WriteInt64(position);
+        }
+
+        return writer.ToArray();
+    }
+
+    public static UpdateMessage Read(ref RecordReader reader)
+    {
+        long mark = reader.ReadInt64();
+        var writes = new List<(ushort, long)>();
+        for (int n = reader.ReadUInt16(); n > 0; n--)
+        {
+            writes.Add((reader.ReadUInt16(), reader.ReadInt64()));
+        }
+
+        return new UpdateMessage(mark, writes);
     }
 }
 

@@ -48,6 +48,10 @@ internal sealed record ReadOptions
     /// <summary>A message with records is closed at about this size.</summary>
     public int ChunkBytes { get; init; } = 128 * 1024;
 
+    /// <summary>What has changed in one partition is told in one message, up to about this size. Where it is more the
+    /// copies are fetched again, so that nobody reads half of it.</summary>
+    public int TogetherBytes { get; init; } = 4 * 1024 * 1024;
+
     /// <summary>Bytes under way to one asker.</summary>
     public long WindowBytes { get; init; } = 4 * 1024 * 1024;
 
@@ -66,7 +70,7 @@ internal sealed record ReadOptions
     /// <summary>Time between looks at what owners have of what was written here.</summary>
     public long SeenMilliseconds { get; init; } = 1000;
 
-    /// <summary>Journal bytes looked through for changes in one turn.</summary>
+    /// <summary>Journal bytes looked through for changes at once.</summary>
     public long ChangesBytes { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>Time between looks for copies that nobody remembers, which a restart leaves behind.</summary>
@@ -74,4 +78,14 @@ internal sealed record ReadOptions
 
     /// <summary>Partitions looked through at once.</summary>
     public int SweepPartitions { get; init; } = 16;
+
+    /// <summary>A call that has not run so long after it asked for a fence is refused: sooner than a node that has sent
+    /// it here would be in doubt.</summary>
+    public long FenceMilliseconds { get; init; } = 8000;
+
+    /// <summary>Fences that one peer may ask for at one time.</summary>
+    public int FencesMax { get; init; } = 512;
+
+    /// <summary>A mistake that a test plants.</summary>
+    public ReadFault Fault { get; init; }
 }

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
@@ -10,6 +11,7 @@ internal sealed class ReadThrough : IPeerProtocol
 {
     private readonly ReadOptions _options;
     private readonly PartitionKeeper _partitions;
+    private readonly PeerJournals _journals;
     private readonly Action _wake;
     private long _seenAt;
 
@@ -18,14 +20,19 @@ internal sealed class ReadThrough : IPeerProtocol
     /// <param name="outbox">Where messages go.</param>
     /// <param name="seed">Of hashes of names.</param>
     /// <param name="partitions">Who has which partition.</param>
+    /// <param name="streams">The streams, whose protocol comes first.</param>
     /// <param name="wake">Lets the thread of the protocol look again at once.</param>
     public ReadThrough(
-        IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, PartitionKeeper partitions, Action wake)
+        IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, PartitionKeeper partitions,
+        IStreamProgress streams, Action wake)
     {
         (_options, _partitions, _wake) = (options, partitions, wake);
-        Table = new LeaseTable(options, seed, wake);
+        _journals = new PeerJournals(streams, outbox, wake);
+        var fences = new FenceTable(replica.Copies, wake);
+        Table = new LeaseTable(options, seed, fences, wake);
+        Fences = new FenceKeeper(replica, options, outbox, fences, Table.Marks, _journals);
         Holder = new LeaseHolder(replica, options, outbox, Table, partitions, wake);
-        Giver = new LeaseGiver(replica, options, outbox, seed, wake);
+        Giver = new LeaseGiver(replica, options, outbox, seed, _journals, wake);
     }
 
     /// <summary>What may be answered from here.</summary>
@@ -35,18 +42,33 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public LeaseGiver Giver { get; }
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.Fetch and <= MessageKind.Released;
+    public FenceKeeper Fences { get; }
+
+    /// <summary>Whether a call waits for other nodes.</summary>
+    public bool IsAwaited => Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0;
+
+    public bool Takes(MessageKind kind) =>
+        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.Lift);
 
     public void Follow(ClusterView view, long now) => Holder.Follow(view);
 
-    public void Connect(ushort node, long now)
+    public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
+
+    public void Connect(ushort node, long now, byte version)
     {
+        _journals.Connect(node);
         Giver.Connect(node);
-        Holder.Connect(node, now);
+        Holder.Connect(node, now, version);
+        if (version >= MessageVersions.Of(MessageKind.Fence))
+        {
+            Fences.Connect(node);
+        }
     }
 
     public void Disconnect(ushort node)
     {
+        _journals.Disconnect(node);
+        Fences.Disconnect(node);
         Giver.Disconnect(node);
         Holder.Disconnect(node);
     }
@@ -66,6 +88,21 @@ internal sealed class ReadThrough : IPeerProtocol
             case MessageKind.Released:
                 Giver.Release(node, KeyNames.Read(ref reader));
                 break;
+            case MessageKind.Update:
+                Giver.Take(node, UpdateMessage.Read(ref reader));
+                break;
+            case MessageKind.Hurry:
+                _journals.HurryTo(node);
+                break;
+            case MessageKind.Fence:
+                Fences.Take(FenceClaim.Read(node, ref reader));
+                break;
+            case MessageKind.Fenced:
+                Fences.TakeFenced(node, FenceSignal.Read(ref reader));
+                break;
+            case MessageKind.Lift:
+                Fences.TakeLift(node, FenceSignal.Read(ref reader));
+                break;
             default:
                 Holder.Take(node, kind, ref reader, message, now);
                 break;
@@ -81,6 +118,7 @@ internal sealed class ReadThrough : IPeerProtocol
             _partitions.FindSeen(now, Table.SetSeen);
         }
 
+        Fences.Tick(now);
         Holder.Tick(now);
         Giver.Tick(now);
         if (Giver.HasMore)
@@ -98,5 +136,8 @@ internal sealed class ReadThrough : IPeerProtocol
         new("fetches_served_total", "Keys that other nodes asked for.", Giver.Fetches),
         new("fetches_alone_total", "Keys that calls needed and for which no owner could be reached.", Holder.AnsweredAlone),
         new("copies_told_total", "Changes of copied keys that owners told of.", Holder.Told),
+        new("fences_total", "Calls for which all nodes were asked not to write in their partitions.", Fences.Raised),
+        new("fences_waiting", "Calls that wait for a fence to stand, or for one of another node to be lifted.", Fences.Waiting),
+        new("fences_lapsed_total", "Calls that were refused since that took too long.", Fences.Lapsed),
     ];
 }

@@ -39,7 +39,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
         _connected[node] = version;
         foreach (IPeerProtocol protocol in protocols)
         {
-            protocol.Connect(node, now);
+            protocol.Connect(node, now, version);
         }
     }
 

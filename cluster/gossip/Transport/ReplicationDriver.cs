@@ -46,6 +46,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly ConcurrentQueue<MeshEvent> _inbox = [];
     private readonly AutoResetEvent _arrival = new(initialState: false);
     private readonly CancellationTokenSource _end = new();
+    private readonly OutgoingBatches _batches = new();
     private readonly CatchUp _catchUp;
     private readonly Complaints _complaints;
     private readonly long _startedTicks;
@@ -86,7 +87,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
         _acknowledgements = new JournalAcknowledgements(() => Volatile.Read(ref _nextView), Wake);
         _reads = new ReadThrough(
-            context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, Wake);
+            context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, Wake);
         _clocks = new ClockWatch(ReadClock, outbox, () => Now);
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks);
@@ -371,9 +372,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         while (_conversations.TryTake(out Outgoing outgoing))
         {
             _busyAt = outgoing.Bytes.Length > 512 ? now : _busyAt;
-            _mesh.Send(outgoing.Node, (byte)outgoing.Lane, outgoing.Bytes);
+            _batches.Add(outgoing);
         }
 
+        _batches.SendTo(_mesh);
         if (_view is not null && Volatile.Read(ref _isSettled))
         {
             if (_catchUp.Look(_view, _replicator.Sessions))

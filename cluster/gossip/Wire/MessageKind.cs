@@ -92,6 +92,24 @@ internal enum MessageKind : byte
 
     /// <summary>What the sender's clock shows.</summary>
     Clock = 60,
+
+    /// <summary>Asks one who gave leases to take in journals up to certain places, and to tell what that changes.</summary>
+    Update = 70,
+
+    /// <summary>It has done so.</summary>
+    Updated = 71,
+
+    /// <summary>The sender waits to hear how far the receiver's journal is.</summary>
+    Hurry = 72,
+
+    /// <summary>Asks the receiver not to write in some partitions.</summary>
+    Fence = 73,
+
+    /// <summary>The sender does not, and says what it wrote there last.</summary>
+    Fenced = 74,
+
+    /// <summary>The receiver may write there again.</summary>
+    Lift = 75,
 }
 
 /// <summary>Two kinds of traffic, so that one never waits for the other.</summary>

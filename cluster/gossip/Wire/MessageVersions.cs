@@ -7,9 +7,17 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 1;
+    public const byte Own = 2;
 
-    private static readonly Dictionary<MessageKind, byte> Added = [];
+    private static readonly Dictionary<MessageKind, byte> Added = new()
+    {
+        [MessageKind.Update] = 2,
+        [MessageKind.Updated] = 2,
+        [MessageKind.Hurry] = 2,
+        [MessageKind.Fence] = 2,
+        [MessageKind.Fenced] = 2,
+        [MessageKind.Lift] = 2,
+    };
 
     /// <summary>The version that brought a kind.</summary>
     public static byte Of(MessageKind kind) => Added.GetValueOrDefault(kind);

@@ -10,6 +10,7 @@ internal sealed class HeldPartitions
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ushort, Stamp> _dropped = [];
+    private readonly SortedSet<ushort> _awaited = [];
     private volatile PartitionSet _all = PartitionSet.All;
 
     /// <summary>All of them, as of now.</summary>
@@ -39,14 +40,28 @@ internal sealed class HeldPartitions
         }
     }
 
-    /// <summary>The first of them; null when there is none.</summary>
+    /// <summary>The first of them, those that calls wait for before all others; null when there is none.</summary>
     public (ushort Partition, Stamp Written)? FirstDropped
     {
         get
         {
             lock (_lock)
             {
-                return _dropped.Count > 0 && _dropped.First() is var (partition, written) ? (partition, written) : null;
+                return _awaited.Count > 0 ? (_awaited.Min, _dropped[_awaited.Min])
+                    : _dropped.Count > 0 && _dropped.First() is var (partition, written) ? (partition, written)
+                    : null;
+            }
+        }
+    }
+
+    /// <summary>Calls wait for keys, which cannot be copied while what is left of their partitions is removed.</summary>
+    public void Await(IReadOnlyList<KeyName> keys)
+    {
+        lock (_lock)
+        {
+            if (_dropped.Count > 0)
+            {
+                _awaited.UnionWith(keys.Select(key => key.Partition).Where(_dropped.ContainsKey));
             }
         }
     }
@@ -72,6 +87,7 @@ internal sealed class HeldPartitions
         lock (_lock)
         {
             _dropped.Remove(partition);
+            _awaited.Remove(partition);
         }
     }
 

@@ -21,8 +21,14 @@ internal sealed class Presence(
     public bool IsHere(ushort partition) => cluster.Leases is null || held.Contains(partition);
 
     /// <summary>Whether a key can be answered from here.</summary>
-    public bool IsHere(ushort partition, ReadOnlySpan<byte> name) =>
-        cluster.Leases is not { } leases || held.Contains(partition) || leases.IsLeased(partition, name);
+    /// <param name="partition">Its partition.</param>
+    /// <param name="name">The key.</param>
+    /// <param name="mark">See <see cref="IKeyLeases.IsCurrent"/>.</param>
+    public bool IsHere(ushort partition, ReadOnlySpan<byte> name, long mark = 0) =>
+        cluster.Leases is not { } leases || held.Contains(partition) || leases.IsCurrent(partition, name, mark);
+
+    /// <summary>Whether all partitions are here.</summary>
+    public bool IsAllHere => cluster.Leases is null || held.All.IsAll;
 
     /// <summary>Whether a key that cannot be answered from here cannot be brought either.</summary>
     public bool IsOutOfReach(ReadOnlySpan<byte> name) => cluster.Leases!.IsOutOfReach(name);
@@ -33,20 +39,35 @@ internal sealed class Presence(
     /// <summary>Brings copies of keys here.</summary>
     /// <param name="keys">The keys.</param>
     /// <param name="done">Called when they are here, or no owner can be reached.</param>
-    public void Bring(IReadOnlyList<KeyName> keys, Action done) => cluster.Leases!.Bring(keys, done);
+    public void Bring(IReadOnlyList<KeyName> keys, Action done)
+    {
+        held.Await(keys);
+        cluster.Leases!.Bring(keys, done);
+    }
+
+    /// <summary>Brings those of some keys together that cannot be answered from here.</summary>
+    public Task WhenAllHere(IEnumerable<byte[]> names)
+    {
+        KeyName[] missing =
+        [
+            .. names.Select(name => new KeyName(KeyspaceData.PartitionOf(name), name))
+                .Where(key => !IsHere(key.Partition, key.Name)),
+        ];
+        return missing.Length > 0 ? BringAsync(missing) : Task.CompletedTask;
+    }
 
     /// <summary>Sees to it that a key can be answered from here.</summary>
     /// <returns>Null when it can; else completes when it can, or no owner can be reached.</returns>
     public Task? WhenHere(ReadOnlySpan<byte> name)
     {
         ushort partition = KeyspaceData.PartitionOf(name);
-        if (IsHere(partition, name))
-        {
-            return null;
-        }
+        return IsHere(partition, name) ? null : BringAsync([new KeyName(partition, name.ToArray())]);
+    }
 
+    private Task BringAsync(KeyName[] keys)
+    {
         var copied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Bring([new KeyName(partition, name.ToArray())], copied.SetResult);
+        Bring(keys, copied.SetResult);
         return copied.Task;
     }
 

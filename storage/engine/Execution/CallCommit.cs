@@ -68,6 +68,14 @@ internal sealed class CallCommit(
 
         ticket.JournalPosition = end;
         ticket.LastPartition = effects.Touched.Count > 0 ? effects.Touched[0].Partition : null;
+        if (context.Cluster.Leases is { } leases)
+        {
+            for (int i = 0; i < effects.Touched.Count; i++)
+            {
+                leases.NoteWritten(effects.Touched[i].Partition, end);
+            }
+        }
+
         return [];
     }
 

@@ -38,6 +38,9 @@ internal sealed class CallRunner(
     private static ReadOnlySpan<byte> OutOfReach =>
         "CLUSTERDOWN no node that has this key can be reached: the command was not executed"u8;
 
+    private static ReadOnlySpan<byte> TooSlow =>
+        "TRYAGAIN other nodes took too long with the keys of this command: it was not executed"u8;
+
     public ExecuteOutcome Execute(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
     {
@@ -175,17 +178,19 @@ internal sealed class CallRunner(
             return ticket.EndRevoked();
         }
 
-        // A call whose wait has timed out takes nothing, so it need not wait once more.
+        // A call whose wait has timed out takes nothing, so it need not wait once more. One with a fence does not
+        // either: who has the turn may wait for that to be lifted.
         call.Database = session.Database;
-        if (ticket.Retry != CallRetry.TimedOut && work.HoldBack(locks, mask, call, ticket))
+        if (ticket.Retry != CallRetry.TimedOut && ticket.Peers?.Fence is null &&
+            work.HoldBack(locks, mask, call, ticket))
         {
             return ExecuteOutcome.Parked;
         }
 
         ticket.Withdraw();
-        if (context.Presence.IsPartial && LacksLeases(work, call, ticket))
+        if (context.Presence.IsPartial && HoldForPeers(work, call, writer, ticket) is { } waiting)
         {
-            return ParkForData(call, ticket);
+            return waiting;
         }
 
         Shard first = locks.First(mask);
@@ -234,7 +239,7 @@ internal sealed class CallRunner(
                 writer.RollBackTo(mark);
                 return call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply)
                     : call.Needs.IsOutOfReach ? Refuse(OutOfReach, writer, ticket)
-                    : ParkForData(call, ticket);
+                    : ParkForNeeds(call, writer, ticket);
             }
 
             if (reply.IsError)
@@ -315,12 +320,38 @@ internal sealed class CallRunner(
             : null;
     }
 
-    private static bool LacksLeases<TWork>(in TWork work, EngineCall call, CallTicket ticket)
+    /// <summary>Holds a call back that is known to need copies or a fence before it runs.</summary>
+    /// <returns>Null when it goes on.</returns>
+    private ExecuteOutcome? HoldForPeers<TWork>(in TWork work, EngineCall call, RespWriter writer, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
+        if (ticket.Peers?.Fence is { } fence)
+        {
+            if (!fence.IsDecided)
+            {
+                // Something else has woken it, and the fence may be decided before it is parked again.
+                ticket.Park();
+                Interlocked.MemoryBarrier();
+                if (fence.IsDecided)
+                {
+                    ticket.Resume();
+                }
+
+                return ExecuteOutcome.Parked;
+            }
+
+            if (fence.HasLapsed)
+            {
+                return Refuse(TooSlow, writer, ticket);
+            }
+
+            ticket.Mark = Math.Max(ticket.Mark, fence.Mark);
+        }
+
         call.Needs.Clear();
+        call.Reach.Begin(ticket, work.Writes, work.RunsCommands, looks: (work.Flags & CommandFlags.RunsCommands) != 0);
         work.RequireLeases(call, ticket.KeyIndexes);
-        return !call.Needs.IsEmpty;
+        return call.Needs.IsEmpty ? null : ParkForNeeds(call, writer, ticket);
     }
 
     private static ExecuteOutcome TakeBack(
@@ -339,22 +370,46 @@ internal sealed class CallRunner(
     }
 
     /// <summary>Puts a call aside until what it missed is at hand.</summary>
+    private ExecuteOutcome ParkForNeeds(EngineCall call, RespWriter writer, CallTicket ticket)
+    {
+        ticket.Shards |= call.Needs.Shards;
+        ticket.TakesLong = call.Needs.IsOfThread;
+        return call.Needs is { Unleased.Count: 0, Fence: null }
+            ? ParkForData(call, ticket)
+            : ParkForPeers(call, writer, ticket);
+    }
+
+    private ExecuteOutcome ParkForPeers(EngineCall call, RespWriter writer, CallTicket ticket)
+    {
+        PeerWaits peers = ticket.Peers ??= new PeerWaits(context.Cluster.Leases!, ticket.Resume, time);
+        if (call.Needs.Fence is { } kind)
+        {
+            ticket.Park();
+            peers.RaiseFence(kind, call.Reach.Partitions);
+            return ExecuteOutcome.Parked;
+        }
+
+        if (!peers.TryFetch())
+        {
+            return Refuse(TooSlow, writer, ticket);
+        }
+
+        ticket.Park();
+        ticket.HasMissedCopies = peers.Fence is null;
+        waits.Counts.AddParked(1);
+        Interlocked.Increment(ref _fetchingCalls);
+        context.Presence.Bring([.. call.Needs.Unleased], () =>
+        {
+            waits.Counts.AddParked(-1);
+            ticket.Resume();
+        });
+        return ExecuteOutcome.Parked;
+    }
+
     private ExecuteOutcome ParkForData(EngineCall call, CallTicket ticket)
     {
         ticket.Park();
-        ticket.Shards |= call.Needs.Shards;
-        ticket.TakesLong = call.Needs.IsOfThread;
-        if (call.Needs.Unleased.Count > 0)
-        {
-            waits.Counts.AddParked(1);
-            Interlocked.Increment(ref _fetchingCalls);
-            context.Presence.Bring([.. call.Needs.Unleased], () =>
-            {
-                waits.Counts.AddParked(-1);
-                ticket.Resume();
-            });
-        }
-        else if (call.Needs.IsAtHand)
+        if (call.Needs.IsAtHand)
         {
             ticket.Resume();
         }

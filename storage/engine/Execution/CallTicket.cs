@@ -64,6 +64,16 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the parked call waits for keys (a blocked client) rather than for the disk.</summary>
     public bool IsBlocked => _blockedIn is not null;
 
+    /// <summary>Whether the client is another node's, which has sent the call here.</summary>
+    public bool IsRouted { get; init; }
+
+    /// <summary>Writes at other nodes that the session has to find in copies: see
+    /// <see cref="Abstractions.Cluster.IKeyLeases.IsCurrent"/>.</summary>
+    internal long Mark { get; set; }
+
+    /// <summary>What the call has wanted of other nodes; null for nothing.</summary>
+    internal PeerWaits? Peers { get; set; }
+
     /// <summary>Whether the session may run nothing any more.</summary>
     internal bool IsRevoked => _isRevoked;
 
@@ -195,10 +205,13 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the call was last parked for keys that the store has.</summary>
     public bool HasMissedKeys { get; internal set; }
 
+    /// <summary>Whether the call was last parked for keys that other nodes have, and keeps nobody waiting.</summary>
+    public bool HasMissedCopies { get; internal set; }
+
     /// <summary>Parks the call; <see cref="Resume"/> ends it.</summary>
     internal void Park()
     {
-        HasMissedKeys = false;
+        HasMissedKeys = HasMissedCopies = false;
         _source.Reset();
         _source.RunContinuationsAsynchronously = true;
         Volatile.Write(ref _state, Armed);
@@ -270,6 +283,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <param name="state">What it wants to find when it runs again.</param>
     internal void Block(CallCounts counts, List<WaitQueue> keys, TimeProvider time, Reply wait, object? state)
     {
+        LeavePeers();
         Park();
         WaitState = state;
         _awaitedType = wait.AwaitedType;
@@ -342,6 +356,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
             Supplies = new CallSupplies();
         }
 
+        LeavePeers();
         Retry = CallRetry.None;
         WaitState = null;
         WaitedMilliseconds = 0;
@@ -358,6 +373,15 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
             _blockedIn.AddWaiting(-1);
             _blockedIn = null;
             EndTurns();
+        }
+    }
+
+    private void LeavePeers()
+    {
+        if (Peers is { } peers)
+        {
+            Peers = null;
+            peers.LiftFence();
         }
     }
 

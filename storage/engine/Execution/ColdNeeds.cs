@@ -28,7 +28,10 @@ internal sealed class ColdNeeds
     /// <summary>Whether the call has looked at a key for which no owner answers: it is refused.</summary>
     public bool IsOutOfReach { get; set; }
 
-    public bool IsEmpty => Shards == 0 && !IsOfThread && HasNoData && _unleased.Count == 0;
+    /// <summary>The fence that the call has to wait for, or null.</summary>
+    public FenceKind? Fence { get; set; }
+
+    public bool IsEmpty => Shards == 0 && !IsOfThread && HasNoData && _unleased.Count == 0 && Fence is null;
 
     /// <summary>Whether no data is missing, so that the call may run again at once.</summary>
     public bool IsAtHand => HasNoData && _unleased.Count == 0;
@@ -56,6 +59,7 @@ internal sealed class ColdNeeds
             _elementPages.Clear();
             _unleased.Clear();
             KeyPage = null;
+            Fence = null;
             Shards = 0;
             IsOfThread = IsOutOfReach = false;
         }

@@ -29,7 +29,20 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public void RequireLeases(EngineCall call, List<int> indexes)
     {
-        // Each is noted when the handler opens it, which a blind write does not wait for.
+        // Other handlers open all their keys in the first run; a script stops at the first that is missing.
+        if (!RunsCommands)
+        {
+            return;
+        }
+
+        indexes.Clear();
+        command.Keys.TryFind(_args, indexes);
+        foreach (int index in indexes)
+        {
+            call.RequireLease(call.NameOf(_args[index]));
+        }
+
+        call.RequireFence();
     }
 
     public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)

@@ -94,6 +94,7 @@ internal sealed class EngineCall : KeyspaceCall
         WriteRefusals refusals, ShardLocks locks, Random random)
     {
         (_data, _context, _presence, _reader) = (data, context, context.Presence, reader);
+        Reach = new CallReach(context);
         (_notifications, _refusals, _locks, _random) = (notifications, refusals, locks, random);
         _types = data.Types;
         _walk = new KeyspaceWalk(data, _presence);
@@ -121,7 +122,19 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override bool IsAlone => _context.Cluster.IsAlone;
 
-    public override long ArrivedThrough => _context.ArrivedThrough;
+    public override long ArrivedThrough
+    {
+        get
+        {
+            long arrived = _context.ArrivedThrough;
+            if (arrived != long.MaxValue)
+            {
+                Reach.RelyOnArrivals();
+            }
+
+            return arrived;
+        }
+    }
 
     public override bool ArrivesSoon => _context.Cluster.AskWriters is not null;
 
@@ -198,6 +211,9 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>What the call looked for and memory could not tell.</summary>
     public ColdNeeds Needs { get; } = new();
 
+    /// <summary>Which partitions it uses, where nodes keep a part of the data.</summary>
+    public CallReach Reach { get; }
+
     public bool IsFlushRequested { get; private set; }
 
     /// <summary>The space of a database that was flushed beside others, or null.</summary>
@@ -239,6 +255,7 @@ internal sealed class EngineCall : KeyspaceCall
         Session = session;
         _swapped = null;
         _outOfReach = null;
+        Reach.KeepTo(ticket);
         FlushedSpace = null;
         Database = session?.Database;
         _effects.Room = session is null ? null : _data.Room;
@@ -379,10 +396,32 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>The handler of a command has returned.</summary>
     public void EndCommand(CommandSpec command, CommandArgs args)
     {
+        if (!Reach.IsFollowing)
+        {
+            return;
+        }
+
         if (_outOfReach is { } keys)
         {
             _outOfReach = null;
             RequireBlindWrites(keys, command, args);
+        }
+
+        // Who has found nothing to take, and waits or gives up, keeps nobody else from anything.
+        if (_runsCommands || _effects.Records > 0 || !command.Has(CommandFlags.Blocking))
+        {
+            Reach.Add(command, args);
+        }
+
+        RequireFence();
+    }
+
+    /// <summary>Notes a fence that the call lacks, once it has its data: others are not to wait for that.</summary>
+    public void RequireFence()
+    {
+        if (Needs.IsEmpty)
+        {
+            Needs.Fence = Reach.FindMissing();
         }
     }
 
@@ -459,7 +498,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     /// <summary>Notes a key that cannot be answered from here yet.</summary>
     /// <param name="stored">The name under which it is stored.</param>
-    public void RequireLease(ReadOnlySpan<byte> stored) => RequireLease(KeyspaceData.PartitionOf(stored), stored);
+    public void RequireLease(ReadOnlySpan<byte> stored) => RequireLease(_data.Identify(stored));
 
     /// <summary>The name under which a key of the database is stored; good until the next one is asked for.</summary>
     /// <param name="name">What clients call it.</param>
@@ -478,7 +517,11 @@ internal sealed class EngineCall : KeyspaceCall
         (ushort partition, ulong hash) = (key.Partition, key.Hash);
         Shard shard = _data.ShardOf(partition);
         Invariant.That(shard.Lock.IsHeldByCurrentThread, "a call opens only keys its command row names");
-        RequireLease(partition, key.Name);
+        if (_presence.IsPartial)
+        {
+            RequireLease(key);
+        }
+
         KeyEntry? entry = shard.Table.Find(hash, key.Name);
         if (entry is null && !HasFlushedInPlace && shard.Resting.Find(hash, key.Name) is not 0 and uint block)
         {
@@ -1131,15 +1174,20 @@ internal sealed class EngineCall : KeyspaceCall
 
     private bool IsSingle(RecordKind kind) => ReferenceEquals(kind, _types.Single?.Kind);
 
-    private void RequireLease(ushort partition, ReadOnlySpan<byte> name)
+    private void RequireLease(scoped in KeyIdentity used)
     {
-        if (_presence.IsHere(partition, name))
+        if (Reach.IsFollowing)
+        {
+            Reach.Add(used.Partition, used.Hash);
+        }
+
+        if (_presence.IsHere(used.Partition, used.Name, Reach.Mark))
         {
             return;
         }
 
-        var key = new KeyName(partition, name.ToArray());
-        if (_presence.IsOutOfReach(name))
+        var key = new KeyName(used.Partition, used.Name.ToArray());
+        if (_presence.IsOutOfReach(used.Name))
         {
             (_outOfReach ??= []).Add(key);
         }

@@ -72,17 +72,23 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
             {
                 call.RequireLease(call.NameOf(args[index]));
             }
+
+            call.Reach.Add(transaction.CommandAt(i), args);
         }
 
         foreach (KeyWatch watch in transaction.Watches)
         {
             call.RequireLease(watch.Name);
+            call.Reach.Look();
         }
 
         foreach (ExpectedKey key in transaction.Expected)
         {
             call.RequireLease(key.Name);
+            call.Reach.Look();
         }
+
+        call.RequireFence();
     }
 
     public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)

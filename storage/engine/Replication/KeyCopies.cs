@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>What the cluster asks of this node about single keys.</summary>
 internal sealed class KeyCopies(
     KeyspaceData data, CausalContext context, JournalLog journal, ColdReader reader, Tombstones tombstones, ChangeCommit changes,
-    CopyStamps stamps)
+    CopyStamps stamps, Lock peerLock)
     : IKeyCopies
 {
     private readonly CallEffects _effects = new(data, tombstones);
@@ -86,6 +86,15 @@ internal sealed class KeyCopies(
         {
             supplies.Release();
         }
+    }
+
+    public IDisposable Freeze(ushort partition)
+    {
+        Lock shard = data.ShardOf(partition).Lock;
+        var frozen = new Frozen(peerLock, shard);
+        peerLock.Enter();
+        shard.Enter();
+        return frozen;
     }
 
     public ulong HashOf(ushort partition, ReadOnlySpan<byte> name)
@@ -201,6 +210,15 @@ internal sealed class KeyCopies(
         {
             _record.Clear();
             _record.WriteByte(record.Tag);
+        }
+    }
+
+    private sealed class Frozen(Lock peers, Lock shard) : IDisposable
+    {
+        public void Dispose()
+        {
+            shard.Exit();
+            peers.Exit();
         }
     }
 }

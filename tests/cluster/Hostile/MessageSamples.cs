@@ -126,6 +126,18 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 _message.WriteLength(chunk.Length);
                 _message.WriteBytes(chunk);
                 break;
+            case MessageKind.Update:
+                return new UpdateMessage(Mark: 1, [(sender.Replica.Origin.Node, sender.Replica.Copies.End)]).Write();
+            case MessageKind.Updated:
+                BeginTold(kind);
+                _message.WriteInt64(1);
+                break;
+            case MessageKind.Hurry:
+                return [(byte)kind];
+            case MessageKind.Fence:
+                return new FenceClaim(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]).Write();
+            case MessageKind.Fenced or MessageKind.Lift:
+                return new FenceSignal(Number: 1, sender.Replica.Copies.End).Write(kind);
             case MessageKind.Taken:
                 _message.WriteByte((byte)kind);
                 _message.WriteUInt64(_told);

@@ -25,7 +25,8 @@ public sealed class ServedCopyTests
         await using var node = new KeyspaceRunner(new StringsModule());
         node.Run("SET k v");
         node.Keyspace.Holdings.Detach([Partition]);
-        var leases = new LeaseTable(new ReadOptions(), seed: 1, wake: static () => { });
+        var fences = new FenceTable(node.Keyspace.Copies, wake: static () => { });
+        var leases = new LeaseTable(new ReadOptions(), seed: 1, fences, wake: static () => { });
         leases.SetSeen(Partition, Stamp.Latest);
         node.Cluster.Leases = leases;
         var keeper = new PartitionKeeper(node.Keyspace, new OwnershipOptions(), new Queue<Outgoing>());

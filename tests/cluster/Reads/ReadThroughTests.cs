@@ -1,4 +1,7 @@
+using System.Text;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Testing;
@@ -73,6 +76,70 @@ public sealed class ReadThroughTests
         sites.Advance(50);
         Assert.AreEqual(":0\r\n", sites.Run("SCARD s"));
         Assert.AreEqual(1, sites.Copier.Reads.Holder.Asked);
+    }
+
+    [TestMethod]
+    [DataRow(1_000_000, 1)]
+    [DataRow(500, 2, DisplayName = "too large for one message")]
+    public async Task Change_OfManyRecords_IsNeverSeenInPart(int togetherBytes, int asked)
+    {
+        await using var sites = new Sites(new ReadOptions { ChunkBytes = 100, TogetherBytes = togetherBytes });
+        sites.Run("SCARD s");
+        HashSet<string> seen = [];
+        sites.Loses = (_, _) =>
+        {
+            if (sites.Copier.Reads.Table.IsLeased(KeyAddress.PartitionOf("s"u8), "s"u8))
+            {
+                seen.Add(sites.Copier.Runner.Run("SCARD s"));
+            }
+
+            return false;
+        };
+        sites.First.Runner.Run("SADD s " + string.Join(' ', Enumerable.Range(0, 100)));
+        sites.Advance(50);
+        sites.Loses = static (_, _) => false;
+        seen.Add(sites.Run("SCARD s"));
+        CollectionAssert.AreEquivalent(new[] { ":0\r\n", ":100\r\n" }, seen.ToArray());
+        Assert.AreEqual(asked, sites.Copier.Reads.Holder.Asked);
+    }
+
+    [TestMethod]
+    public async Task Read_InAPartitionThatIsNeverSwept_Ends()
+    {
+        await using var sites = new Sites(new ReadOptions { AnswerMilliseconds = 500 }, awaitsOwners: true);
+        sites.HasUpkeep = false;
+        sites.Copier.Holdings.Drop([KeyAddress.PartitionOf("k"u8)], Stamp.Zero);
+        Assert.StartsWith("-CLUSTERDOWN", sites.Run("GET k"));
+    }
+
+    [TestMethod]
+    public async Task Read_InAPartitionThatWaitsToBeSwept_HasItSweptFirst()
+    {
+        await using var sites = new Sites();
+        string key = Enumerable.Range(0, 100).Select(i => $"k{i}").MaxBy(PartitionOf)!;
+        sites.Copier.Holdings.Drop([.. PartitionSet.All.Members], Stamp.Zero);
+        Task<string> reply = sites.Copier.Runner.Connection.Start($"GET {key}");
+        await sites.Copier.Keyspace.TickAsync();
+        Assert.IsFalse(sites.Copier.Holdings.IsDropping(PartitionOf(key)));
+        Assert.IsTrue(sites.Copier.Holdings.IsDropping((ushort)(PartitionOf(key) - 1)));
+        sites.WaitFor(reply);
+
+        static ushort PartitionOf(string key) => KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(key));
+    }
+
+    [TestMethod]
+    public async Task Fence_BesideEarlierVersions_DoesNotWaitForThem()
+    {
+        await using var sites = new Sites();
+        sites.Loses = (_, message) => MessageVersions.Of((MessageKind)message.Bytes[0]) > 1;
+        foreach (Site owner in (Site[])[sites.First, sites.Second])
+        {
+            sites.Part(sites.Copier, owner);
+            sites.Rejoin(sites.Copier, owner, version: 1);
+        }
+
+        sites.Copier.Keyspace.NoteWriteElsewhere(sites.Copier.Runner.Connection.Ticket, node: 1, position: 1, partition: null);
+        Assert.AreEqual(":1\r\n", sites.Run("MSETNX a 1 b 2"));
     }
 
     [TestMethod]
@@ -290,7 +357,9 @@ public sealed class ReadThroughTests
         ];
         Array.ForEach(looking, line => Assert.StartsWith("-CLUSTERDOWN ", sites.Run(line), line));
         KeyspaceConnection client = sites.Copier.Runner.Connection;
-        Assert.StartsWith("-CLUSTERDOWN ", client.RunTransaction([["SADD", "s", "never"], ["SCARD", "s"]]));
+        Task<string> refused = client.StartTransaction([["SADD", "s", "never"], ["SCARD", "s"]]);
+        sites.WaitFor(refused);
+        Assert.StartsWith("-CLUSTERDOWN ", await refused);
         Assert.AreEqual("*1\r\n:1\r\n", client.RunTransaction([["SADD", "s", "too"]]));
 
         sites.Rejoin(sites.Copier, sites.First);

@@ -45,7 +45,7 @@ internal sealed class Site : IAsyncDisposable
             IsSettled = true,
         };
         var replicator = new Replicator(Keyspace, Keeper, new ReplicationOptions(), new Random(number), outbox);
-        Reads = new ReadThrough(Keyspace, options, outbox, seed: number, Keeper, wake: static () => { });
+        Reads = new ReadThrough(Keyspace, options, outbox, seed: number, Keeper, replicator, wake: static () => { });
         Conversations = new Conversations(outbox, Keeper, replicator, Reads);
         Runner.Cluster.Leases = Reads.Table;
         Runner.Cluster.StableThrough = replicator.StableThrough;

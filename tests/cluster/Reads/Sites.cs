@@ -48,6 +48,9 @@ internal sealed class Sites : IAsyncDisposable
     /// <summary>Damaged messages that were refused; the connection is made anew each time.</summary>
     public int Refused { get; private set; }
 
+    /// <summary>Whether nodes get to what they do in the background.</summary>
+    public bool HasUpkeep { get; set; } = true;
+
     /// <summary>Whatever was sent.</summary>
     public List<(ushort From, Outgoing Message)> Sent { get; } = [];
 
@@ -69,12 +72,12 @@ internal sealed class Sites : IAsyncDisposable
     }
 
     /// <summary>Connects two nodes again.</summary>
-    public void Rejoin(Site one, Site other)
+    public void Rejoin(Site one, Site other, byte version = MessageVersions.Own)
     {
         _apart.Remove((one.Number, other.Number));
         _apart.Remove((other.Number, one.Number));
-        one.Conversations.Connect(other.Number, Now);
-        other.Conversations.Connect(one.Number, Now);
+        one.Conversations.Connect(other.Number, Now, version);
+        other.Conversations.Connect(one.Number, Now, version);
     }
 
     public void Advance(int milliseconds)
@@ -120,7 +123,7 @@ internal sealed class Sites : IAsyncDisposable
     /// <summary>Whether a command has ended; one that goes on by itself is waited for.</summary>
     private bool HasEnded(Task<string> reply)
     {
-        while (!reply.IsCompleted && !Copier.Reads.Table.HasRequests && Copier.Reads.Holder.Waiting == 0)
+        while (!reply.IsCompleted && !Copier.Reads.IsAwaited)
         {
             if (Copier.Keyspace.Statistics.WaitingCalls > 0)
             {
@@ -139,7 +142,10 @@ internal sealed class Sites : IAsyncDisposable
         foreach (Site site in _all)
         {
             site.Runner.Advance(StepMilliseconds);
-            site.Keyspace.TickAsync().GetAwaiter().GetResult();
+            if (HasUpkeep)
+            {
+                site.Keyspace.TickAsync().GetAwaiter().GetResult();
+            }
         }
 
         for (bool isQuiet = false; !isQuiet;)

@@ -218,6 +218,8 @@ public sealed class KeyCopiesTests
         Assert.AreEqual(ExecuteOutcome.Parked, keyspace.Execute(transaction, sites.B.Connection, writer, ticket));
         leases.Serve();
         await ticket.WhenReady();
+        Assert.AreEqual(ExecuteOutcome.Parked, keyspace.Execute(transaction, sites.B.Connection, writer, ticket), "for its fence");
+        await ticket.WhenReady();
         Assert.AreEqual(ExecuteOutcome.Done, keyspace.Execute(transaction, sites.B.Connection, writer, ticket));
         Assert.AreEqual("*3\r\n:2\r\n:3\r\n$-1\r\n", Encoding.Latin1.GetString(writer.Written));
         Assert.AreEqual(1, leases.Asked);

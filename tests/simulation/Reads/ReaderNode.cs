@@ -92,7 +92,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
             _outbox);
         Replicator = new Replicator(_keyspace, Keeper, new ReplicationOptions(), random, _outbox);
         Reads = new ReadThrough(
-            _keyspace, options, _outbox, random.Next(), Keeper, wake: static () => { });
+            _keyspace, options, _outbox, random.Next(), Keeper, Replicator, wake: static () => { });
         Conversations = new Conversations(_outbox, Keeper, Replicator, Reads);
         Conversations.Follow(FirstView(others), now);
         cluster.Leases = Reads.Table;
@@ -136,7 +136,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
     {
         while (!reply.IsCompleted)
         {
-            if (Reads.Table.HasRequests || Reads.Holder.Waiting > 0)
+            if (Reads.IsAwaited)
             {
                 return false;
             }

@@ -1,0 +1,73 @@
+using System.Buffers.Binary;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Wire;
+
+namespace Marekvs.Cluster.Gossip.Reads;
+
+/// <summary>Writes how changed records are now, as the body of a message of the kind <see cref="MessageKind.Changed"/>.
+/// </summary>
+internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
+{
+    private readonly RecordWriter _body = new();
+    private readonly RecordWriter _chunk = new();
+    private ushort _partitions;
+
+    public bool IsFull => _body.Length >= options.ChunkBytes || _partitions == ushort.MaxValue;
+
+    /// <summary>Adds keys of a partition that is frozen; what does not fit is left in them.</summary>
+    public void Add(ushort partition, List<ChangedCopy> copies)
+    {
+        int start = _body.Length;
+        _partitions++;
+        _body.WriteUInt16(partition);
+
+        // Taken before the records are read.
+        Vectors.Write(_body, replica.Partitions.AppliedIn(partition));
+        int count = _body.Length;
+        ushort chunks = 0;
+        _body.WriteUInt16(0);
+        foreach (ChangedCopy copy in copies)
+        {
+            while (!copy.IsTold && (chunks == 0 || (_body.Length - start < options.TogetherBytes && chunks < ushort.MaxValue)))
+            {
+                chunks++;
+                AddChunk(copy);
+            }
+        }
+
+        BinaryPrimitives.WriteUInt16LittleEndian(_body.At(count, sizeof(ushort)), chunks);
+    }
+
+    /// <summary>Hands over what was added, and begins anew.</summary>
+    public void MoveTo(RecordWriter message)
+    {
+        message.WriteUInt16(_partitions);
+        message.WriteBytes(_body.Written);
+        Clear();
+    }
+
+    public void Clear()
+    {
+        _partitions = 0;
+        _body.Clear();
+    }
+
+    private void AddChunk(ChangedCopy copy)
+    {
+        (ushort partition, byte[] name) = copy.Key;
+        _chunk.Clear();
+        if (copy.Count > 0)
+        {
+            replica.Copies.ReadRecord(partition, name, copy.Take(), _chunk);
+        }
+        else
+        {
+            copy.From = replica.Partitions.ReadChunk(partition, name, copy.From, options.ChunkBytes, _chunk) ?? [];
+            copy.IsWhole = copy.From.Length > 0;
+        }
+
+        _body.WriteLength(_chunk.Length);
+        _body.WriteBytes(_chunk.Written);
+    }
+}

@@ -1,0 +1,19 @@
+namespace Marekvs.Cluster.Gossip.Reads;
+
+/// <summary>Mistakes that tests plant, to show that they would find them.</summary>
+internal enum ReadFault
+{
+    None,
+
+    /// <summary>A call with keys of several owners takes its copies as they are.</summary>
+    SkipFence,
+
+    /// <summary>A node grants a fence and goes on writing.</summary>
+    WriteThroughFence,
+
+    /// <summary>A fence is lifted before what its call wrote has arrived.</summary>
+    LiftEarly,
+
+    /// <summary>A copy is read whatever its client has written elsewhere.</summary>
+    IgnoreMarks,
+}

@@ -1,0 +1,70 @@
+using System.Text;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Storage.Engine;
+using Marekvs.Testing;
+
+namespace Marekvs.Simulation.Tests.Reads;
+
+/// <summary>A client whose call goes on only when the simulation says so: many may be under way on its one thread.</summary>
+internal sealed class SteppedClient(SimulatedNode node)
+{
+    private readonly KeyspaceConnection _session = new(id: 2, node.Keyspace, SimulatedModules.Table);
+    private readonly RespWriter _writer = new();
+    private Func<ExecuteOutcome>? _execute;
+
+    public SimulatedNode Node => node;
+
+    public CallTicket Ticket => _session.Ticket;
+
+    /// <summary>The answer to the last call; null while there is none.</summary>
+    public ReplyText? Reply { get; private set; }
+
+    /// <summary>Begins a command, or several as a transaction.</summary>
+    public SteppedClient Send(params string[] lines)
+    {
+        var transaction = new Transaction();
+        foreach (IReadOnlyList<string> words in lines.Select(CommandLine.Split))
+        {
+            transaction.Add(SimulatedModules.Table.Find(words)!, CommandLine.ToArgs(CommandLine.ToBytes(words)));
+        }
+
+        Reply = null;
+        _execute = () => lines.Length > 1
+            ? node.Keyspace.Execute(transaction, _session, _writer, Ticket)
+            : node.Keyspace.Execute(transaction.CommandAt(0), transaction.ArgsAt(0), _session, _writer, Ticket);
+        Execute();
+        return this;
+    }
+
+    /// <summary>Runs the call again if what it waited for is there.</summary>
+    /// <returns>Whether no call is under way.</returns>
+    public bool GoOn()
+    {
+        while (_execute is not null && TryEnd(Ticket.WhenReady()))
+        {
+            Execute();
+        }
+
+        return _execute is null;
+    }
+
+    private static bool TryEnd(ValueTask wait)
+    {
+        if (!wait.IsCompleted)
+        {
+            return false;
+        }
+
+        wait.GetAwaiter().GetResult();
+        return true;
+    }
+
+    private void Execute()
+    {
+        if (_execute!() != ExecuteOutcome.Parked)
+        {
+            (Reply, _execute) = (ReplyText.Read(Encoding.Latin1.GetString(_writer.Written)), null);
+            _writer.Clear();
+        }
+    }
+}
