@@ -47,6 +47,10 @@ const string Usage = """
                   --keys 200000          keys of 100 bytes that a joining node gets
                   --keep all             all: nodes keep everything; own: what they own, which scale is about
                   --seconds 3            about how long one load lasts
+      copies    four nodes with two copies of each key: keys held elsewhere against a node's own, and against nodes
+                that keep everything
+                  --keys 100000          keys of 100 bytes in each step
+                  --pipeline 50          commands in flight
       micro     single steps of a command, with BenchmarkDotNet
                   --filter keyspace      only classes whose name holds this
 
@@ -89,6 +93,9 @@ try
             return 0;
         case "cluster":
             await ClusterRun.RunAsync(ClusterOptions.From(options));
+            return 0;
+        case "copies":
+            await CopiesRun.RunAsync(options);
             return 0;
         case "micro":
             MicroBenchmarks.Run(options);
