@@ -15,6 +15,7 @@ usage: ./dev.sh COMMAND [ARGUMENT...]
   format           check the format of the code, as the build server does
   compat [UNIT]    run units of Redis's own test suite, all or those named; tests/compat/README.md says more
   sim [SEED [KEY]] simulate whole clusters: many seeds, those from FIRST-LAST, or one with its trace, and that of a key
+  soak MINUTES     five real nodes under load and faults, with a checker (as root); without MINUTES it says more
   docs             write the pages of docs/ that a node tells: its commands and its settings
   bench            compare speed with redis-server, measure a cluster (bench cluster) and more; lists what there is
 TEXT
@@ -107,6 +108,7 @@ case "$command" in
       dotnet run -c Release --project tests/simulation -- --filter "FullyQualifiedName~ManySeeds"
     fi
     ;;
+  soak) dotnet run -c Release --project tests/cluster -- soak "$@" ;;
   docs) dotnet run -c Release --project tests/compat -- docs ;;
   bench) dotnet run -c Release --project tests/benchmarks -- "$@" ;;
   *)

@@ -11,15 +11,19 @@ internal static class HistoryCheck
     private const int ContradictionsShown = 20;
 
     /// <summary>Every contradiction; empty when all is well.</summary>
-    public static IReadOnlyList<string> Contradictions(IReadOnlyList<Operation> history, ObservedState state)
+    public static IReadOnlyList<string> Contradictions(IReadOnlyList<Operation> history, ObservedState state) =>
+        [.. OfState(history, state), .. OfSessions(history)];
+
+    /// <summary>Contradictions between the calls and what is there in the end.</summary>
+    public static IEnumerable<string> OfState(IEnumerable<Operation> history, ObservedState state) =>
+        history.GroupBy(o => o.Place).SelectMany(place => PlaceContradictions(place.Key, [.. place], state));
+
+    /// <summary>Contradictions among the answers that each connection got.</summary>
+    public static IEnumerable<string> OfSessions(IReadOnlyList<Operation> history)
     {
         var uncertain = history.Where(o => o.Outcome == Outcome.Indeterminate).Select(o => o.Value).ToHashSet();
-        return
-        [
-            .. history.GroupBy(o => o.Place).SelectMany(place => PlaceContradictions(place.Key, [.. place], state)),
-            .. history.GroupBy(o => (o.Client, o.Session, o.Place))
-                .SelectMany(session => SessionContradictions([.. session], uncertain)),
-        ];
+        return history.GroupBy(o => (o.Client, o.Session, o.Place))
+            .SelectMany(session => SessionContradictions([.. session], uncertain));
     }
 
     /// <summary>The contradictions as a text for people.</summary>

@@ -17,6 +17,24 @@ internal enum Verb
 
     /// <summary>Reads a register; the answer is its value.</summary>
     Read,
+
+    /// <summary>Reads what has to be the value, whatever happens.</summary>
+    Expect,
+
+    /// <summary>Reads two registers that are only written together; the answer is both values, a space between.</summary>
+    ReadBoth,
+
+    /// <summary>Asks for an element or a number that nobody else is to get; the answer is that, or null.</summary>
+    Take,
+
+    /// <summary>Reads the element behind the last that this client has read; the answer is that, or null.</summary>
+    Follow,
+
+    /// <summary>Tries to get a lock; the answer is null when another has it. Recorded when the answer has come.</summary>
+    Lock,
+
+    /// <summary>Gives a lock back. Recorded before the node is asked.</summary>
+    Unlock,
 }
 
 /// <summary>How it ended.</summary>

@@ -82,6 +82,9 @@ public sealed class ProcessCluster : IDisposable
         return node;
     }
 
+    /// <summary>Where a node keeps its data.</summary>
+    public string DirectoryOf(NodeProcess node) => _directories[node].Path;
+
     /// <summary>A node that does not run loses its disk.</summary>
     public void Wipe(NodeProcess node)
     {

@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using Marekvs.Cluster.Tests.Histories;
+using Marekvs.Testing;
+
+namespace Marekvs.Cluster.Tests.Soak;
+
+/// <summary>The keys of one round, what clients did to them, and how they are read in the end.</summary>
+internal sealed class Round(int number)
+{
+    public const string Group = "workers";
+
+    private const int LongBytes = 5 * 1024 * 1024;
+
+    public int Number => number;
+
+    public ConcurrentQueue<Operation> History { get; } = new();
+
+    public string Counter => Key("counter");
+
+    public string Register => Key("register");
+
+    public string Long => Key("long");
+
+    public string Set => Key("set");
+
+    /// <summary>A collection whose elements are keys of their own.</summary>
+    public string Loose => Key("loose");
+
+    public string Jobs => Key("jobs");
+
+    public string Lock => Key("lock");
+
+    public string Stream => Key("stream");
+
+    private static IEnumerable<int> Clients => Enumerable.Range(0, SoakRun.Clients);
+
+    /// <summary>A value of megabytes that says the same all along.</summary>
+    public static string Lengthen(string value) => string.Concat(Enumerable.Repeat(value + " ", LongBytes / (value.Length + 1)));
+
+    /// <summary>What was lengthened.</summary>
+    public static string? Shorten(string? value) =>
+        value is null ? null : value.Split(' ', 2)[0] is var first && value == Lengthen(first) ? first : "damaged";
+
+    public string Key(string name) => $"{number}:{name}";
+
+    /// <summary>The jobs that a client works on.</summary>
+    public string Work(int client) => Key($"work:{client}");
+
+    /// <summary>Two registers that a client writes together.</summary>
+    public string[] Pair(int client) => [Key($"left:{client}"), Key($"right:{client}")];
+
+    /// <summary>Two keys in which a script counts.</summary>
+    public string[] Tickets => [Key("ticket"), Key("stub")];
+
+    public string[] AllKeys =>
+    [
+        Counter, Register, Long, Set, Jobs, Lock, Stream, .. Tickets, .. Clients.Select(Work), .. Clients.SelectMany(Pair),
+        .. AddedTo(Loose),
+    ];
+
+    public string[] AddedTo(string place) => [.. History.Where(o => o.Place == place && o.Verb == Verb.Add).Select(o => o.Value)];
+
+    public ObservedState Observe(RespClient client)
+    {
+        var values = new Dictionary<string, string>();
+        foreach (string key in (string[])[Counter, Register, Long, .. Tickets, .. Clients.SelectMany(Pair)])
+        {
+            if (client.Demand("GET", key).TextOrNull is { } value)
+            {
+                values[key] = key == Long ? Shorten(value)! : value;
+            }
+        }
+
+        string[] added = ["nobody", .. AddedTo(LastingData.LargeSet)];
+        string[] areThere = client.DemandAll(["SMISMEMBER", LastingData.LargeSet, .. added]);
+        return new ObservedState(values, new Dictionary<string, IReadOnlyList<string>>
+        {
+            [Set] = [.. client.DemandAll("SMEMBERS", Set).Order(StringComparer.Ordinal)],
+            [Loose] = client.DemandAll(["MGET", Loose, .. AddedTo(Loose)]),
+            [LastingData.LargeSet] = [.. added.Where((_, i) => areThere[i] == "1")],
+            [Jobs] = [.. Clients.Select(Work).Prepend(Jobs).SelectMany(list => client.DemandAll("LRANGE", list, "0", "-1"))],
+            [Stream] = [.. client.Demand("XRANGE", Stream, "-", "+").Items.Select(entry => entry.Items[1].Items[1].Text)],
+        });
+    }
+}

@@ -1,0 +1,202 @@
+using System.Net.Sockets;
+using Marekvs.Cluster.Tests.Histories;
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.Cluster.Tests.Soak;
+
+/// <summary>A client that stays with one node for a round, does a bit of everything at an easy pace, and records it.</summary>
+internal sealed class SoakClient(NodeProcess node, int number, Round round, Random random)
+{
+    private const string Unlock = "if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('DEL', KEYS[1]) end return 1";
+
+    /// <summary>Gives a number out twice unless it has both keys to itself.</summary>
+    private const string DrawTicket =
+        "local n = (redis.call('GET', KEYS[1]) or 0) + 1 redis.call('MSET', KEYS[1], n, KEYS[2], n) return n";
+
+    /// <summary>All clients set out at the same beat and with the same kind of work, so that few calls still meet.</summary>
+    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(200);
+
+    private RespClient _client = null!;
+    private string _followed = "0";
+    private int _session;
+    private int _made;
+    private bool _hasWrittenLong;
+
+    /// <summary>How long each call took.</summary>
+    public List<TimeSpan> Waits { get; } = [];
+
+    /// <summary>Works on a thread of its own until it is stopped.</summary>
+    public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(
+        () => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static bool AwaitBeat(CancellationToken stop, out long beat)
+    {
+        (beat, long passed) = Math.DivRem(TimeProvider.System.GetUtcNow().UtcTicks, Beat.Ticks);
+        return !stop.WaitHandle.WaitOne(Beat - TimeSpan.FromTicks(passed) + TimeSpan.FromMilliseconds(1));
+    }
+
+    /// <summary>The only entry that XREAD or XREADGROUP has given, or null.</summary>
+    private static RespReply? EntryIn(RespReply reply) => reply.IsNull ? null : reply.Items[0].Items[1].Items[0];
+
+    private void Run(CancellationToken stop)
+    {
+        Action[] works = [Count, UseRegister, UseCollections, WorkOnJob, HoldLock, UseStream, UsePairs, Draw, ReadLasting, UseLong];
+        while (AwaitBeat(stop, out _))
+        {
+            try
+            {
+                using RespClient client = _client = node.Connect();
+                client.Demand("PING");
+                _session++;
+                while (AwaitBeat(stop, out long beat))
+                {
+                    works[beat % works.Length]();
+                }
+            }
+            catch (Exception e) when (e is SocketException or IOException)
+            {
+                // The node is down or joins; a call that was under way is recorded as without an answer.
+            }
+        }
+    }
+
+    private string Fresh() => $"{number}:{round.Number}.{_made++}";
+
+    private void Count() => Do(Verb.Increment, round.Counter, Fresh(), "INCR", round.Counter);
+
+    private void Draw() => Do(Verb.Take, round.Tickets[0], "", ["EVAL", DrawTicket, "2", .. round.Tickets]);
+
+    private void UseRegister()
+    {
+        // The one runs here, the other at the owner.
+        string value = Fresh();
+        Do(Verb.Write, round.Register, value, random.Next(2) == 0 ? "SET" : "GETSET", round.Register, value);
+        Do(Verb.Read, round.Register, "", "GET", round.Register);
+    }
+
+    private void UseCollections()
+    {
+        string element = Fresh();
+        string set = random.Next(2) == 0 ? round.Set : LastingData.LargeSet;
+        if (Do(Verb.Add, set, element, "SADD", set, element) is not null && random.Next(2) == 0)
+        {
+            Do(Verb.Remove, set, element, "SREM", set, element);
+        }
+
+        if (Do(Verb.Add, round.Loose, element, "SET", element, element) is not null && random.Next(2) == 0)
+        {
+            Do(Verb.Remove, round.Loose, element, "DEL", element);
+        }
+    }
+
+    private void WorkOnJob()
+    {
+        (string job, string work) = (Fresh(), round.Work(number));
+        Do(Verb.Add, round.Jobs, job, "RPUSH", round.Jobs, job);
+        if (Do(Verb.Take, round.Jobs, "", "BLMOVE", round.Jobs, work, "LEFT", "RIGHT", "0.1") is { } taken)
+        {
+            Do(Verb.Remove, round.Jobs, taken, "LREM", work, "1", taken);
+        }
+    }
+
+    private void HoldLock()
+    {
+        // It has no time to live, for no verdict may hang on time.
+        string token = $"{number}";
+        if (Do(Verb.Lock, round.Lock, token, "SET", round.Lock, token, "NX") is not null)
+        {
+            Count();
+        }
+
+        round.History.Enqueue(new Operation(number, _session, Verb.Unlock, round.Lock, token, Outcome.Acknowledged, null));
+        Do(Verb.Expect, round.Lock, "1", "EVAL", Unlock, "1", round.Lock, token);
+    }
+
+    private void UseStream()
+    {
+        (string value, string pending) = (Fresh(), round.Key("pending"));
+        Do(Verb.Add, round.Stream, value, "XADD", round.Stream, "*", "v", value);
+        string[] take = ["XREADGROUP", "GROUP", Round.Group, $"{number}", "COUNT", "1", "STREAMS", round.Stream, ">"];
+        if (Do(Verb.Take, pending, "", () => _client.Call(take), reply => EntryIn(reply)?.Items[0].Text) is { } id)
+        {
+            Do(Verb.Remove, pending, id, "XACK", round.Stream, Round.Group, id);
+        }
+
+        while (number == round.Number % SoakRun.Clients && Follow())
+        {
+        }
+    }
+
+    private bool Follow() => Do(
+        Verb.Follow, round.Stream, "", () => _client.Call("XREAD", "COUNT", "1", "STREAMS", round.Stream, _followed), reply =>
+        {
+            _followed = EntryIn(reply)?.Items[0].Text ?? _followed;
+            return EntryIn(reply)?.Items[1].Items[1].Text;
+        }) is not null;
+
+    private void UsePairs()
+    {
+        (string value, string[] own, string[] any) = (Fresh(), round.Pair(number), round.Pair(random.Next(SoakRun.Clients)));
+        Do(Verb.Write, own, value, () => Transact(["SET", own[0], value], ["SET", own[1], value]), _ => "OK");
+        Do(Verb.ReadBoth, any[0], "", () => Transact(["GET", any[0]], ["GET", any[1]]),
+            reply => string.Join(' ', reply.Items.Select(item => item.TextOrNull)));
+    }
+
+    private void ReadLasting()
+    {
+        string key = LastingData.Name(random.Next(LastingData.Keys));
+        Do(Verb.Expect, key, key, "GET", key);
+    }
+
+    private void UseLong()
+    {
+        if (random.Next(20) == 0)
+        {
+            Do(Verb.Read, round.Long, "", () => _client.Call("GET", round.Long), reply => Round.Shorten(reply.TextOrNull));
+        }
+        else if (!_hasWrittenLong && random.Next(30) == 0)
+        {
+            _hasWrittenLong = true;
+            string value = Fresh();
+            Do(Verb.Write, round.Long, value, "SET", round.Long, Round.Lengthen(value));
+        }
+    }
+
+    private RespReply Transact(params string[][] commands)
+    {
+        if (_client.Call("MULTI") is { IsError: true } refusal)
+        {
+            return refusal;
+        }
+
+        Array.ForEach(commands, command => _client.Call(command));
+        RespReply reply = _client.Call("EXEC");
+        return reply.Items.FirstOrDefault(item => item.IsError) ?? reply;
+    }
+
+    private string? Do(Verb verb, string place, string value, params string[] command) =>
+        Do(verb, place, value, () => _client.Call(command), reply => reply.TextOrNull);
+
+    private string? Do(Verb verb, string place, string value, Func<RespReply> call, Func<RespReply, string?> read) =>
+        Do(verb, [place], value, call, read);
+
+    /// <returns>The answer; null for none, and for an error.</returns>
+    private string? Do(Verb verb, string[] places, string value, Func<RespReply> call, Func<RespReply, string?> read)
+    {
+        (Outcome outcome, string? answer) = (Outcome.Indeterminate, null);
+        long began = TimeProvider.System.GetTimestamp();
+        try
+        {
+            RespReply reply = call();
+            (outcome, answer) = !reply.IsError ? (Outcome.Acknowledged, read(reply))
+                : (reply.Text.StartsWith("INDOUBT ", StringComparison.Ordinal) ? Outcome.Indeterminate : Outcome.Failed, reply.Text);
+            return reply.IsError ? null : answer;
+        }
+        finally
+        {
+            Waits.Add(TimeProvider.System.GetElapsedTime(began));
+            Array.ForEach(places, place => round.History.Enqueue(new Operation(number, _session, verb, place, value, outcome, answer)));
+        }
+    }
+}

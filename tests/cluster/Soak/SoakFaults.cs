@@ -1,0 +1,85 @@
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.Cluster.Tests.Soak;
+
+/// <summary>What happens to the nodes in a round. None loses an acknowledged write by right: a disk is wiped only before
+/// the clients begin, when others have all that is on it.</summary>
+internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Random random)
+{
+    public const string None = "none";
+
+    public static readonly IReadOnlyList<string> Names =
+        ["kill", "kill-two", "kill-all", "restart", "wipe", "pause", "isolate", "split", "one-way", "loss"];
+
+    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BeforeAndAfter = TimeSpan.FromSeconds(3);
+
+    /// <summary>Lets a fault happen, and mends it.</summary>
+    /// <param name="fault">Its name.</param>
+    /// <param name="startClients">Called when they may begin.</param>
+    public async Task InflictAsync(string fault, Action startClients)
+    {
+        int[] numbers = [.. Enumerable.Range(1, cluster.Nodes.Count)];
+        random.Shuffle(numbers);
+        NodeProcess[] nodes = [.. numbers.Select(number => cluster.Nodes[number - 1])];
+        if (fault == "wipe")
+        {
+            nodes[0].Kill();
+            cluster.Wipe(nodes[0]);
+        }
+
+        startClients();
+        await PassAsync(BeforeAndAfter);
+        await (fault switch
+        {
+            None => PassAsync(Calm),
+            "kill" => KillAsync(nodes[..1]),
+            "kill-two" => KillAsync(nodes[..2]),
+            "kill-all" => KillAsync(nodes),
+            "restart" => RestartAsync(nodes[0]),
+            "wipe" => nodes[0].RestartAsync(),
+            "pause" => PauseAsync(nodes[0]),
+            "isolate" => DisturbAsync(() => network.Isolate(numbers[0])),
+            "split" => DisturbAsync(() => Split(numbers[..2], numbers[2..])),
+            "one-way" => DisturbAsync(() => network.CutOneWay(numbers[0], numbers[1])),
+            "loss" => DisturbAsync(() => network.Lose(0.05)),
+            _ => throw new ArgumentOutOfRangeException(nameof(fault), fault, "no such fault"),
+        });
+        await PassAsync(BeforeAndAfter);
+    }
+
+    private static Task PassAsync(TimeSpan time) => Task.Delay(time, TimeProvider.System);
+
+    /// <summary>From too short to be noticed to long enough for partitions to change hands.</summary>
+    private Task LastAsync() => PassAsync(TimeSpan.FromSeconds(random.Next(1, 16)));
+
+    private async Task KillAsync(NodeProcess[] nodes)
+    {
+        Array.ForEach(nodes, node => node.Kill());
+        await LastAsync();
+        await Task.WhenAll(nodes.Select(node => node.RestartAsync()));
+    }
+
+    private static async Task RestartAsync(NodeProcess node)
+    {
+        node.Terminate();
+        await node.WaitForExitAsync(ClusterWatch.Patience);
+        await node.RestartAsync();
+    }
+
+    private async Task PauseAsync(NodeProcess node)
+    {
+        Signal.Send(node.Id, Signal.Stop);
+        await LastAsync();
+        Signal.Send(node.Id, Signal.Continue);
+    }
+
+    private async Task DisturbAsync(Action disturb)
+    {
+        disturb();
+        await LastAsync();
+        network.Heal();
+    }
+
+    private void Split(int[] one, int[] other) => Array.ForEach(one, a => Array.ForEach(other, b => network.Cut(a, b)));
+}

@@ -1,0 +1,62 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.Cluster.Tests.Soak;
+
+/// <summary>The command line of the long run.</summary>
+internal static class SoakTool
+{
+    private static readonly string Usage = $"""
+        usage: ./dev.sh soak MINUTES [SEED [FAULT...]]
+
+        Five nodes with two copies of each key, in network namespaces (as root). Rounds without a fault and with one take
+        turns. The exit code is 1 when a promise was broken, and the logs of the nodes are kept then.
+        Faults: {string.Join(", ", SoakFaults.Names)}; all unless some are named.
+        """;
+
+    public static async Task<int> RunAsync(string[] args)
+    {
+        int seed = 1;
+        string[] faults = args.Length > 2 ? args[2..] : [.. SoakFaults.Names];
+        if (args.Length == 0 || !TryRead(args[0], out int minutes) || (args.Length > 1 && !TryRead(args[1], out seed)) ||
+            faults.Except(SoakFaults.Names).Any())
+        {
+            Console.Error.WriteLine(Usage);
+            return 2;
+        }
+
+        using NodeNetwork? network = MakeNetwork();
+        if (network is null)
+        {
+            return 2;
+        }
+
+        using var end = new CancellationTokenSource(TimeSpan.FromMinutes(minutes));
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal =>
+        {
+            signal.Cancel = !end.IsCancellationRequested;
+            end.Cancel();
+        });
+        var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_MEMORY_MAX"] = "128mb" };
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(
+            SoakRun.Nodes, secret: "hush", settings, network, showsLogs: false);
+        return await new SoakRun(cluster, network, new Random(seed), Console.Out).RunAsync(faults, end.Token) ? 0 : 1;
+    }
+
+    private static bool TryRead(string text, out int number) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) && number is > 0 and <= ushort.MaxValue;
+
+    private static NodeNetwork? MakeNetwork()
+    {
+        try
+        {
+            return NodeNetwork.Create(SoakRun.Nodes);
+        }
+        catch (InvalidOperationException e)
+        {
+            Console.Error.WriteLine($"Network namespaces cannot be made here; run as root: {e.Message}");
+            return null;
+        }
+    }
+}
