@@ -19,8 +19,11 @@ internal sealed class KeyFetch(KeyName key, KeyLease? lease, Queue<ushort> owner
     public long PatientUntil { get; private set; } = patientUntil;
 
     /// <summary>Up to when it is waited for, whatever keeps it: owners that are busy, the disk, a partition that is being
-    /// removed. Only a piece of the key that had not come before puts that off.</summary>
+    /// removed. Only progress puts that off: a new piece of the key, or answers to earlier questions.</summary>
     public long HopefulUntil { get; set; }
+
+    /// <summary>When an owner was first not believed, and where this node's journal ended then.</summary>
+    public (long At, long Position)? Doubt { get; set; }
 
     /// <summary>The most pieces that one owner has sent.</summary>
     public uint Pieces { get; set; }

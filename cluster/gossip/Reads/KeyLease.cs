@@ -23,6 +23,9 @@ internal sealed class LeaseSource(ushort node, long now)
     /// <summary>The number of the last thing it said.</summary>
     public ulong LastNumber { get; set; }
 
+    /// <summary>The question that it has answered last, and when.</summary>
+    public (uint Id, long At)? Answered { get; set; }
+
     /// <summary>Whether it waits to hear how far it has been listened to.</summary>
     public bool IsOwedTaken { get; set; }
 

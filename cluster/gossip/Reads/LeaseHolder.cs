@@ -18,6 +18,7 @@ internal sealed class LeaseHolder
     private readonly Queue<Outgoing> _outbox;
     private readonly LeaseTable _table;
     private readonly PartitionKeeper _partitions;
+    private readonly PeerJournals _journals;
     private readonly LeaseSources _sources;
     private readonly OwnerQuestions _questions;
     private readonly WholeLeases _wholes;
@@ -29,9 +30,10 @@ internal sealed class LeaseHolder
 
     public LeaseHolder(
         IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, PartitionKeeper partitions,
-        Action wake)
+        PeerJournals journals, Action wake)
     {
         (_replica, _options, _outbox, _table, _partitions) = (replica, options, outbox, table, partitions);
+        _journals = journals;
         _sources = new LeaseSources(replica, options, table, partitions);
         _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, wake) { GiveUp = GoOnAlone };
         _wholes = new WholeLeases(replica, options, table, _questions);
@@ -179,6 +181,11 @@ internal sealed class LeaseHolder
             throw new RecordFormatException("another key comes than was asked for");
         }
 
+        if (!IsBelieved(fetch.Key.Partition, fetched.Applied))
+        {
+            Doubt(source, fetch, now);
+        }
+
         if (!TryJoin(fetch.Key.Partition, chunk, fetched.Applied))
         {
             _questions.Fail(source, fetched.Id, now);
@@ -197,6 +204,20 @@ internal sealed class LeaseHolder
         }
     }
 
+    /// <summary>An owner does not say that it has what was let go of here. If it still does not when it has taken in this
+    /// node's journal, its vector has a hole that no stream closes: it has none under a new incarnation.</summary>
+    private void Doubt(LeaseSource source, KeyFetch fetch, long now)
+    {
+        (long at, long position) = fetch.Doubt ??= (now, _replica.Copies.End);
+        if (fetch.Waiting.Count > 0 && now - at >= _options.HoleMilliseconds && _journals.IsWith(source.Node, position))
+        {
+            TakeIncarnation();
+        }
+    }
+
+    private void TakeIncarnation() =>
+        _replica.TakeIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
+
     /// <summary>What is here is what the owner has.</summary>
     private void Confirm(LeaseSource source, uint id, long now)
     {
@@ -214,6 +235,7 @@ internal sealed class LeaseHolder
             return;
         }
 
+        source.Answered = (id, now);
         long until = question.AskedAt + _options.LeaseMilliseconds;
         var grant = new Grant(source, question.Epoch, now, until);
         if (fetch.Lease is not { } lease)
@@ -240,7 +262,7 @@ internal sealed class LeaseHolder
             AnsweredAlone += fetch.Waiting.Count;
             if (_replica.Copies.DroppedThrough(lease.Key.Partition) > Stamp.Zero)
             {
-                _replica.TakeIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
+                TakeIncarnation();
             }
 
             lease.Grant = new Grant(Source: null, Epoch: 0, now, now + _options.AloneMilliseconds)
@@ -303,8 +325,10 @@ internal sealed class LeaseHolder
 
     /// <summary>Joins what an owner has of a key, if it has all that was let go of here.</summary>
     private bool TryJoin(ushort partition, ReadOnlySpan<byte> chunk, VersionVector applied) =>
-        applied[_replica.Origin] >= _replica.Copies.DroppedThrough(partition) &&
-        _replica.Partitions.Join(partition, chunk, applied) == ApplyOutcome.Applied;
+        IsBelieved(partition, applied) && _replica.Partitions.Join(partition, chunk, applied) == ApplyOutcome.Applied;
+
+    private bool IsBelieved(ushort partition, VersionVector applied) =>
+        applied[_replica.Origin] >= _replica.Copies.DroppedThrough(partition);
 
     /// <summary>The key a chunk is of.</summary>
     private static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> chunk)

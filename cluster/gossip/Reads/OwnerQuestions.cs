@@ -130,12 +130,23 @@ internal sealed class OwnerQuestions(
             {
                 _slow.Enqueue(slow, slow.NextAt);
             }
+            else if (!slow.IsOver && IsInLine(slow, now))
+            {
+                slow.HopefulUntil = now + options.AnswerMilliseconds;
+                Wait(slow, now + options.NextOwnerMilliseconds);
+            }
             else if (!slow.IsOver)
             {
                 AskNext(slow, now);
             }
         }
     }
+
+    /// <summary>Whether an owner is busy answering what it was asked before. To ask again would make its line longer.
+    /// </summary>
+    private bool IsInLine(KeyFetch fetch, long now) => fetch.Asked is [uint id, ..] &&
+        _asked.TryGetValue(id, out OwnerQuestion? question) && question.Owner.Answered is var (answered, at) &&
+        (int)(id - answered) > 0 && at > question.AskedAt && now - at < options.PatienceMilliseconds;
 
     /// <summary>Asks the next owner, waits a last time for those that were asked, or looks for owners anew.</summary>
     private void AskNext(KeyFetch fetch, long now)

@@ -41,6 +41,9 @@ internal sealed class PeerJournals(IStreamProgress streams, Queue<Outgoing> outb
         return hasAll;
     }
 
+    /// <summary>Whether a connected peer has taken in this node's journal up to a position.</summary>
+    public bool IsWith(ushort node, long position) => streams.AcknowledgedBy(node) >= position;
+
     /// <summary>A peer waits for this node's journal.</summary>
     public void HurryTo(ushort node)
     {

@@ -29,6 +29,10 @@ internal sealed record ReadOptions
     /// over, or has yet to hear what this node wrote there.</summary>
     public long AnswerMilliseconds { get; init; } = 10_000;
 
+    /// <summary>So long a comparison may take to close a hole that an owner has in what this node wrote, while a call
+    /// waits.</summary>
+    public long HoleMilliseconds { get; init; } = 3000;
+
     /// <summary>Time between looks for an owner that can answer.</summary>
     public long RetryMilliseconds { get; init; } = 50;
 

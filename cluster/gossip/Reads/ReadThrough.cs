@@ -31,7 +31,7 @@ internal sealed class ReadThrough : IPeerProtocol
         var fences = new FenceTable(replica.Copies, wake);
         Table = new LeaseTable(options, seed, fences, wake);
         Fences = new FenceKeeper(replica, options, outbox, fences, Table.Marks, _journals);
-        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, wake);
+        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, _journals, wake);
         Giver = new LeaseGiver(replica, options, outbox, seed, _journals, wake);
     }
 

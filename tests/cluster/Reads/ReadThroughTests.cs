@@ -232,6 +232,43 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
+    [DataRow(false, "$1\r\nv")]
+    [DataRow(true, "-CLUSTERDOWN")]
+    public async Task Owner_WithAHoleInItsVector_IsBelievedOnceItHasTheJournal(bool isStreamLost, string reply)
+    {
+        await using var sites = new Sites(new ReadOptions { HoleMilliseconds = 100, AnswerMilliseconds = 500 }, awaitsOwners: true);
+        sites.First.Runner.Run("SET k v");
+        sites.Copier.Holdings.Drop([KeyAddress.PartitionOf("k"u8)], Stamp.Zero);
+        sites.Loses = (from, message) => isStreamLost && from == 3 && message.Bytes[0] == (byte)MessageKind.Batch;
+        sites.Damages = (_, message) => message.Bytes[0] == (byte)MessageKind.Fetched ? WithoutVector(message.Bytes) : null;
+        Assert.StartsWith(reply, sites.Run("GET k"));
+
+        static byte[] WithoutVector(byte[] message)
+        {
+            var reader = new RecordReader(message);
+            var writer = new RecordWriter();
+            writer.WriteBytes(reader.ReadBytes(1 + sizeof(ulong)));
+            FetchedMessage fetched = FetchedMessage.Read(ref reader, message, out ReadOnlySpan<byte> chunk);
+            (fetched with { Applied = new VersionVector() }).Write(writer, chunk);
+            return writer.ToArray();
+        }
+    }
+
+    [TestMethod]
+    public async Task Owner_ThatWorksThroughALongLine_IsAskedOnceForEachKey()
+    {
+        await using var sites = new Sites(
+            new ReadOptions { WindowBytes = 1, BeatMilliseconds = 10, NextOwnerMilliseconds = 50, AnswerMilliseconds = 100 });
+        long heardAt = 0;
+        sites.Loses = (_, message) =>
+            message.Bytes[0] == (byte)MessageKind.Taken && Interlocked.Exchange(ref heardAt, sites.Now) == sites.Now;
+        long began = sites.Now;
+        Assert.AreEqual(":0\r\n", sites.Run("EXISTS " + string.Join(' ', Enumerable.Range(0, 30))));
+        Assert.IsGreaterThan(200, sites.Now - began, "one key a step");
+        Assert.AreEqual(30, sites.Copier.Reads.Holder.Asked);
+    }
+
+    [TestMethod]
     public async Task Owner_ThatDoesNotAnswer_IsNotWaitedFor()
     {
         await using var sites = new Sites();
