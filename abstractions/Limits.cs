@@ -182,6 +182,16 @@ public static class Limits
     /// the oldest are forgotten first.</summary>
     public const int SharedMapRemovedMax = 10_000;
 
+    /// <summary>Redis replicas of a node, with those who only fetch a snapshot.</summary>
+    public const int ReplicasMax = 32;
+
+    /// <summary>Entries of a stream that replicas get again because one has to go before them; beyond, they copy all data
+    /// anew.</summary>
+    public const int RewoundEntriesMax = 1_000;
+
+    /// <summary>The same for elements of a collection larger than memory that comes to light again.</summary>
+    public const int ResentElementsMax = 100_000;
+
     /// <summary>Shared maps that peers may make known to a node.</summary>
     public const int SharedMapsMax = 64;
 

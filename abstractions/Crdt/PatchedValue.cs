@@ -168,6 +168,31 @@ public sealed class PatchedValue
         internal Undo(PatchedValue value, ValueBlock[] replaced) =>
             (_value, _was, _replaced) = (value, (value._bytes, value._revisions, value._length, value.Digest), replaced);
 
+        /// <summary>The parts that may differ since, with the last byte of a value that has grown; they may reach beyond
+        /// its end.</summary>
+        public IReadOnlyList<Range> Ranges
+        {
+            get
+            {
+                List<Range> ranges = [];
+                foreach (ref readonly ValueBlock block in _replaced.AsSpan())
+                {
+                    int from = block.Index * ValueBlock.Size;
+                    if (ranges is [.., Range last] && last.End.Value == from)
+                    {
+                        ranges[^1] = last.Start..(from + ValueBlock.Size);
+                    }
+                    else
+                    {
+                        ranges.Add(from..(from + ValueBlock.Size));
+                    }
+                }
+
+                int length = _value._length;
+                return length > Math.Max(_was.Length, ranges.LastOrDefault().End.Value) ? [.. ranges, (length - 1)..length] : ranges;
+            }
+        }
+
         /// <summary>Makes it so again, in the array that it had.</summary>
         public void Restore()
         {

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 
@@ -16,7 +17,25 @@ public sealed class RdbWriter
     /// <summary>Longer texts are never written as numbers, since those have 32 bits at most.</summary>
     private const int NumberDigitsMax = 11;
 
+    /// <summary>The last version that Redis and Valkey have in common.</summary>
+    private const ushort SharedVersion = 11;
+
+    /// <summary>A file is handed on in parts of about so many bytes.</summary>
+    private const int PartBytes = 64 * 1024;
+
     private readonly RecordWriter _bytes = new();
+
+    /// <summary>Whether the value goes into a file as it is written: it may be larger than memory.</summary>
+    public bool IsStreamed => Sink is not null;
+
+    /// <summary>Whether Valkey from 9.0 on reads it, which has its own encodings for what came after Redis 7.2.</summary>
+    public bool IsForValkey { get; internal init; }
+
+    /// <summary>Takes the parts of a file.</summary>
+    internal Action<ReadOnlySpan<byte>>? Sink { get; init; }
+
+    /// <summary>The name of the next key of a file, which stands between the type of its value and the value.</summary>
+    internal byte[]? NextName { get; set; }
 
     /// <summary>The version of the format that reading takes.</summary>
     public ushort Version { get; private set; } = VersionAtLeast;
@@ -29,8 +48,18 @@ public sealed class RdbWriter
     /// <param name="version">The version of the format that brought the encoding.</param>
     public void BeginValue(byte valueType, ushort version = VersionAtLeast)
     {
+        if (IsForValkey && version > SharedVersion)
+        {
+            throw new NotSupportedException($"Valkey has no encoding for what '{Encoding.UTF8.GetString(NextName!)}' holds");
+        }
+
         Version = Math.Max(Version, version);
         _bytes.WriteByte(valueType);
+        if (NextName is { } name)
+        {
+            NextName = null;
+            WriteString(name);
+        }
     }
 
     /// <summary>Writes 8 bytes, little-endian, as times are.</summary>
@@ -39,12 +68,17 @@ public sealed class RdbWriter
 
     /// <summary>Writes bytes without a length, as ids of pending stream entries are.</summary>
     /// <param name="bytes">The bytes.</param>
-    public void WriteBytes(ReadOnlySpan<byte> bytes) => _bytes.WriteBytes(bytes);
+    public void WriteBytes(ReadOnlySpan<byte> bytes)
+    {
+        DrainPart();
+        _bytes.WriteBytes(bytes);
+    }
 
     /// <summary>Writes a length, a count, or another number in that form.</summary>
     /// <param name="length">The number.</param>
     public void WriteLength(ulong length)
     {
+        DrainPart();
         if (length < 1 << 6)
         {
             _bytes.WriteByte((byte)length);
@@ -82,8 +116,24 @@ public sealed class RdbWriter
         }
     }
 
+    /// <summary>Hands on what was written of a file.</summary>
+    internal void Drain()
+    {
+        Sink!(_bytes.Written);
+        _bytes.Clear();
+    }
+
+    private void DrainPart()
+    {
+        if (_bytes.Length >= PartBytes && IsStreamed)
+        {
+            Drain();
+        }
+    }
+
     private void WriteNumber(int number)
     {
+        DrainPart();
         if (number is >= sbyte.MinValue and <= sbyte.MaxValue)
         {
             _bytes.WriteByte(0xC0);

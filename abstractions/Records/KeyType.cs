@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Rdb;
 
 namespace Marekvs.Abstractions.Records;
@@ -56,6 +57,10 @@ public sealed class KeyType
 
     /// <summary>How values look in Redis's RDB format, or null when they cannot be dumped.</summary>
     public RdbForm? Rdb { get; init; }
+
+    /// <summary>How replicas are told of changes. Where it is null they get the whole key by RESTORE each time, and nothing
+    /// of a type without <see cref="Rdb"/>.</summary>
+    public ChangeWriter? Propagate { get; init; }
 
     /// <summary>How SORT sees keys of the type, or null when it refuses them.</summary>
     public SortForm? Sort { get; init; }

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Propagation;
+
 namespace Marekvs.Abstractions.Scripts;
 
 /// <summary>What the node and the module that runs scripts tell each other. There is one in each node; without such a
@@ -30,6 +32,12 @@ public sealed class ScriptStatus
 
     /// <summary>The node stops: ends the scripts that run for too long, now and from now on.</summary>
     public Action Stop { get; set; } = static () => { };
+
+    /// <summary>The texts of the libraries of functions.</summary>
+    public Func<IEnumerable<byte[]>> Libraries { get; set; } = static () => [];
+
+    /// <summary>Takes commands that make a replica's functions what they are here, in the order of the changes.</summary>
+    public Action<ReplicaCommands> Propagate { get; set; } = static _ => { };
 
     /// <summary>Refuses others, or no longer.</summary>
     /// <param name="error">An error with its code, or null.</param>

@@ -101,6 +101,7 @@ internal sealed class ConfigCommands(
     {
         server.Statistics.Reset();
         counters.Reset();
+        server.Replicas.ResetStatistics();
         server.Clients.Accounts.Slots?.Reset();
         foreach (Commands.CommandEntry entry in server.Table.All)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Marekvs.Abstractions.Scripts;
+using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -64,6 +65,7 @@ internal static class ConfigTable
                 v => server.Clients.Users.AllowsChannelsAtFirst = v == "allchannels")
                 with { Kept = SettingTable.AllowsChannelsAtFirst },
             .. EvictionParameters.Create(server),
+            .. MasterParameters.Of(settings, live),
             new("notify-keyspace-events",
                 () => EventLetters.Format(server.EnabledEvents),
                 (string value, out Action change) => SetEvents(server, value, out change))

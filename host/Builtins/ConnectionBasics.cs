@@ -61,6 +61,11 @@ internal static class ConnectionBasics
     public static Reply Reset(in CommandCall call)
     {
         var session = (Session)call.Session;
+        if (session.IsReplica)
+        {
+            return Reply.Error("ERR can only reset normal client connections"u8);
+        }
+
         session.Clients.RemoveMonitor(session);
         session.IsMonitor = false;
         session.Name = "";

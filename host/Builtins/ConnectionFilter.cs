@@ -107,9 +107,10 @@ internal sealed class ConnectionFilter(Session caller, int databases, bool kills
 
     private string? RequireType(string type) => type.ToLowerInvariant() switch
     {
-        "normal" => Require(session => !session.IsSubscribed),
+        "normal" => Require(session => !session.IsSubscribed && !session.IsReplica),
         "pubsub" => Require(session => session.IsSubscribed),
-        "master" or "primary" or "replica" or "slave" => Require(_ => false),
+        "replica" or "slave" => Require(session => session.IsReplica),
+        "master" or "primary" => Require(_ => false),
         _ => $"Unknown client type '{type}'",
     };
 

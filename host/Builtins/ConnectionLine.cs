@@ -86,6 +86,7 @@ internal static class ConnectionLine
     {
         string flags =
             (session.IsMonitor ? "O" : "")
+            + (session.IsReplica ? "S" : "")
             + (session.IsSubscribed ? "P" : "")
             + ((session.Flags & SessionFlags.Queues) != 0 ? "x" : "")
             + (session.Wait != SessionWait.None ? "b" : "")

@@ -14,7 +14,6 @@ internal static class FixedParameters
     private static IEnumerable<ConfigParameter> Facts() =>
     [
         // Everything is in the journal, and there is no file of a snapshot.
-        UntilTheEnd("dbfilename", () => "", "can't set protected config"),
 
         // A node has no replicas.
         .. Named("0", "min-replicas-to-write", "min-slaves-to-write"),

@@ -9,6 +9,7 @@ using Marekvs.Host.Cluster;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
+using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Tracking;
 using Marekvs.Storage.Engine;
@@ -153,7 +154,7 @@ internal sealed class InfoSections
         text.Add("mem_clients_normal_unshared", _server.Clients.Sessions.Sum(session => session.OutputBytes));
         text.Add("mem_cluster_links", _server.Cluster.Links.Sum(link => link.QueuedBytes));
         text.Add("mem_clients_slaves", 0);
-        text.Add("mem_replication_backlog", 0);
+        text.Add("mem_replication_backlog", MasterReport.BacklogBytesOf(_server.Replicas));
         text.Add("mem_allocator", "dotnet");
         text.Add("active_defrag_running", 0);
         text.Add("lazyfree_pending_objects", 0);
@@ -183,12 +184,15 @@ internal sealed class InfoSections
         text.Add("loading", isLoading);
         text.Add("async_loading", 0);
         text.Add("rdb_changes_since_last_save", keyspace.DirtyKeys);
-        text.Add("rdb_bgsave_in_progress", keyspace.CheckpointRunning);
-        text.Add("rdb_last_save_time", keyspace.LastCheckpointAt / 1000);
-        text.Add("rdb_last_bgsave_status", _sampler.LastCheckpointFailed ? "err" : "ok");
-        text.Add("rdb_last_bgsave_time_sec", keyspace.LastCheckpointMilliseconds / 1000);
-        text.Add("rdb_saves", keyspace.Checkpoints);
-        text.Add("rdb_saves_consecutive_failures", _sampler.CheckpointFailuresInRow);
+        SaveStatus saves = _server.Saves?.Status ?? new SaveStatus(
+            keyspace.CheckpointRunning, keyspace.LastCheckpointAt / 1000, keyspace.LastCheckpointMilliseconds / 1000,
+            keyspace.Checkpoints, _sampler.CheckpointFailuresInRow);
+        text.Add("rdb_bgsave_in_progress", saves.IsRunning);
+        text.Add("rdb_last_save_time", saves.SavedAt);
+        text.Add("rdb_last_bgsave_status", _sampler.LastCheckpointFailed || saves.FailuresInRow > 0 ? "err" : "ok");
+        text.Add("rdb_last_bgsave_time_sec", saves.Seconds);
+        text.Add("rdb_saves", saves.Saves);
+        text.Add("rdb_saves_consecutive_failures", saves.FailuresInRow);
         text.Add("aof_enabled", 1);
         text.Add("aof_rewrite_in_progress", keyspace.CheckpointRunning);
         text.Add("aof_rewrite_scheduled", 0);
@@ -226,9 +230,9 @@ internal sealed class InfoSections
         text.Add("tracking_total_prefixes", tracking.Prefixes);
         text.Add("latest_fork_usec", 0);
         text.Add("total_forks", 0);
-        text.Add("sync_full", 0);
-        text.Add("sync_partial_ok", 0);
-        text.Add("sync_partial_err", 0);
+        text.Add("sync_full", _server.Replicas.Syncs.Full);
+        text.Add("sync_partial_ok", _server.Replicas.Syncs.Partial);
+        text.Add("sync_partial_err", _server.Replicas.Syncs.PartialRefused);
         text.Add("total_error_replies", statistics.Errors.Total);
         text.Add("client_query_buffer_limit_disconnections", statistics.QueryLimitDisconnections);
         text.Add("client_output_buffer_limit_disconnections", statistics.OutputLimitDisconnections);
@@ -262,18 +266,11 @@ internal sealed class InfoSections
         }
     }
 
-    /// <summary>Every node takes writes, so to a Redis client each is a master without replicas.</summary>
+    /// <summary>Every node takes writes, so to a Redis client each is a master.</summary>
     private void WriteReplication(InfoText text)
     {
         ReplicaReport.WriteInfo(_server.Replica, text);
-        text.Add("connected_slaves", 0);
-        text.Add("master_failover_state", "no-failover");
-        text.Add("master_replid", _server.ReplicationId);
-        text.Add("master_replid2", new string('0', 40));
-        text.Add("master_repl_offset", 0);
-        text.Add("second_repl_offset", -1);
-        text.Add("repl_backlog_active", 0);
-        text.Add("repl_backlog_size", 0);
+        MasterReport.WriteInfo(_server.Replicas, _server.Live.BacklogBytes, text);
         ClusterInfo.WriteReplication(ClusterStatus.Of(_server.Cluster), text);
     }
 

@@ -24,13 +24,7 @@ internal sealed class ReplicationModule : IModule
         registry.AddCommands(
             "server",
             Row("FAILOVER", -1, Operator | Stale, FailOver, "6.2.0", "O(1)",
-                "Would hand the part of the master over; every node takes writes."),
-            Row("SYNC", 1, Operator | NoAsyncLoading | NoMulti, Refuse, "1.0.0", "O(1)",
-                "Would begin to copy the data to a Redis replica."),
-            Row("PSYNC", -3, Operator | NoAsyncLoading | NoMulti, Refuse, "2.8.0", "O(1)",
-                "Would begin to copy the data to a Redis replica."),
-            Row("REPLCONF", -1, Operator | Loading | Stale | AllowBusy, Refuse, "3.0.0", "O(1)",
-                "Would agree with a Redis replica on how to copy the data."));
+                "Would hand the part of the master over; every node takes writes."));
     }
 
     private static Reply FailOver(in CommandCall call) => call.Args.Count switch
@@ -41,7 +35,4 @@ internal sealed class ReplicationModule : IModule
             Reply.Error("ERR FAILOVER requires connected replicas."u8),
         _ => Reply.SyntaxError,
     };
-
-    private static Reply Refuse(in CommandCall call) => Reply.Error(
-        "ERR this server has no Redis replicas: nodes of its own kind copy data among themselves"u8);
 }

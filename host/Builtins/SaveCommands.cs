@@ -3,16 +3,19 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Builtins;
 
 /// <summary>
 /// The commands that make Redis write a file. Here every write is in the journal before its reply, and what they start
-/// is a checkpoint, which brings the store up to date.
+/// is a checkpoint, which brings the store up to date. Where a setting names an RDB file, that is written too.
 /// </summary>
 internal sealed class SaveCommands(ServerContext server)
 {
     private Task _checkpoint = Task.CompletedTask;
+
+    private static Reply InProgress => Reply.Error("ERR Background save already in progress"u8);
 
     /// <summary>Answers when the store is up to date; meanwhile every other client is served.</summary>
     public Reply Save(in CommandCall call)
@@ -22,7 +25,13 @@ internal sealed class SaveCommands(ServerContext server)
             return Reply.Error("ERR SAVE needs a connection that can wait"u8);
         }
 
-        session.ReplyLater(SaveAsync());
+        Task<string?>? saving = server.Saves?.TryBegin(server.Keyspace.Export);
+        if (server.Saves is not null && saving is null)
+        {
+            return InProgress;
+        }
+
+        session.ReplyLater(saving is null ? SaveAsync() : AnswerAsync(saving));
         return Reply.None;
     }
 
@@ -30,6 +39,11 @@ internal sealed class SaveCommands(ServerContext server)
     {
         if (call.Args.Count == 2 && Ascii.EqualsIgnoreCase(call.Args[1], "CANCEL"u8))
         {
+            if (server.Saves?.TryCancel() == true)
+            {
+                return Reply.Simple("Background saving cancelled"u8);
+            }
+
             return Reply.Error(_checkpoint.IsCompleted
                 ? "ERR Background saving is currently not in progress or scheduled"u8
                 : "ERR a checkpoint is not given up: the next one would have to write the same"u8);
@@ -41,19 +55,24 @@ internal sealed class SaveCommands(ServerContext server)
             return Reply.SyntaxError;
         }
 
-        if (!Begin())
+        if (server.Saves is not null && !server.Keyspace.Export.HasAllData)
+        {
+            return Reply.Error($"ERR {RdbExport.HasPartOnly}");
+        }
+
+        if (server.Saves is { } saves ? saves.TryBegin(server.Keyspace.Export, orLater: call.Args.Count == 2) is null : !Begin())
         {
             return call.Args.Count == 2
                 ? Reply.Simple("Background saving scheduled"u8)
-                : Reply.Error("ERR Background save already in progress"u8);
+                : InProgress;
         }
 
         return Reply.Simple("Background saving started"u8);
     }
 
-    /// <summary>When the last checkpoint ended, in seconds.</summary>
+    /// <summary>When the RDB file was written, or else the last checkpoint ended, in seconds.</summary>
     public Reply LastSave(in CommandCall call) =>
-        Reply.Integer(server.Figures.LastCheckpointAt / 1000);
+        Reply.Integer(server.Saves?.Status.SavedAt ?? server.Figures.LastCheckpointAt / 1000);
 
     /// <summary>What makes the journal short is a checkpoint: it drops the segments that the store has.</summary>
     public Reply RewriteLog(in CommandCall call)
@@ -64,6 +83,9 @@ internal sealed class SaveCommands(ServerContext server)
             ? Reply.Simple("Background append only file rewriting started"u8)
             : Reply.Simple("Background append only file rewriting scheduled"u8);
     }
+
+    private static async Task<byte[]> AnswerAsync(Task<string?> saving) => Encoding.UTF8.GetBytes(
+        await saving is { } failure ? $"-ERR the RDB file was not saved: {failure.ReplaceLineEndings(" ")}\r\n" : "+OK\r\n");
 
     private async Task<byte[]> SaveAsync()
     {

@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Builtins;
 
@@ -42,20 +43,10 @@ internal sealed class ServerCommands(ServerContext server)
         return Reply.Written;
     }
 
-    /// <summary>Every node takes writes: to a Redis client each is a master without replicas.</summary>
-    public Reply Role(in CommandCall call)
-    {
-        if (server.Replica.Status is { } following)
-        {
-            return ReplicaReport.WriteRole(following, call.Writer);
-        }
-
-        call.Writer.Array(3);
-        call.Writer.Bulk("master"u8);
-        call.Writer.Integer(0);
-        call.Writer.Array(0);
-        return Reply.Written;
-    }
+    /// <summary>To a Redis client each node is a master, unless it follows one.</summary>
+    public Reply Role(in CommandCall call) => server.Replica.Status is { } following
+        ? ReplicaReport.WriteRole(following, call.Writer)
+        : MasterReport.WriteRole(server.Replicas, call.Writer);
 
     /// <summary>Swaps what two numbers stand for, on all nodes.</summary>
     public Reply SwapDatabases(in CommandCall call)

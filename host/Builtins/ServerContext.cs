@@ -1,11 +1,11 @@
 using System.Net;
-using System.Security.Cryptography;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
 using Marekvs.Host.Tls;
@@ -25,7 +25,6 @@ internal sealed class ServerContext
     private long? _memoryMax;
     private KeyspaceEvents? _events;
     private SyncMode? _sync;
-    private volatile string? _replicationId;
 
     public required NodeSettings Settings { get; init; }
 
@@ -53,13 +52,11 @@ internal sealed class ServerContext
     /// <summary>Forty hexadecimal digits, new at each start.</summary>
     public required string RunId { get; init; }
 
-    /// <summary>The id of the data's history that INFO shows to replicas, of which there are none; at first the run id.
-    /// </summary>
-    public string ReplicationId
-    {
-        get => _replicationId ?? RunId;
-        private set => _replicationId = value;
-    }
+    /// <summary>The Redis servers and tools that copy the data.</summary>
+    public required ReplicaRegistry Replicas { get; init; }
+
+    /// <summary>Writes the RDB file; null where no setting asks for one.</summary>
+    public RdbSaves? Saves { get; init; }
 
     /// <summary>Hands over to the other nodes while the node runs.</summary>
     public required NodeDrain Drain { get; init; }
@@ -151,12 +148,6 @@ internal sealed class ServerContext
             ? view with { Members = [.. view.Members.Select(m => m with { RespPort = Ports.For(m, isEncrypted: true) })] }
             : view;
     }
-
-    /// <summary>Forty fresh hexadecimal digits.</summary>
-    public static string NewId() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20));
-
-    /// <summary>Changes the replication id.</summary>
-    public void RenewReplicationId() => ReplicationId = NewId();
 
     /// <summary>Serves clients, lets them only read or refuses them, as the cluster says.</summary>
     public void FollowCluster()

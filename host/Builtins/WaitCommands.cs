@@ -8,7 +8,8 @@ namespace Marekvs.Host.Builtins;
 
 /// <summary>
 /// WAIT and WAITAOF: wait until what this connection wrote is safe in more places. Other nodes that own the data count as
-/// replicas. What the connection wrote through other nodes these have counted before; the smallest number holds.
+/// replicas, and for WAIT the Redis replicas of this node too.
+/// What the connection wrote through other nodes these have counted before; the smallest number holds.
 /// </summary>
 internal sealed class WaitCommands(ServerContext server)
 {
@@ -27,13 +28,14 @@ internal sealed class WaitCommands(ServerContext server)
         }
 
         Task? growth = Journals?.WhenGrown();
-        Safety safety = Count(call);
-        if (safety.Having >= wanted || MustNotWait(call))
+        Task? acknowledged = server.Replicas.History.Backlog is null ? null : server.Replicas.WhenAcknowledged();
+        long having = Count(call).Having + CountRedisReplicas(call);
+        if (having >= wanted || MustNotWait(call))
         {
-            return Reply.Integer(safety.Having);
+            return Reply.Integer(having);
         }
 
-        RunAgainAfter(call, growth);
+        RunAgainAfter(call, growth is null || acknowledged is null ? growth ?? acknowledged : Task.WhenAny(growth, acknowledged));
         return Reply.WaitForKeys(milliseconds);
     }
 
@@ -104,6 +106,10 @@ internal sealed class WaitCommands(ServerContext server)
             happening.GetAwaiter().UnsafeOnCompleted(ticket.RunAgain);
         }
     }
+
+    /// <summary>What was written through other nodes may have yet to arrive here.</summary>
+    private int CountRedisReplicas(in CommandCall call) =>
+        call.Session is Session { Routing.Acknowledgements: null } session ? server.Replicas.CountHaving(session) : 0;
 
     private Safety Count(in CommandCall call)
     {

@@ -165,6 +165,7 @@ internal sealed class ClientRegistry : IDisposable
     {
         Messages.Leave(session);
         Tracking.Stop(session);
+        session.EndReplica();
     }
 
     /// <summary>Feeds every command to a connection from now on.</summary>
@@ -242,7 +243,9 @@ internal sealed class ClientRegistry : IDisposable
     public OutputLimit LimitOf(Session session)
     {
         ArgumentNullException.ThrowIfNull(session);
-        return session.IsSubscribed ? Settings.OutputLimits.PubSub : Settings.OutputLimits.Normal;
+
+        // What waits for a replica lies in the backlog, and is bounded there.
+        return session.IsReplica ? default : session.IsSubscribed ? Settings.OutputLimits.PubSub : Settings.OutputLimits.Normal;
     }
 
     /// <summary>Closes a connection that does not take its output.</summary>
@@ -276,7 +279,7 @@ internal sealed class ClientRegistry : IDisposable
         TimeSpan timeout = TimeSpan.FromSeconds(Settings.TimeoutSeconds);
         foreach (Session session in _sessions.Values)
         {
-            if (timeout > TimeSpan.Zero && !session.IsMonitor && !session.IsSubscribed && session.Wait == SessionWait.None &&
+            if (timeout > TimeSpan.Zero && session is { IsMonitor: false, IsSubscribed: false, IsReplica: false, Wait: SessionWait.None } &&
                 Time.GetElapsedTime(session.LastInteraction, now) > timeout)
             {
                 _logger.LogDebug("Closing idle client id={Id} addr={Address}", session.Id, session.RemoteAddress);

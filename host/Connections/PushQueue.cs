@@ -11,6 +11,7 @@ internal sealed class PushQueue
     private readonly Lock _lock = new();
     private RecordWriter? _filling;
     private RecordWriter? _taken;
+    private TaskCompletionSource? _whenTaken;
     private volatile int _bytes;
 
     /// <summary>Bytes waiting.</summary>
@@ -36,6 +37,15 @@ internal sealed class PushQueue
         }
     }
 
+    /// <summary>Completes when what waits now has been taken.</summary>
+    public Task WhenTaken()
+    {
+        lock (_lock)
+        {
+            return _bytes == 0 ? Task.CompletedTask : (_whenTaken ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+        }
+    }
+
     /// <summary>What was taken last; only the connection's loop reads it.</summary>
     public ReadOnlySpan<byte> Taken => _taken is null ? default : _taken.Written;
 
@@ -47,6 +57,8 @@ internal sealed class PushQueue
             (_filling, _taken) = (_taken, _filling);
             _filling?.Clear();
             _bytes = 0;
+            _whenTaken?.SetResult();
+            _whenTaken = null;
         }
     }
 }

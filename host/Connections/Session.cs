@@ -29,6 +29,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     private ulong _redactedArguments;
     private int _wait;
     private int _wakeQueued;
+    private volatile TaskCompletionSource? _replica;
     private volatile bool _isKilled;
     private volatile bool _isClosing;
     private volatile bool _isLeaving;
@@ -149,6 +150,9 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <summary>Whether it is fed every command (MONITOR).</summary>
     public bool IsMonitor { get; set; }
 
+    /// <summary>Whether it is fed the data (PSYNC).</summary>
+    public bool IsReplica => _replica is not null;
+
     /// <summary>The command that runs or ran last, or null.</summary>
     public CommandEntry? LastCommand { get; set; }
 
@@ -256,6 +260,17 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
             Interlocked.Or(ref _flags, (int)SessionFlags.Restricted);
         }
     }
+
+    /// <summary>From now on it gets pushes alone; only its own commands see to that.</summary>
+    /// <returns>Completes with <see cref="EndReplica"/>.</returns>
+    public Task BecomeReplica()
+    {
+        Flags |= SessionFlags.ReplyOff;
+        return (_replica = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+    }
+
+    /// <summary>It takes no more pushes.</summary>
+    public void EndReplica() => _replica?.TrySetResult();
 
     /// <summary>Marks it as authenticated.</summary>
     public void Authenticate() => Flags &= ~SessionFlags.Unauthenticated;

@@ -104,8 +104,8 @@ internal sealed class DebugSwitches(ServerContext server, ILogger logger)
 
     public Reply ChangeReplicationId(in CommandCall call)
     {
-        logger.LogInformation("The replication id is changed from {Id}", server.ReplicationId);
-        server.RenewReplicationId();
+        logger.LogInformation("The replication id is changed from {Id}", server.Replicas.History.Id);
+        server.Replicas.History.RenewId();
         return Reply.Ok;
     }
 

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -59,7 +60,7 @@ internal sealed class FollowControl
         }
 
         _logger.LogInformation("From now on a replica of {Master}", master);
-        return _orders.Give(new FollowOrder(ServerContext.NewId(), master, database, Node, isOfSetting));
+        return _orders.Give(new FollowOrder(ReplicationHistory.NewId(), master, database, Node, isOfSetting));
     }
 
     /// <summary>REPLICAOF NO ONE. On a node alone it has happened when this returns.</summary>

@@ -37,7 +37,7 @@ internal sealed class FollowRound(
         }
 
         OnEachLink(i => _links[i].Begin(mayContinue ? Positions[masters[i].Slots] : null, server.RespEndPoint?.Port ?? 0));
-        if (_links.Exists(link => link.Start.History == server.ReplicationId))
+        if (_links.Exists(link => link.Start.History == server.Replicas.History.Id))
         {
             throw new IOException("the master is this node itself, or a replica of it");
         }

@@ -15,7 +15,10 @@ internal static class FileReplacement
     /// <param name="mode">Who may read and write it, where the system has such modes.</param>
     /// <exception cref="IOException">It cannot be written; it is as it was.</exception>
     /// <exception cref="UnauthorizedAccessException">As above.</exception>
-    public static void Write(string target, byte[] content, UnixFileMode mode)
+    public static void Write(string target, byte[] content, UnixFileMode mode) => Write(target, file => file.Write(content), mode);
+
+    /// <summary>The same for content that is written piece by piece.</summary>
+    public static void Write(string target, Action<Stream> write, UnixFileMode mode)
     {
         string fresh = target + ".new";
         File.Delete(fresh);
@@ -25,15 +28,22 @@ internal static class FileReplacement
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
-        using (FileStream file = new(fresh, options))
+        try
         {
+            using FileStream file = new(fresh, options);
             if (!OperatingSystem.IsWindows())
             {
                 File.SetUnixFileMode(file.SafeFileHandle, mode);
             }
 
-            file.Write(content);
+            write(file);
             DiskSync.SyncFile(file);
+        }
+        catch
+        {
+            // It may be what has filled the disk.
+            File.Delete(fresh);
+            throw;
         }
 
         DiskSync.Rename(fresh, target);

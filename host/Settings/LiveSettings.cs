@@ -27,6 +27,16 @@ internal sealed class LiveSettings
     /// <summary>Seconds after which an idle connection is closed, 0 for never (<c>timeout</c>).</summary>
     public int TimeoutSeconds { get; set; }
 
+    /// <summary>Bytes of changes kept for replicas that come back (<c>repl-backlog-size</c>).</summary>
+    public long BacklogBytes { get; set; }
+
+    /// <summary>Seconds without a replica after which changes are recorded no longer, 0 for never (<c>repl-backlog-ttl</c>).
+    /// </summary>
+    public long BacklogSeconds { get; set; } = 3600;
+
+    /// <summary>Seconds between two signs of life for replicas (<c>repl-ping-replica-period</c>).</summary>
+    public int ReplicaPingSeconds { get; set; } = 10;
+
     /// <summary>The longest argument (<c>proto-max-bulk-len</c>).</summary>
     public long ProtoMaxBulkLength { get; set; } = 512L << 20;
 

@@ -76,6 +76,9 @@ internal sealed class NodeSettings
 
     public string BackupDirectory => Path.GetFullPath(Get(SettingTable.BackupDirectory), DataDirectory);
 
+    /// <summary>The file of SAVE and BGSAVE, or null.</summary>
+    public string? RdbFile => Get(SettingTable.RdbFile) is { Length: > 0 } given ? Path.GetFullPath(given, DataDirectory) : null;
+
     public string PluginsDirectory => Path.Combine(AppContext.BaseDirectory, Get(SettingTable.PluginsDirectory));
 
     /// <summary>The file of users, empty for none.</summary>

@@ -8,7 +8,7 @@ internal readonly record struct OutputLimit(long HardBytes, long SoftBytes, int 
 
 /// <summary>The bounds of Redis's three classes of clients.</summary>
 /// <param name="Normal">Ordinary connections, monitors among them.</param>
-/// <param name="Replica">Kept for CONFIG; no client of a node is a replica.</param>
+/// <param name="Replica">Of Redis replicas; only the hard limit counts.</param>
 /// <param name="PubSub">Connections with a subscription.</param>
 internal sealed record OutputLimits(OutputLimit Normal, OutputLimit Replica, OutputLimit PubSub)
 {

@@ -33,6 +33,10 @@ internal static class SettingTable
         "node.backup", "MAREKVS_BACKUP_DIR", "backupdir", Text,
         "Where BACKUP writes; a relative path is relative to node.data.");
 
+    public static readonly Setting<string> RdbFile = new(
+        "node.rdb", "MAREKVS_RDB_FILE", "", Text,
+        "The RDB file that SAVE and BGSAVE write, relative to node.data; empty: they write none.");
+
     public static readonly Setting<string> PluginsDirectory = new(
         "node.plugins", "MAREKVS_PLUGINS", "plugins", Text,
         "Where plugins lie; a relative path is relative to the program.");
@@ -250,6 +254,10 @@ internal static class SettingTable
         "limits.bulk", "MAREKVS_PROTO_MAX_BULK_LEN", "512mb", Bytes,
         "The longest argument a client may send.");
 
+    public static readonly Setting<long> BacklogBytes = new(
+        "limits.replicaBacklog", "MAREKVS_REPL_BACKLOG", "16mb", Bytes,
+        "Changes kept for a Redis replica that loses its connection; one that has missed more copies all data anew.");
+
     public static readonly Setting<long> QueryBufferMax = new(
         "limits.queryBuffer", "MAREKVS_QUERY_BUFFER", "1gb", Bytes,
         "The longest command a client may send.");
@@ -446,7 +454,7 @@ internal static class SettingTable
     /// <summary>All rows, in the order of <c>--help</c>.</summary>
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, PluginsDirectory, Shards, Databases, LogFrom,
+        Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, RdbFile, PluginsDirectory, Shards, Databases, LogFrom,
         RespAddress, HttpAddress, HttpNames, ConsoleAudience, Password, ProtectedMode, ShowsCluster, Backlog,
         KeepAliveSeconds, SocketThreads, FurtherAddresses, HasPlainPort, TlsPort, SentinelPort, UnixSocket, UnixSocketMode,
         TlsCertificate, TlsKey, TlsKeyPassword, TlsClientCertificate, TlsClientKey, TlsClientKeyPassword,
@@ -457,7 +465,7 @@ internal static class SettingTable
         Users, AclFile, RenamedCommands, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
         RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable,
         IdempotencySeconds, IdempotentIdsMax,
-        ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly,
+        ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
         Policy, DataMax, Samples, LogFactor, DecayMinutes,

@@ -7,6 +7,7 @@ using Marekvs.Host.Debugging;
 using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Following;
 using Marekvs.Host.Migration;
+using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Startup;
 
@@ -31,6 +32,7 @@ internal static class BuiltinModules
             new BackupModule(server, blueprint.OpenStore, blueprint.Logs.CreateLogger("backup")),
             new MigrationModule(server),
             new FollowingModule(blueprint.Following),
+            new MasterModule(server),
             new DebugModule(server, rewrite, blueprint.Logs.CreateLogger("debug")),
             new ClusterModule(server),
             new ServerModule(server, blueprint.Sampler, parameters, rewrite),

@@ -11,6 +11,7 @@ using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Following;
 using Marekvs.Host.Plugins;
+using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
 using Marekvs.Host.Tls;
@@ -121,6 +122,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             QueryBufferLimit = settings.Get(SettingTable.QueryBufferMax),
             TrackedKeysMax = settings.Get(SettingTable.TrackedKeysMax),
             Idempotency = idempotency,
+            BacklogBytes = settings.Get(SettingTable.BacklogBytes),
             ProtectedMode = settings.Get(SettingTable.ProtectedMode),
             RequirePass = settings.Get(SettingTable.Password),
             AclLogLength = settings.Get(SettingTable.AclLogLength),
@@ -133,6 +135,12 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         var lifetime = new NodeLifetime();
         var errors = new RecentErrors(time);
         logs.AddProvider(errors);
+        var role = new ReplicaRole(settings);
+        var jobs = new BackgroundJobs(lifetime.StopRequested);
+        ILogger replicas = logs.CreateLogger("replicas");
+        var export = new RdbExport(settings.DataDirectory, scripts, jobs, time, replicas);
+        var history = new ReplicationHistory(ReplicationHistory.NewId(), live);
+        scripts.Propagate = history.Append;
         var server = new ServerContext
         {
             Settings = settings,
@@ -145,15 +153,17 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Tls = new NodeTls(settings, time, logs.CreateLogger("tls")),
             Ports = new MemberPorts(shared, logs.CreateLogger("shared")),
             Nested = nested,
-            Replica = new ReplicaRole(settings),
+            Replica = role,
             Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
             Lifetime = lifetime,
-            Jobs = new BackgroundJobs(lifetime.StopRequested),
+            Jobs = jobs,
+            Replicas = new ReplicaRegistry(history, export, live, role, time, replicas),
+            Saves = settings.RdbFile is { } rdbFile ? new RdbSaves(rdbFile, export, time, logs.CreateLogger("backup")) : null,
             Drain = new NodeDrain(lifetime, logs.CreateLogger("Marekvs")),
             Errors = errors,
             Modules = plugins.Modules,
             Time = time,
-            RunId = ServerContext.NewId(),
+            RunId = history.Id,
             StartedAt = time.GetUtcNow(),
             Opening = new KeyspaceOpening(time, lifetime.StopRequested)
             {
@@ -186,6 +196,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Server.Lifetime.Dispose();
         Server.Clients.Dispose();
         Server.Tls.Dispose();
+        Server.Replicas.Dispose();
         await Plugins.DisposeAsync();
     }
 

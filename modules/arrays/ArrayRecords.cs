@@ -28,6 +28,7 @@ internal static class ArrayRecords
         "array", order: 7, isSingle: false, static _ => "sliced-array", Element, Cursor)
     {
         Events = KeyspaceEvents.Array,
+        Propagate = ArrayPropagation.Write,
         Rdb = new RdbForm(ArrayDump.Write, ArrayDump.Read, RdbValueType.Array),
     };
 }

@@ -18,11 +18,18 @@ internal static class HashDump
     /// <summary>The version of the format that knows times to live of fields.</summary>
     private const ushort VersionOfDeadlines = 12;
 
+    private const long NoDeadlineOfValkey = -1;
+
     internal static void Write(Key key, RdbWriter writer)
     {
         HashShape shape = HashShape.Of(key);
         switch (shape)
         {
+            case { HasDeadlines: true } when writer.IsForValkey:
+                writer.BeginValue(RdbValueType.ValkeyHash);
+                writer.WriteLength((ulong)shape.Count);
+                WriteFieldsForValkey(key, writer);
+                break;
             case { IsPacked: true, HasDeadlines: false }:
                 writer.BeginValue(RdbValueType.HashListpack);
                 WriteListpack(key, writer);
@@ -139,6 +146,17 @@ internal static class HashDump
         }
     }
 
+    private static void WriteFieldsForValkey(Key key, RdbWriter writer)
+    {
+        Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
+        for (ElementCursor walk = key.Scan(HashRecord.Kind); walk.MoveNext();)
+        {
+            writer.WriteString(walk.Element);
+            writer.WriteString(CountedValue.Read(walk.Value, scratch));
+            writer.WriteInt64(walk.Value.Deadline == Cell.NoDeadline ? NoDeadlineOfValkey : walk.Value.Deadline);
+        }
+    }
+
     private static void ReadFields(ref RdbReader reader, Key key)
     {
         const int PairBytesMin = 2;
@@ -168,13 +186,12 @@ internal static class HashDump
     private static void ReadFieldsOfValkey(ref RdbReader reader, Key key)
     {
         const int FieldBytesMin = 2 + sizeof(long);
-        const long None = -1;
         for (int left = reader.ReadCount(FieldBytesMin); left > 0; left--)
         {
             ReadOnlySpan<byte> field = reader.ReadString();
             ReadOnlySpan<byte> value = reader.ReadString();
             long deadline = Math.Min(reader.ReadInt64(), FieldDeadline.Max);
-            Add(key, field, value, deadline == None ? Cell.NoDeadline : CheckedDeadline(deadline));
+            Add(key, field, value, deadline == NoDeadlineOfValkey ? Cell.NoDeadline : CheckedDeadline(deadline));
         }
     }
 

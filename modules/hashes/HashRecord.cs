@@ -22,6 +22,7 @@ internal static class HashRecord
         Events = KeyspaceEvents.Hash,
         ElementsExpired = (KeyspaceEvents.Hash, "hexpired"),
         Fields = Kind,
+        Propagate = HashPropagation.Write,
         Rdb = new RdbForm(
             HashDump.Write,
             HashDump.Read,

@@ -40,6 +40,12 @@ internal static class ListDump
 
     internal static void Write(Key key, RdbWriter writer)
     {
+        if (writer.IsStreamed)
+        {
+            WriteElements(key, writer);
+            return;
+        }
+
         var nodes = new NodeWriter();
         ElementCursor walk = ListRecord.WalkFrom(key, ListEnd.Left);
         while (walk.MoveNext())
@@ -74,6 +80,17 @@ internal static class ListDump
                     push.Add(key, reader.ReadString());
                     break;
             }
+        }
+    }
+
+    /// <summary>The oldest form needs no number of nodes, which is known only once all are packed.</summary>
+    private static void WriteElements(Key key, RdbWriter writer)
+    {
+        writer.BeginValue(RdbValueType.List);
+        writer.WriteLength((ulong)key.Count(ListRecord.Type));
+        for (ElementCursor walk = ListRecord.WalkFrom(key, ListEnd.Left); walk.MoveNext();)
+        {
+            writer.WriteString(ListRecord.ValueAt(walk));
         }
     }
 

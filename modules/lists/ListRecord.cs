@@ -26,6 +26,7 @@ internal static class ListRecord
     {
         Events = KeyspaceEvents.List,
         Sort = new SortForm(Kind, ValueAt, isOrdered: true) { Append = Append },
+        Propagate = ListPropagation.Write,
         Rdb = new RdbForm(
             ListDump.Write,
             ListDump.Read,

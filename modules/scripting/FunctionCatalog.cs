@@ -32,6 +32,9 @@ internal sealed class FunctionCatalog
     /// <summary>The libraries now.</summary>
     public FunctionSet Current => _current;
 
+    /// <summary>Told of the libraries whenever they have changed, here or elsewhere.</summary>
+    public Action<FunctionSet>? Changed { get; set; }
+
     /// <summary>Waits for libraries that other nodes may have and this one has yet to hear of.</summary>
     /// <param name="name">The function that is wanted.</param>
     /// <returns>Null when there is nothing to wait for.</returns>
@@ -173,6 +176,7 @@ internal sealed class FunctionCatalog
     private void Take(FunctionSet next)
     {
         _current = next;
+        Changed?.Invoke(next);
 
         // They hold functions of what is gone.
         _interpreters.Clear();

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Rdb;
 
 namespace Marekvs.Modules.Scripting;
@@ -23,6 +24,11 @@ internal static class FunctionDump
 
         return RdbPayload.Seal(writer);
     }
+
+    /// <summary>The command that puts libraries in the place of a replica's. It may follow a snapshot that has them already.
+    /// </summary>
+    public static ReplicaCommands ToCommand(IEnumerable<FunctionLibrary> libraries) =>
+        new ReplicaCommands().Begin("FUNCTION").Add("RESTORE"u8).Add(Write(libraries)).Add("FLUSH"u8);
 
     /// <summary>Reads the texts of libraries.</summary>
     /// <exception cref="ScriptException">The bytes are no such dump.</exception>

@@ -58,6 +58,8 @@ public sealed class ScriptingModule : IModule, IDisposable
         var catalog = new FunctionCatalog(maps.Open("functions"), functions, loader, logger);
         _calls = new FunctionCalls(catalog, loader, functions, runner, nested);
         _functions = new FunctionCommands(catalog, _watch);
+        status.Libraries = () => catalog.Current.Libraries.Select(static library => library.Code);
+        catalog.Changed = now => status.Propagate(FunctionDump.ToCommand(now.Libraries));
         status.Figures = () => new ScriptFigures(
             Scripts: _cache.Count,
             ScriptBytes: _cache.Bytes,

@@ -34,6 +34,7 @@ internal static class SetRecord
     {
         Events = KeyspaceEvents.Set,
         Sort = new SortForm(Kind, static walk => walk.Element, isOrdered: false),
+        Propagate = SetPropagation.Write,
         Rdb = new RdbForm(
             SetDump.Write, SetDump.Read, RdbValueType.Set, RdbValueType.SetIntset, RdbValueType.SetListpack),
     };

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
@@ -45,12 +46,13 @@ internal static class StreamDump
 
         writer.BeginValue(
             isExtended ? RdbValueType.Stream5 : RdbValueType.Stream2, isExtended ? VersionOfReleases : writer.Version);
-        List<(StreamId First, byte[] Listpack)> nodes = Pack(key, out long length, out StreamId first, out StreamId last);
-        writer.WriteLength((ulong)nodes.Count);
-        foreach ((StreamId id, byte[] listpack) in nodes)
+        writer.WriteLength((ulong)NodesOf(EntryWalk.Forward(key, StreamId.Zero, StreamId.Max)).LongCount());
+        (long length, StreamId first, StreamId last) = (0, StreamId.Zero, StreamId.Zero);
+        foreach (List<(StreamId Id, byte[] Fields)> node in NodesOf(EntryWalk.Forward(key, StreamId.Zero, StreamId.Max)))
         {
-            writer.WriteString(id.ToBytes());
-            writer.WriteString(listpack);
+            writer.WriteString(node[0].Id.ToBytes());
+            writer.WriteString(PackNode(node));
+            (length, first, last) = (length + node.Count, length == 0 ? node[0].Id : first, node[^1].Id);
         }
 
         StreamHead head = key.TryGet(StreamRecords.Head, default, out ElementValue value)
@@ -73,43 +75,34 @@ internal static class StreamDump
         }
     }
 
-    private static List<(StreamId First, byte[] Listpack)> Pack(
-        Key key, out long length, out StreamId first, out StreamId last)
+    /// <summary>The entries of node after node, each valid until the next.</summary>
+    private static IEnumerable<List<(StreamId Id, byte[] Fields)>> NodesOf(EntryWalk walk)
     {
-        List<(StreamId, byte[])> nodes = [];
         var node = new List<(StreamId Id, byte[] Fields)>();
-        length = 0;
-        first = last = StreamId.Zero;
         int bytes = 0;
-        EntryWalk walk = EntryWalk.Forward(key, StreamId.Zero, StreamId.Max);
         while (walk.MoveNext())
         {
             // Two nodes may have given one id; Redis knows one entry of it.
-            if (length > 0 && walk.Id == last)
+            if (node.Count > 0 && walk.Id == node[^1].Id)
             {
                 continue;
             }
 
             if (node.Count == TrimOptions.NodeEntriesMax || bytes > NodeBytesMax)
             {
-                nodes.Add((node[0].Id, PackNode(node)));
+                yield return node;
                 node.Clear();
                 bytes = 0;
             }
 
             node.Add((walk.Id, walk.Payload.ToArray()));
             bytes += walk.Payload.Length;
-            first = length == 0 ? walk.Id : first;
-            last = walk.Id;
-            length++;
         }
 
         if (node.Count > 0)
         {
-            nodes.Add((node[0].Id, PackNode(node)));
+            yield return node;
         }
-
-        return nodes;
     }
 
     private static byte[] PackNode(List<(StreamId Id, byte[] Fields)> entries)
@@ -150,17 +143,31 @@ internal static class StreamDump
         writer.WriteString(group.Name);
         WriteId(writer, group.LastId);
         writer.WriteLength((ulong)group.EntriesRead);
-        writer.WriteLength((ulong)group.PendingCount(key));
-        ElementCursor walk = group.ScanPending(key, StreamId.Zero);
-        while (walk.MoveNext() && group.IsPending(walk))
+        writer.WriteLength((ulong)PendingOf(group, group.ScanPending(key, StreamId.Zero)).LongCount());
+        List<StreamConsumer> consumers = group.Consumers(key);
+        var owned = consumers.ToDictionary(static consumer => consumer.Name, static _ => new List<StreamId>(), BytesComparer.Instance);
+        List<(long Order, StreamId Id)> released = [];
+        foreach ((StreamId id, PendingEntry pending, byte[] owner) in PendingOf(group, group.ScanPending(key, StreamId.Zero)))
         {
-            PendingEntry pending = PendingEntry.Decode(walk.Value.Payload);
-            writer.WriteBytes(StreamRecords.PendingId(walk.Element).ToBytes());
+            writer.WriteBytes(id.ToBytes());
             writer.WriteInt64(pending.ShownTime);
             writer.WriteLength(pending.Deliveries);
+            if (pending.IsReleased)
+            {
+                released.Add((pending.DeliveredAt, id));
+            }
+            else if (owned.TryGetValue(owner, out List<StreamId>? ids))
+            {
+                ids.Add(id);
+            }
+            else
+            {
+                // Its consumer was deleted on another node meanwhile; in Redis it has to have one.
+                owned[owner] = [id];
+                consumers.Add(StreamConsumer.New(group, owner));
+            }
         }
 
-        List<StreamConsumer> consumers = group.Consumers(key);
         writer.WriteLength((ulong)consumers.Count);
         foreach (StreamConsumer consumer in consumers)
         {
@@ -171,18 +178,33 @@ internal static class StreamDump
                 writer.WriteInt64(consumer.ActiveAt);
             }
 
-            List<(StreamId Id, uint Origin)> pending =
-                consumer.Pending(key, StreamId.Zero, StreamId.Max, int.MaxValue);
-            writer.WriteLength((ulong)pending.Count);
-            pending.ForEach(entry => writer.WriteBytes(entry.Id.ToBytes()));
+            WriteIds(writer, owned[consumer.Name]);
         }
 
         if (isExtended)
         {
-            List<StreamId> released = group.Released(key);
-            writer.WriteLength((ulong)released.Count);
-            released.ForEach(id => writer.WriteBytes(id.ToBytes()));
+            WriteIds(writer, [.. released.Order().Select(static entry => entry.Id)]);
         }
+    }
+
+    /// <summary>What is pending, each id once.</summary>
+    private static IEnumerable<(StreamId Id, PendingEntry Entry, byte[] Consumer)> PendingOf(StreamGroup group, ElementCursor walk)
+    {
+        for (StreamId? last = null; walk.MoveNext() && group.IsPending(walk);)
+        {
+            StreamId id = StreamRecords.PendingId(walk.Element);
+            if (id != last)
+            {
+                last = id;
+                yield return (id, PendingEntry.Decode(walk.Value.Payload), PendingEntry.ConsumerIn(walk.Value.Payload).ToArray());
+            }
+        }
+    }
+
+    private static void WriteIds(RdbWriter writer, List<StreamId> ids)
+    {
+        writer.WriteLength((ulong)ids.Count);
+        ids.ForEach(id => writer.WriteBytes(id.ToBytes()));
     }
 
     private static List<byte[]> PartsOf(byte[] payload, bool everySecond)

@@ -94,6 +94,7 @@ internal static class StreamRecords
         Head, Entry, Group, Cursor, Consumer, Pending, Window, Receipt)
     {
         Events = KeyspaceEvents.Stream,
+        Propagate = StreamPropagation.Write,
         Rdb = new RdbForm(
             StreamDump.Write, StreamDumpReader.Read, RdbValueType.Stream, RdbValueType.Stream2, RdbValueType.Stream3,
             RdbValueType.Stream4, RdbValueType.Stream5),
@@ -114,6 +115,8 @@ internal static class StreamRecords
 
     /// <summary>What the names of all records of a group begin with.</summary>
     internal static byte[] GroupPrefix(ReadOnlySpan<byte> group) => Join(Sized(group), default);
+
+    internal static ReadOnlySpan<byte> GroupIn(ReadOnlySpan<byte> name) => name[LengthBytes..(int)PrefixBytes(name)];
 
     internal static byte[] CursorName(ReadOnlySpan<byte> prefix, uint origin, Dot generation)
     {

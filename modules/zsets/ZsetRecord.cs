@@ -41,6 +41,7 @@ internal static class ZsetRecord
     {
         Events = KeyspaceEvents.SortedSet,
         Sort = new SortForm(Index, static walk => ScoreEntry.MemberIn(walk.Element), isOrdered: true),
+        Propagate = ZsetPropagation.Write,
         Rdb = new RdbForm(
             ZsetDump.Write,
             ZsetDump.Read,

@@ -8,6 +8,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Export;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Storage.Engine.Resident;
@@ -142,6 +143,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.CheckpointInterval, options.CheckpointBytes, options.SegmentBytes, options.RunsInline);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks);
+        var feed = new ChangeFeed(_data, _context, _changes, _reader, () =>
+            new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random) { WaitsForPages = true });
+        Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _reader, reaper, _scrub);
         _upkeep = new Upkeep(
@@ -194,6 +198,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>Copies the data while it is in use.</summary>
     public KeyspaceBackup Backup { get; }
+
+    /// <summary>Hands the data to a Redis.</summary>
+    public KeyspaceExport Export { get; }
 
     /// <summary>The node's clock.</summary>
     public HybridClock Clock => _context.Clock;
@@ -602,6 +609,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             }
 
             _data.Databases.Spaces = spaces;
+            Export.Feed.TellSwaps(before, spaces);
             foreach (Shard shard in _data.Shards)
             {
                 shard.Watches.Rename(Renamed, name => MayExist(shard, name));

@@ -49,6 +49,10 @@ public sealed class RedisConnection(Stream stream) : IDisposable
         _stream.Write(Encoding.Latin1.GetBytes(Resp.Array([.. args.Select(Resp.Bulk)])));
     }
 
+    /// <summary>Sends commands as they are on the wire, without waiting for their replies.</summary>
+    /// <param name="commands">The bytes.</param>
+    public void SendEncoded(ReadOnlySpan<byte> commands) => _stream.Write(commands);
+
     private void ReadReply(StringBuilder reply)
     {
         string line = ReadLine();

@@ -36,6 +36,9 @@ internal sealed class Presence(
     /// <summary>Whether single keys may have to be fetched from other nodes.</summary>
     public bool IsPartial => cluster.Leases is not null;
 
+    /// <summary>Whether every partition is here, as it may be in a small cluster of nodes that keep what they own.</summary>
+    public bool HasAll => !IsPartial || held.All.IsAll;
+
     /// <summary>Brings copies of keys here.</summary>
     /// <param name="keys">The keys.</param>
     /// <param name="done">Called when they are here, or no owner can be reached.</param>

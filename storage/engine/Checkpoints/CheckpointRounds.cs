@@ -177,14 +177,41 @@ internal sealed class CheckpointRounds(
         }
     }
 
+    /// <summary>Makes the store what the data is at one moment. Rounds catch up for as long as they get shorter; the last
+    /// takes what is left while nothing changes, and writes it when calls run again.</summary>
+    /// <param name="atOnce">Lets nothing change while it calls what takes the changes.</param>
+    /// <param name="look">Looks at the store before another round changes it.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <exception cref="StorageException">The store failed; nothing is lost.</exception>
+    public void RunAtOneMoment(Action<Action> atOnce, Action look, CancellationToken cancellation)
+    {
+        _gate.Wait(cancellation);
+        try
+        {
+            for (long before = long.MaxValue, ahead; (ahead = journal.End - _position) < before - (before / 4); before = ahead)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                Run(watermark: null);
+            }
+
+            Run(watermark: null, atOnce);
+            look();
+        }
+        finally
+        {
+            _gate.Release();
+        }
+    }
+
     /// <summary>Runs one at once, while nobody else does.</summary>
     /// <param name="watermark">The journal position that the store then agrees with; the end, when not given.</param>
+    /// <param name="atOnce">See <see cref="RunAtOneMoment"/>.</param>
     /// <exception cref="StorageException">The store failed; nothing is lost.</exception>
-    public void Run(long? watermark)
+    public void Run(long? watermark, Action<Action>? atOnce = null)
     {
         Volatile.Write(ref _keys, data.Keys);
         (CheckpointState taken, long position) = state.Take(watermark);
-        _checkpointer.Run(taken, position, _giveUp.Token);
+        _checkpointer.Run(taken, position, atOnce, _giveUp.Token);
         Volatile.Write(ref _position, position);
     }
 

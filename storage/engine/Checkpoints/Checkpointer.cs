@@ -19,6 +19,9 @@ internal sealed class Checkpointer
     /// <summary>A batch takes at most one in so many bytes of the bound of memory, unless that is very little.</summary>
     private const int BatchShare = 32;
 
+    /// <summary>While all calls wait, the disk is waited for only when a batch has grown to this.</summary>
+    private const int BytesAtOnceMax = 64 * 1024 * 1024;
+
     private readonly KeyspaceData _data;
     private readonly JournalLog _journal;
     private readonly IStore _store;
@@ -45,35 +48,20 @@ internal sealed class Checkpointer
     /// <summary>One round. Only one runs at a time.</summary>
     /// <param name="state">What the node says of itself, taken before <paramref name="watermark"/>.</param>
     /// <param name="watermark">The journal position everything before which is in the locks' hands already.</param>
+    /// <param name="atOnce">Lets nothing change while it calls what takes the changes, or null.</param>
     /// <param name="cancellation">Gives up between two parts.</param>
     /// <exception cref="StorageException">The store failed; what was not written stays changed.</exception>
-    public void Run(CheckpointState state, long watermark, CancellationToken cancellation)
+    public void Run(CheckpointState state, long watermark, Action<Action>? atOnce, CancellationToken cancellation)
     {
         try
         {
-            foreach (Shard shard in _data.Shards)
+            if (atOnce is null)
             {
-                // What changes again meanwhile waits for the next round: a key taken twice into one batch would be
-                // judged by what the store had before the batch, and under load the queue would never be empty.
-                for (int left = DirtyPartitionsOf(shard); left > 0; left--)
-                {
-                    cancellation.ThrowIfCancellationRequested();
-                    TakeAhead(shard);
-                    if (!TakePartition(shard))
-                    {
-                        break;
-                    }
-
-                    if (IsBatchFull)
-                    {
-                        Commit();
-                    }
-                }
+                TakeChanges(inParts: true, cancellation);
             }
-
-            lock (_data.Shards[0].Lock)
+            else
             {
-                _data.Purge.Begin(_batch);
+                atOnce(() => TakeChanges(inParts: false, cancellation));
             }
 
             WriteTombstones(_data.Tombstones.Unwritten);
@@ -87,6 +75,34 @@ internal sealed class Checkpointer
         {
             GiveBack();
             throw;
+        }
+    }
+
+    private void TakeChanges(bool inParts, CancellationToken cancellation)
+    {
+        foreach (Shard shard in _data.Shards)
+        {
+            // What changes again meanwhile waits for the next round: a key taken twice into one batch would be
+            // judged by what the store had before the batch, and under load the queue would never be empty.
+            for (int left = DirtyPartitionsOf(shard); left > 0; left--)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                TakeAhead(shard);
+                if (!TakePartition(shard))
+                {
+                    break;
+                }
+
+                if (inParts ? IsBatchFull : _batch.ByteCount >= BytesAtOnceMax)
+                {
+                    Commit();
+                }
+            }
+        }
+
+        lock (_data.Shards[0].Lock)
+        {
+            _data.Purge.Begin(_batch);
         }
     }
 

@@ -83,7 +83,7 @@ internal sealed class CallCommit(
     public void Conclude(EngineCall call)
     {
         int created = 0;
-        changes.Conclude(call.Effects, ChangeCause.Client);
+        changes.Conclude(call.Effects, ChangeCause.Client, call);
         foreach (TouchedKey key in call.Effects.Changed)
         {
             context.Presence.NoteWritten(key.Entry, call.Dot.Stamp);

@@ -63,6 +63,15 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         set => _undo.Room = _savedElements.Room = Body.Room = value;
     }
 
+    /// <summary>What was there before each step.</summary>
+    public UndoSteps Steps => _undo;
+
+    /// <summary>The element that a step changed.</summary>
+    public ReadOnlySpan<byte> SuffixOf(in UndoStep step) => _savedElements.Written.Slice(step.SavedAt, step.SuffixLength);
+
+    /// <summary>What a step patched.</summary>
+    public PatchedValue.Undo PatchOf(in UndoStep step) => _savedPatches[step.SavedAt];
+
     /// <summary>Why a record of some kind must not be written yet, as an error; null when it may be.</summary>
     public byte[]? RefusalOf(byte tag) => data.Kinds.RefusalOf(tag);
 
@@ -545,8 +554,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 
         return ref step;
     }
-
-    private ReadOnlySpan<byte> SuffixOf(in UndoStep step) => _savedElements.Written.Slice(step.SavedAt, step.SuffixLength);
 
     private void Derive(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
     {

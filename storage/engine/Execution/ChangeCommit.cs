@@ -15,11 +15,16 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     /// <summary>What notifications call a change whose command only the node knows that ran it.</summary>
     public const string ChangedEvent = "replicated";
 
+    /// <summary>Sees each change before anything follows from it, while there are replicas.</summary>
+    public Action<CallEffects, ChangeCause, EngineCall?>? Propagate { get; set; }
+
     /// <summary>Concludes a change. <see cref="CallEffects.Changed"/> then lists the keys whose content is another.</summary>
     /// <param name="effects">The change; ready for the next one afterwards.</param>
     /// <param name="cause">What brought it about.</param>
-    public void Conclude(CallEffects effects, ChangeCause cause)
+    /// <param name="call">The client's call, if it is one's.</param>
+    public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null)
     {
+        Propagate?.Invoke(effects, cause, call);
         effects.Changed.Clear();
         Dictionary<KeyEntry, ulong>? digests = cause == ChangeCause.Peer ? effects.SumChanges() : null;
         foreach (KeyEntry entry in effects.Touched)

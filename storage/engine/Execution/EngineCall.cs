@@ -203,6 +203,9 @@ internal sealed class EngineCall : KeyspaceCall
 
     public CallEffects Effects => _effects;
 
+    /// <summary>Whether walks read the store at once, since the call cannot be put aside.</summary>
+    public bool WaitsForPages { get; init; }
+
     /// <summary>Whether the call only reads.</summary>
     public bool IsReading => _readOnly;
 
@@ -1026,13 +1029,19 @@ internal sealed class EngineCall : KeyspaceCall
     {
         Collection elements = entry.Elements!;
         ElementPage? page = _ticket!.Supplies.ElementPages.Find(elements, bound, reverse);
-        if (page is null)
+        if (page is not null)
         {
-            Needs.Add(new ElementPageRequest(
-                entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes));
+            return page;
         }
 
-        return page;
+        var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes);
+        if (WaitsForPages)
+        {
+            return _reader.LoadPage(request, _ticket.Supplies);
+        }
+
+        Needs.Add(request);
+        return null;
     }
 
     /// <summary>Lets go of a page the call needs no more.</summary>

@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <param name="context">What is applied; null until then.</param>
 /// <param name="random">Makes something random; null until then.</param>
 /// <param name="time">The clock until then.</param>
-internal sealed class OutsideCall(KeyspaceData? data, CausalContext? context, Func<Random>? random, TimeProvider time)
+internal class OutsideCall(KeyspaceData? data, CausalContext? context, Func<Random>? random, TimeProvider time)
     : KeyspaceCall
 {
     private const string NoKeys = "a command whose row names no keys opens none";

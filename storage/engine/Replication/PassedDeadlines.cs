@@ -127,7 +127,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     /// <summary>A record as it is shown while a deadline of its key is doubted. What is merged with what comes is shown
     /// whole.</summary>
     public RecordState Shown(KeyEntry entry, byte tag, in RecordState state) =>
-        entry.Doubt is { } ending && CanHide(tag) ? state.Hiding(ending) : state;
+        entry.Doubt is { } ending && data.Types.CanHide(tag) ? state.Hiding(ending) : state;
 
     private void Doubt(KeyEntry entry, CallEffects effects)
     {
@@ -163,7 +163,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         for (ElementTree.Position at = elements.Tree.First(); at.IsValid; at = at.Next())
         {
             RecordState state = at.State;
-            RecordState shown = CanHide(at.Tag) ? state.Hiding(ending) : state;
+            RecordState shown = data.Types.CanHide(at.Tag) ? state.Hiding(ending) : state;
             if (shown.IsHiding || state.IsHiding)
             {
                 changed.Add(new StoredElement(at.Suffix, shown));
@@ -172,9 +172,6 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
 
         changed.ForEach(element => effects.SetElement(entry, element.Suffix, element.State));
     }
-
-    private bool CanHide(byte tag) => !data.Types.IsDerived(tag) && data.Types.KindOf(tag) is { } kind &&
-        (kind.Merge is null || kind.IsAmendment is not null);
 
     private bool IsFinal(long deadline) => deadline <= context.ReapedThrough;
 

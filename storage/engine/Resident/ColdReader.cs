@@ -257,6 +257,16 @@ internal sealed class ColdReader : IDisposable
     public void LoadElement(KeyEntry entry, byte[] suffix) =>
         entry.Elements!.Load(suffix, _elements.Read(entry, suffix));
 
+    /// <summary>Reads a part of a paged collection; the lock of its key is held.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public ElementPage LoadPage(ElementPageRequest request, CallSupplies supplies)
+    {
+        ElementPage page = _elements.Read(request);
+        supplies.Pin(request);
+        supplies.Add(request, page);
+        return page;
+    }
+
     /// <summary>All elements of a collection, wherever they are. The lock of its key is held; they may be changed on
     /// the way, and what is brought in meanwhile is left out.</summary>
     /// <exception cref="StorageException">The store failed.</exception>

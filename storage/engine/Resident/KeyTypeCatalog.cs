@@ -138,14 +138,18 @@ public sealed class KeyTypeCatalog
         for (int i = 0; i < entry.Elements?.Counts.Kinds; i++)
         {
             (byte tag, long count) = entry.Elements.Counts[i];
-            if (count > 0 && !_isDerived[tag] && _typeOfTag[tag] is { } type && !(first?.Order <= type.Order))
-            {
-                first = type;
-            }
+            first = count > 0 ? Shown(first, tag) : first;
         }
 
         return first;
     }
+
+    /// <summary>Which type a collection shows that has an element with a tag besides those of some type.</summary>
+    internal KeyType? Shown(KeyType? other, byte tag) =>
+        !_isDerived[tag] && _typeOfTag[tag] is { } type && !(other?.Order <= type.Order) ? type : other;
+
+    /// <summary>Whether records with a tag can hide what a doubted deadline ended: merged ones cannot.</summary>
+    internal bool CanHide(byte tag) => !_isDerived[tag] && KindOf(tag) is { Merge: null } or { IsAmendment: not null };
 
     /// <summary>The type with an order, or null.</summary>
     internal KeyType? TypeOfOrder(byte order) => _types.Find(type => type.Order == order);

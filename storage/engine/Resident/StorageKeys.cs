@@ -82,10 +82,15 @@ internal static class StorageKeys
     }
 
     /// <summary>The name of the key that a record's row belongs to.</summary>
-    public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> row)
+    public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> row) => NameIn(row, out _);
+
+    /// <summary>The same, and which of its records it is.</summary>
+    public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> row, out ReadOnlySpan<byte> suffix)
     {
         var reader = new RecordReader(row[3..]);
-        return reader.ReadBytes(reader.ReadLength());
+        ReadOnlySpan<byte> name = reader.ReadBytes(reader.ReadLength());
+        suffix = reader.ReadRest();
+        return name;
     }
 
     public static void WriteKey(RecordWriter writer, ulong hash, ReadOnlySpan<byte> name)

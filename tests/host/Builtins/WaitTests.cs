@@ -93,9 +93,6 @@ public sealed class WaitTests
         Assert.AreEqual(expected + "\r\n", _client.Run(command));
 
     [TestMethod]
-    [DataRow("PSYNC ? -1", "this server has no Redis replicas")]
-    [DataRow("SYNC", "this server has no Redis replicas")]
-    [DataRow("REPLCONF listening-port 1", "this server has no Redis replicas")]
     [DataRow("MODULE LOAD /tmp/x.so", "modules are chosen in modules.json")]
     [DataRow("MODULE UNLOAD x", "modules are chosen in modules.json")]
     public void Operator_WhatIsNotHere_IsToldWhatIs(string command, string words)

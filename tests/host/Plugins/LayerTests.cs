@@ -10,7 +10,7 @@ public sealed class LayerTests
     /// <summary>From the lowest to the highest; the last is the project's own directory, which puts the rest together.
     /// </summary>
     private static readonly string[][] Engine =
-        [["Journal"], ["Resident", "Eviction"], ["Causality"], ["Execution"], ["Replication"], ["Checkpoints"], [""]];
+        [["Journal"], ["Resident", "Eviction"], ["Causality"], ["Execution"], ["Replication"], ["Checkpoints"], ["Export"], [""]];
 
     private static readonly string[][] Gossip =
     [
@@ -22,7 +22,7 @@ public sealed class LayerTests
     private static readonly string[][] Host =
     [
         ["RdbReading", "Resp", "Settings"], ["Plugins", "Tls"],
-        ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Routing",
+        ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Replicas", "Routing",
             "Sharing", "Tracking"],
         ["Backup", "Following", "Http", "Migration", "Sentinel", "WebConsole"], ["Import"], ["Startup"], [""],
     ];

@@ -1,0 +1,107 @@
+using System.Text;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Abstractions.Rdb;
+
+/// <summary>Writes an RDB file, as <see cref="RdbOpcode"/> draws it. No more of it is held than a part, or one string.
+/// </summary>
+/// <remarks>The version stands first, before anybody knows which encodings the data will need. It is that of Redis 7.0:
+/// later versions go by the type of each value, so every Redis loads the file that knows all that is in it.</remarks>
+public sealed class RdbFileWriter
+{
+    private readonly Stream _file;
+    private readonly RdbWriter _writer;
+    private ulong _checksum;
+    private int _database;
+
+    /// <summary>Begins a file.</summary>
+    /// <param name="file">Receives it.</param>
+    /// <param name="isForValkey">See <see cref="RdbWriter.IsForValkey"/>.</param>
+    public RdbFileWriter(Stream file, bool isForValkey)
+    {
+        _file = file;
+        _writer = new RdbWriter { Sink = Take, IsForValkey = isForValkey };
+        _writer.WriteBytes(isForValkey ? "VALKEY080"u8 : "REDIS0010"u8);
+    }
+
+    /// <summary>Tells something of the file.</summary>
+    /// <param name="name">What.</param>
+    /// <param name="value">Its value.</param>
+    public void WriteAux(string name, string value)
+    {
+        _writer.WriteBytes([RdbOpcode.Aux]);
+        _writer.WriteString(Encoding.UTF8.GetBytes(name));
+        _writer.WriteString(Encoding.UTF8.GetBytes(value));
+    }
+
+    /// <summary>Writes a library of functions.</summary>
+    /// <param name="code">Its text.</param>
+    public void WriteLibrary(ReadOnlySpan<byte> code)
+    {
+        _writer.WriteBytes([RdbOpcode.Function]);
+        _writer.WriteString(code);
+    }
+
+    /// <summary>Lets the reader make room.</summary>
+    /// <param name="database">A database.</param>
+    /// <param name="keys">About how many keys it has.</param>
+    /// <param name="keysWithDeadline">And how many of them expire.</param>
+    public void WriteSize(int database, long keys, long keysWithDeadline)
+    {
+        Select(database);
+        _writer.WriteBytes([RdbOpcode.DatabaseSize]);
+        _writer.WriteLength((ulong)keys);
+        _writer.WriteLength((ulong)keysWithDeadline);
+    }
+
+    /// <summary>Writes a key.</summary>
+    /// <param name="database">Its database.</param>
+    /// <param name="key">An existing key whose type has an <see cref="KeyType.Rdb"/>.</param>
+    /// <exception cref="NotSupportedException">The reader has no encoding for it.</exception>
+    public void WriteKey(int database, Key key)
+    {
+        if (database != _database)
+        {
+            Select(database);
+        }
+
+        if (key.Deadline != Cell.NoDeadline)
+        {
+            _writer.WriteBytes([RdbOpcode.Deadline]);
+            _writer.WriteInt64(key.Deadline);
+        }
+
+        _writer.NextName = key.Name.ToArray();
+        key.Type!.Rdb!.Write(key, _writer);
+    }
+
+    /// <summary>Shows a reader who waits for the next key that the file goes on.</summary>
+    public void KeepAlive()
+    {
+        Select(_database);
+        _writer.Drain();
+    }
+
+    /// <summary>Ends the file.</summary>
+    public void End()
+    {
+        _writer.WriteBytes([RdbOpcode.End]);
+        _writer.Drain();
+        _writer.WriteInt64(unchecked((long)_checksum));
+        _writer.Drain();
+    }
+
+    private void Select(int database)
+    {
+        _database = database;
+        _writer.WriteBytes([RdbOpcode.SelectDatabase]);
+        _writer.WriteLength((ulong)database);
+    }
+
+    private void Take(ReadOnlySpan<byte> part)
+    {
+        _checksum = Crc64.Append(_checksum, part);
+        _file.Write(part);
+    }
+}

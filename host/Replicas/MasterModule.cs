@@ -1,0 +1,93 @@
+using System.Text;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
+using static Marekvs.Abstractions.Commands.CommandFlags;
+using static Marekvs.Abstractions.Commands.CommandRows;
+
+namespace Marekvs.Host.Replicas;
+
+/// <summary>The commands that a replica of Redis sends to its master.</summary>
+internal sealed class MasterModule(ServerContext server) : IModule
+{
+    private const CommandFlags Operator = Admin | NoScript;
+
+    /// <summary>Longer than any option or id.</summary>
+    private const int WordBytesMax = 128;
+
+    /// <inheritdoc/>
+    public string Name => "master";
+
+    /// <inheritdoc/>
+    public void Register(IModuleRegistry registry)
+    {
+        ArgumentNullException.ThrowIfNull(registry);
+        registry.AddCommands(
+            "server",
+            Row("SYNC", 1, Operator | NoAsyncLoading | NoMulti, Sync, "1.0.0", "O(N) where N is the size of the data",
+                "Sends a snapshot of all data, and then every change."),
+            Row("PSYNC", -3, Operator | NoAsyncLoading | NoMulti, SyncFromOffset, "2.8.0", "O(N) where N is the size of the data",
+                "Sends every change from an offset on, or after a snapshot."),
+            Row("REPLCONF", -1, Operator | Loading | Stale | AllowBusy, Configure, "3.0.0", "O(1)",
+                "Says what a replica wants, and how far it is."));
+    }
+
+    private static string WordOf(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, WordBytesMax)]);
+
+    private Reply Sync(in CommandCall call) => Attach(call, known: null);
+
+    /// <summary>A replica names the first byte that it lacks, counted from 1.</summary>
+    private Reply SyncFromOffset(in CommandCall call) =>
+        call.Args.Count > 3 && Ascii.EqualsIgnoreCase(call.Args[3], "FAILOVER"u8)
+            ? Reply.Error("ERR PSYNC FAILOVER can't be sent to a master."u8)
+        : RedisNumber.TryParseInt64(call.Args[2], out long next) ? Attach(call, (WordOf(call.Args[1]), Math.Max(0, next) - 1))
+        : Reply.Error(RespErrors.NotInteger);
+
+    private Reply Attach(in CommandCall call, (string Id, long Offset)? known)
+    {
+        if (call.Session is not Session { IsMonitor: false, IsSubscribed: false, Tracking.Mode: null } session)
+        {
+            return Reply.Error("ERR a replica needs a connection that is sent nothing else"u8);
+        }
+
+        ReplicaWishes wishes = ReplicaWishes.Of(session);
+        return session.IsReplica ? Reply.None
+            : wishes is { WantsKeys: false, WantsChanges: true } ? Reply.Error("ERR rdb-filter-only needs rdb-only"u8)
+            : wishes.WantsKeys && !server.Keyspace.Export.HasAllData ? Reply.Error($"ERR {RdbExport.HasPartOnly}")
+            : server.Replicas.TryAdd(session, server.Keyspace.Export, known) ? Reply.None
+            : Reply.Error($"ERR a node serves at most {Limits.ReplicasMax} replicas");
+    }
+
+    private Reply Configure(in CommandCall call)
+    {
+        if (call.Args.Count % 2 == 0)
+        {
+            return Reply.SyntaxError;
+        }
+
+        for (int i = 1; i < call.Args.Count; i += 2)
+        {
+            bool isAck = Ascii.EqualsIgnoreCase(call.Args[i], "ACK"u8);
+            if (isAck && RedisNumber.TryParseInt64(call.Args[i + 1], out long offset))
+            {
+                server.Replicas.Acknowledge(call.Session, offset);
+            }
+
+            if (isAck || Ascii.EqualsIgnoreCase(call.Args[i], "GETACK"u8) || call.Session is not Session { IsReplica: false })
+            {
+                // These have no answer, but a transaction needs one for each command.
+                return call.IsNested ? Reply.Ok : Reply.None;
+            }
+
+            if (ReplicaWishes.Of(call.Session).Add(WordOf(call.Args[i]), call.Args[i + 1]) is { } mistake)
+            {
+                return Reply.Error($"ERR {mistake}");
+            }
+        }
+
+        return Reply.Ok;
+    }
+}

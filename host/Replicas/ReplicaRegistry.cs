@@ -1,0 +1,145 @@
+using System.Collections.Immutable;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Propagation;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
+using Marekvs.Host.Settings;
+using Marekvs.Storage.Engine;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Host.Replicas;
+
+/// <summary>The Redis replicas of this node. Changes are recorded from the first one on, until the last has been gone for
+/// <c>repl-backlog-ttl</c>.</summary>
+internal sealed class ReplicaRegistry(
+    ReplicationHistory history, RdbExport export, LiveSettings settings, ReplicaRole role, TimeProvider time, ILogger logger)
+    : IDisposable
+{
+    private static readonly TimeSpan TendInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _lock = new();
+    private volatile ImmutableList<ReplicaLink> _links = [];
+    private ITimer? _timer;
+    private TaskCompletionSource? _acknowledged;
+    private long _askedAt = -1;
+    private long _secondsAlone;
+    private long _secondsSincePing;
+
+    public ReplicationHistory History => history;
+
+    public IReadOnlyList<ReplicaLink> Links => _links.RemoveAll(static link => link.Session.IsGone);
+
+    /// <summary>Replicas that got a snapshot, that went on without, and that wanted to in vain.</summary>
+    public (long Full, long Partial, long PartialRefused) Syncs { get; private set; }
+
+    /// <summary>Makes a replica of a connection.</summary>
+    /// <param name="session">The connection.</param>
+    /// <param name="data">The data.</param>
+    /// <param name="known">The history that PSYNC names and the offset up to which it has it; null for SYNC.</param>
+    /// <returns>False when there are too many.</returns>
+    public bool TryAdd(Session session, KeyspaceExport data, (string Id, long Offset)? known)
+    {
+        lock (_lock)
+        {
+            if (_links.Count == Limits.ReplicasMax)
+            {
+                return false;
+            }
+
+            var link = new ReplicaLink(session, isPsync: known is not null, history, export, logger);
+            ReplicationBacklog.Cursor? resumed =
+                known is (string id, long offset) && link.Wishes.WantsChanges ? history.Resume(id, offset) : null;
+            Syncs = resumed is null
+                ? (Syncs.Full + 1, Syncs.Partial, Syncs.PartialRefused + (known is null or ("?", _) ? 0 : 1))
+                : Syncs with { Partial = Syncs.Partial + 1 };
+            _links = _links.Add(link);
+            _timer ??= time.CreateTimer(_ => Tend(data), null, TendInterval, TendInterval);
+            _ = ServeAsync(link, data, resumed);
+            return true;
+        }
+    }
+
+    /// <summary>A replica says how far it is.</summary>
+    public void Acknowledge(ISession session, long offset)
+    {
+        _links.Find(link => link.Session == session)?.Acknowledge(offset);
+        Interlocked.Exchange(ref _acknowledged, null)?.SetResult();
+    }
+
+    /// <summary>Completes when a replica has next said how far it is.</summary>
+    public Task WhenAcknowledged()
+    {
+        var fresh = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return (Interlocked.CompareExchange(ref _acknowledged, fresh, null) ?? fresh).Task;
+    }
+
+    /// <summary>How many replicas have all that a connection wrote on this node. The others are asked how far they are.
+    /// </summary>
+    public int CountHaving(Session session)
+    {
+        IReadOnlyList<ReplicaLink> links = Links;
+        if (links.Count == 0)
+        {
+            return 0;
+        }
+
+        // Writes note no offset: what it is when their writer first asks lies behind them all.
+        long position = session.Ticket.JournalPosition;
+        if (session.State.GetValueOrDefault(typeof(Written)) is not Written written || written.Position != position)
+        {
+            session.State = session.State.SetItem(typeof(Written), written = new Written(position, history.Offset));
+        }
+
+        int having = links.Count(link => link.Has(written.Offset));
+        lock (_lock)
+        {
+            if (having < links.Count && _askedAt < written.Offset)
+            {
+                _askedAt = written.Offset;
+                history.Append(new ReplicaCommands().Begin("REPLCONF").Add("GETACK"u8).Add("*"u8));
+            }
+        }
+
+        return having;
+    }
+
+    public void ResetStatistics() => Syncs = default;
+
+    public void Dispose() => _timer?.Dispose();
+
+    private async Task ServeAsync(ReplicaLink link, KeyspaceExport data, ReplicationBacklog.Cursor? resumed)
+    {
+        await link.RunAsync(data, resumed);
+        lock (_lock)
+        {
+            _links = _links.Remove(link);
+        }
+    }
+
+    private void Tend(KeyspaceExport data)
+    {
+        lock (_lock)
+        {
+            (_secondsAlone, _secondsSincePing) = _links.IsEmpty ? (_secondsAlone + 1, 0L) : (0L, _secondsSincePing + 1);
+            if (!data.HasAllData)
+            {
+                history.Backlog?.End(RdbExport.HasPartOnly);
+            }
+            else if (settings.BacklogSeconds > 0 && _secondsAlone > settings.BacklogSeconds)
+            {
+                history.Backlog?.End("no replica has come back");
+            }
+            else if (_secondsSincePing >= settings.ReplicaPingSeconds)
+            {
+                _secondsSincePing = 0;
+                history.Append(new ReplicaCommands().Begin("PING"));
+            }
+
+            _links.ForEach(link => link.Tend(role.Timeout));
+        }
+    }
+
+    /// <summary>An offset of the history that lies behind a position of the journal.</summary>
+    private sealed record Written(long Position, long Offset);
+}

@@ -1,0 +1,126 @@
+using System.Text;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Propagation;
+using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Export;
+
+/// <summary>Writes the commands for one changed key: what holds for every type itself, the rest through its module.</summary>
+/// <remarks>The change cannot be put aside any more, so what a module asks of a collection larger than memory is read from the
+/// store at once.</remarks>
+internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, EngineCall call, ReplicaCommands commands)
+{
+    private readonly CallTicket _ticket = new();
+
+    /// <param name="entry">The key as it is.</param>
+    /// <param name="was">What it was.</param>
+    /// <param name="passed">Replicas may have let go of keys with deadlines up to here.</param>
+    /// <exception cref="NotSupportedException">It would take too many.</exception>
+    public ReplicaCommands Write(KeyEntry entry, KeyDifference was, long passed)
+    {
+        var key = new Key(call, StoredName.ForClients(entry.Name), entry);
+        KeyType? type = types.TypeOf(entry);
+        if (type is null or { Rdb: null, Propagate: null })
+        {
+            return was.Existed ? commands.Begin("DEL", key) : commands;
+        }
+
+        bool wasExpired = was.Existed && was.Deadline <= passed;
+        if (wasExpired && entry.Deadline == was.Deadline)
+        {
+            // Nobody sees it. Should a peer have prolonged its life, it is sent whole.
+            return commands;
+        }
+
+        bool isNew = wasExpired || was.Type != type;
+        KeyChange change = isNew ? new(isNew, AllOf(entry, type), []) : new(isNew, was.Elements, was.Patches);
+        entry.IsHollow = false;
+        try
+        {
+            bool isTold;
+            do
+            {
+                commands.Clear();
+                call.Begin(Moment.At(-1), dot: default, readOnly: false, _ticket);
+                isTold = TryWrite(key, type, was, change);
+                call.End();
+            }
+            while (LoadMissing());
+
+            return isTold ? commands : throw TooMany(entry);
+        }
+        finally
+        {
+            _ticket.Finish();
+        }
+    }
+
+    private static NotSupportedException TooMany(KeyEntry entry) =>
+        new($"'{Encoding.UTF8.GetString(StoredName.ForClients(entry.Name))}' would take too many commands");
+
+    private bool TryWrite(Key key, KeyType type, KeyDifference was, KeyChange change)
+    {
+        if (type.Propagate is not { } write)
+        {
+            var dump = new RdbWriter();
+            type.Rdb!.Write(key, dump);
+            commands.Begin("RESTORE", key).Add(0).Add(RdbPayload.Seal(dump)).Add("REPLACE"u8).Expire(key);
+            return true;
+        }
+
+        if (type.IsSingle && (change.IsNew || was.IsValueReplaced))
+        {
+            return write(key, change, commands);
+        }
+
+        if (change.IsNew && was.Existed)
+        {
+            commands.Begin("DEL", key);
+        }
+
+        bool isTold = change.Elements.Count + change.Patches.Count == 0 || write(key, change, commands);
+        if (change.IsNew || key.Deadline != was.Deadline)
+        {
+            commands.Expire(key);
+            if (!change.IsNew && key.Deadline == Cell.NoDeadline)
+            {
+                commands.Begin("PERSIST", key);
+            }
+        }
+
+        return isTold;
+    }
+
+    private ElementChange[] AllOf(KeyEntry entry, KeyType type) =>
+        type.IsSingle ? []
+        : entry.Elements is { IsPaged: true, Counts.Total: > Limits.ResentElementsMax } ? throw TooMany(entry)
+        : Listed(reader.ElementsOf(entry), type);
+
+    private ElementChange[] Listed(IEnumerable<StoredElement> elements, KeyType type) =>
+    [
+        .. elements.Where(element => element.State.IsVisible && types.TypeOf(element.Suffix[0]) == type)
+            .Order(Comparer<StoredElement>.Create(static (left, right) => left.Suffix.AsSpan().SequenceCompareTo(right.Suffix)))
+            .Select(element => KeyDifference.Between(types.KindOf(element.Suffix[0])!, element.Suffix, default, element.State)),
+    ];
+
+    private bool LoadMissing()
+    {
+        if (call.Needs.IsEmpty)
+        {
+            return false;
+        }
+
+        ColdElement[] missing = call.Needs.For(_ticket).Elements;
+        Invariant.That(missing.Length > 0, "who tells of a change reads nothing but elements of its key");
+        foreach (ColdElement element in missing.Where(static element => !element.Elements.Knows(element.Suffix)))
+        {
+            reader.LoadElement(element.Entry, element.Suffix);
+        }
+
+        return true;
+    }
+}

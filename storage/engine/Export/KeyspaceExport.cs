@@ -1,0 +1,62 @@
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Checkpoints;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Export;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>Hands the data to a Redis: all of it as it is at one moment, and every change from that moment on.</summary>
+public sealed class KeyspaceExport
+{
+    private readonly KeyspaceData _data;
+    private readonly CausalContext _context;
+    private readonly IStore _store;
+    private readonly CheckpointRounds _rounds;
+    private readonly ShardLocks _locks;
+    private readonly TimeProvider _time;
+
+    internal KeyspaceExport(
+        KeyspaceData data, CausalContext context, IStore store, CheckpointRounds rounds, ShardLocks locks, ChangeFeed feed,
+        TimeProvider time) =>
+        (_data, _context, _store, _rounds, _locks, Feed, _time) = (data, context, store, rounds, locks, feed, time);
+
+    /// <summary>Whether this node keeps every partition; nothing is handed out otherwise.</summary>
+    public bool HasAllData => _context.Presence.HasAll;
+
+    internal ChangeFeed Feed { get; }
+
+    /// <summary>Takes a snapshot; it waits for the disk.</summary>
+    /// <param name="atMoment">Called at its moment, while nothing changes. It may name the backlog that gets all changes
+    /// from then on, until it ends.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <returns>Null when this node keeps only a part of the data. To be disposed before the keyspace is.</returns>
+    /// <exception cref="StorageException">The store failed.</exception>
+    /// <exception cref="IOException">The journal did.</exception>
+    public KeyspaceSnapshot? TakeSnapshot(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
+    {
+        KeyspaceSnapshot? snapshot = null;
+        _rounds.RunAtOneMoment(
+            AtOnce, () => snapshot?.Rows = _store.Scan([StorageKeys.RecordSpace], [StorageKeys.RecordSpace + 1]), cancellation);
+        return snapshot;
+
+        void AtOnce(Action takeChanges)
+        {
+            _locks.Enter(_locks.All);
+            try
+            {
+                takeChanges();
+                snapshot = HasAllData ? new KeyspaceSnapshot(_data, _context, _time) : null;
+                if (snapshot is not null && atMoment is not null)
+                {
+                    Feed.Begin(atMoment(), snapshot.Passed);
+                }
+            }
+            finally
+            {
+                _locks.Leave(_locks.All);
+            }
+        }
+    }
+}

@@ -1,0 +1,155 @@
+using System.Globalization;
+using System.Text;
+using Marekvs.Host.Tests.Startup;
+using Marekvs.Testing;
+using static Marekvs.Host.Tests.Replicas.TestMaster;
+
+namespace Marekvs.Host.Tests.Replicas;
+
+/// <summary>What a replica is sent, word by word.</summary>
+[TestClass]
+public sealed class PsyncTests
+{
+    private const string NoPings = "CONFIG SET repl-ping-replica-period 90000 repl-timeout 90000";
+
+    [TestMethod]
+    public async Task Changes_ArriveAsTheirEffects_AndCostByWhatChanged()
+    {
+        await using TestNode node = await TestNode.StartAsync([.. Families, "tally"], ("MAREKVS_RESIDENT_ELEMENTS", "16"));
+        using RedisConnection client = node.Connect();
+        string many = string.Join(' ', Enumerable.Range(0, 1000));
+        client.RunAll(NoPings, $"RPUSH l {many}", $"HSET h {many}", $"ZADD z {many}", $"SET b {new string('x', 2048)}", "SETRANGE b 0 y");
+        await node.Server.Keyspace.ReloadAsync();
+        using var replica = new Replica(node, "?", -1);
+        (string Written, string Sent)[] story =
+        [
+            ("INCRBY n 5", "SELECT 0; SET n 5"),
+            ("GET n; SET n 6 NX; TALLY.ADD foreign a 1; EXPIREAT n 9000000000", "PEXPIREAT n 9000000000000"),
+            ("BLPOP l 0; LSET l 500 v; RPUSH l w", "LPOP l; LSET l 500 v; RPUSH l w"),
+            ("HINCRBY h 2 1; ZPOPMIN z", "HSET h 2 4; ZREM z 1"),
+            ("APPEND b z", "SETRANGE b 2048 z"),
+            ("XADD x 1-1 f v; XADD x 2-1 f w", "XADD x 1-1 f v; XADD x 2-1 f w"),
+            ("MULTI; SET a 1; SELECT 1; SET a 2; INCR a; EXEC", "MULTI; SET a 1; SELECT 1; SET a 3; EXEC"),
+            ("MULTI; FLUSHDB; SADD a m; EXEC", "MULTI; FLUSHDB; SADD a m; EXEC"),
+            ("SWAPDB 1 0; DEL n", "SWAPDB 0 1; DEL n"),
+            ("MULTI; SET gone 1; FLUSHALL; SET kept 1; EXEC; FLUSHALL", "MULTI; FLUSHALL; SET kept 1; EXEC; FLUSHALL"),
+        ];
+        foreach ((string written, string sent) in story)
+        {
+            client.RunAll(written.Split("; "));
+            Assert.AreEqual(sent, string.Join("; ", sent.Split("; ").Select(_ => replica.Next())));
+        }
+
+        client.RunAll("SET brief v PX 1");
+        Assert.StartsWith("SET brief v PXAT ", replica.Next());
+        Assert.AreEqual("DEL brief", replica.Next());
+        client.RunAll("SET victim v", "CONFIG SET maxmemory-policy allkeys-random maxmemory 1");
+        Assert.AreEqual(("SET victim v", "DEL victim"), (replica.Next(), replica.Next()));
+    }
+
+    [TestMethod]
+    public async Task Psync_GoesOnWithinTheBacklog_AndBeginsAnewElsewhere()
+    {
+        await using TestNode node = await TestNode.StartAsync(Families, ("MAREKVS_REPL_BACKLOG", "16kb"));
+        using RedisConnection client = node.Connect();
+        client.RunAll(NoPings);
+        using var first = new Replica(node, "?", -1);
+        string id = client.Info("master_replid");
+        Assert.AreEqual($"+FULLRESYNC {id} 0", first.Answer);
+        client.RunAll("SET a 1");
+        long offset = long.Parse(client.Info("master_repl_offset"), CultureInfo.InvariantCulture);
+        client.RunAll("SET b 2");
+
+        using var resumed = new Replica(node, id, offset + 1);
+        Assert.AreEqual(("+CONTINUE", "SET b 2"), (resumed.Answer, resumed.Next()));
+
+        // One change that is more than may wait for a replica.
+        client.RunAll("CONFIG SET client-output-buffer-limit \"replica 32kb 0 0\"", $"SET large {new string('x', 100_000)}");
+        await Eventually.HoldsAsync("both are dropped", () => client.Info("connected_slaves") == "0");
+        Assert.IsLessThan(50_000, int.Parse(client.Info("repl_backlog_histlen"), CultureInfo.InvariantCulture));
+        foreach ((string known, long next) in new[] { (id, offset + 1), (id, long.MaxValue), (id, long.MinValue), ("other", 100_000) })
+        {
+            using var late = new Replica(node, known, next);
+            Assert.StartsWith("+FULLRESYNC", late.Answer);
+        }
+
+        Assert.AreEqual("4", client.Info("sync_partial_err"));
+    }
+
+    [TestMethod]
+    public async Task Wait_CountsAReplicaOnceItAcknowledges_AndReportsNameIt()
+    {
+        await using TestNode node = await TestNode.StartAsync(Families);
+        using RedisConnection client = node.Connect();
+        client.RunAll(NoPings);
+        using var replica = new Replica(node, "?", -1);
+        replica.Acknowledge("0");
+        client.RunAll("SET a 1");
+        string offset = client.Info("master_repl_offset");
+        Assert.AreEqual(":0\r\n", client.Run("WAIT 1 10"));
+        Assert.AreEqual(("SELECT 0", "SET a 1", "REPLCONF GETACK *"), (replica.Next(), replica.Next(), replica.Next()));
+
+        client.Send("WAIT 1 0");
+        replica.Acknowledge(offset);
+        Assert.AreEqual(":1\r\n", client.ReadReply());
+        Assert.StartsWith($"ip=127.0.0.1,port=7,state=online,offset={offset},lag=", client.Info("slave0"));
+        Assert.EndsWith($"*1\r\n*3\r\n$9\r\n127.0.0.1\r\n$1\r\n7\r\n$2\r\n{offset}\r\n", client.Run("ROLE"));
+        Assert.Contains("flags=S", client.Run("CLIENT LIST TYPE replica"));
+        Assert.DoesNotContain("flags=S", client.Run("CLIENT LIST TYPE normal"));
+
+        client.RunAll("CONFIG SET repl-timeout 1 repl-backlog-ttl 1");
+        await Eventually.HoldsAsync("the silent one is given up, then the backlog", () => client.Info("repl_backlog_active") == "0");
+    }
+
+    [TestMethod]
+    public async Task Mistakes_AreRefused_AndMakeNoReplica()
+    {
+        await using TestNode node = await TestNode.StartAsync(Families);
+        using RedisConnection client = node.Connect();
+        Assert.AreEqual("-ERR syntax error\r\n", client.Run("REPLCONF capa"));
+        Assert.AreEqual("-ERR Unrecognized REPLCONF option: what\r\n", client.Run("REPLCONF what ever"));
+        Assert.StartsWith("-ERR value is not an integer", client.Run("REPLCONF listening-port x"));
+        Assert.StartsWith("-ERR Unsupported rdb-filter-only", client.Run("REPLCONF rdb-filter-only keys"));
+        Assert.StartsWith("-ERR value is not an integer", client.Run("PSYNC ? x"));
+        Assert.StartsWith("-ERR PSYNC FAILOVER", client.Run("PSYNC ? -1 FAILOVER"));
+        client.RunAll("REPLCONF rdb-filter-only functions");
+        Assert.StartsWith("-ERR rdb-filter-only needs", client.Run("SYNC"));
+        Assert.AreEqual("0", client.Info("connected_slaves"));
+    }
+
+    private sealed class Replica : IDisposable
+    {
+        private readonly RespClient _link;
+
+        public Replica(TestNode node, string id, long next)
+        {
+            _link = RespClient.Connect(node.Server.RespEndPoint!);
+            _link.Call("REPLCONF", "listening-port", "7");
+            _link.Send("PSYNC", id, $"{next}");
+            Answer = ReadLine();
+            if (Answer != "+CONTINUE")
+            {
+                _link.ReadExactly(int.Parse(ReadLine()[1..], CultureInfo.InvariantCulture));
+            }
+        }
+
+        public string Answer { get; }
+
+        public string Next() => string.Join(' ', _link.Read().Items.Select(word => word.Text));
+
+        public void Acknowledge(string offset) => _link.Send("REPLCONF", "ACK", offset);
+
+        public void Dispose() => _link.Dispose();
+
+        private string ReadLine()
+        {
+            var line = new StringBuilder();
+            while (line is not [.., '\r', '\n'])
+            {
+                line.Append((char)_link.ReadExactly(1)[0]);
+            }
+
+            return line.ToString().Trim();
+        }
+    }
+}
