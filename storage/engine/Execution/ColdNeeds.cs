@@ -69,6 +69,7 @@ internal sealed class ColdNeeds
     /// the call's shards are held.</summary>
     public ColdRequest For(CallTicket ticket)
     {
+        ticket.Supplies.ElementMisses += _elements.Count + _elementPages.Count > 0 ? 1 : 0;
         foreach (ColdElement element in _elements)
         {
             ticket.Supplies.Pin(element);

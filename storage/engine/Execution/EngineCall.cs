@@ -27,6 +27,8 @@ internal sealed class EngineCall : KeyspaceCall
     /// would have to look for the few among the many.</summary>
     private const int FlushedByNameMax = 100_000;
 
+    private const int MissesMax = 8;
+
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;
     private readonly Presence _presence;
@@ -1035,7 +1037,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes);
-        if (WaitsForPages)
+        if (WaitsForPages || (MissesInVain && _runsCommands && _effects.Records > 0))
         {
             return _reader.LoadPage(request, _ticket.Supplies);
         }
@@ -1043,6 +1045,13 @@ internal sealed class EngineCall : KeyspaceCall
         Needs.Add(request);
         return null;
     }
+
+    /// <summary>Asks the store at once whether it lacks an element, if the call <see cref="MissesInVain"/>.</summary>
+    public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !_reader.HasElement(entry, suffix);
+
+    /// <summary>Whether to put the call aside once more may not help: what it writes to a list or a stream is named after the
+    /// time, so each run may miss something else.</summary>
+    private bool MissesInVain => _ticket?.Supplies.ElementMisses >= MissesMax && (_runsCommands || !_readOnly) && Needs.IsEmpty;
 
     /// <summary>Lets go of a page the call needs no more.</summary>
     public void DropPage(KeyEntry entry, ElementPage page) =>

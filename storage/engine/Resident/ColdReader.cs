@@ -257,6 +257,10 @@ internal sealed class ColdReader : IDisposable
     public void LoadElement(KeyEntry entry, byte[] suffix) =>
         entry.Elements!.Load(suffix, _elements.Read(entry, suffix));
 
+    /// <summary>Whether the store has a record of an element; the lock of its key is held.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public bool HasElement(KeyEntry entry, ReadOnlySpan<byte> suffix) => !_elements.Read(entry, suffix).IsEmpty;
+
     /// <summary>Reads a part of a paged collection; the lock of its key is held.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public ElementPage LoadPage(ElementPageRequest request, CallSupplies supplies)
