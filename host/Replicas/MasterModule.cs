@@ -10,7 +10,7 @@ using static Marekvs.Abstractions.Commands.CommandRows;
 
 namespace Marekvs.Host.Replicas;
 
-/// <summary>The commands that a replica of Redis sends to its master.</summary>
+/// <summary>The commands of a master in the replication of Redis.</summary>
 internal sealed class MasterModule(ServerContext server) : IModule
 {
     private const CommandFlags Operator = Admin | NoScript;
@@ -32,10 +32,21 @@ internal sealed class MasterModule(ServerContext server) : IModule
             Row("PSYNC", -3, Operator | NoAsyncLoading | NoMulti, SyncFromOffset, "2.8.0", "O(N) where N is the size of the data",
                 "Sends every change from an offset on, or after a snapshot."),
             Row("REPLCONF", -1, Operator | Loading | Stale | AllowBusy, Configure, "3.0.0", "O(1)",
-                "Says what a replica wants, and how far it is."));
+                "Says what a replica wants, and how far it is."),
+            Row("FAILOVER", -1, Operator | Stale, FailOver, "6.2.0", "O(1)",
+                "Would hand the part of the master over; every node takes writes."));
     }
 
     private static string WordOf(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, WordBytesMax)]);
+
+    private Reply FailOver(in CommandCall call) => call.Args.Count switch
+    {
+        2 when Ascii.EqualsIgnoreCase(call.Args[1], "ABORT"u8) => Reply.Error("ERR No failover in progress."u8),
+        > 1 when !Ascii.EqualsIgnoreCase(call.Args[1], "TO"u8) && !Ascii.EqualsIgnoreCase(call.Args[1], "TIMEOUT"u8) =>
+            Reply.SyntaxError,
+        _ when server.Replicas.Links.Count == 0 => Reply.Error("ERR FAILOVER requires connected replicas."u8),
+        _ => Reply.Error("ERR a node does not fail over: stop the writers, WAIT, and send REPLICAOF NO ONE to the replica"u8),
+    };
 
     private Reply Sync(in CommandCall call) => Attach(call, known: null);
 

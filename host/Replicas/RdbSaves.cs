@@ -46,7 +46,8 @@ internal sealed class RdbSaves(string path, RdbExport export, TimeProvider time,
 
     private async Task<string?> SaveAsync(KeyspaceExport data)
     {
-        using CancellationTokenSource running = _running = new CancellationTokenSource();
+        using var running = new CancellationTokenSource();
+        _running = running;
         long started = time.GetTimestamp();
         SaveStatus status = _status;
         string? failure = null;

@@ -28,7 +28,6 @@ internal static class BuiltinModules
             new HotKeysModule(server.Clients.Accounts, server.Time, server.Cluster.IsDistributed),
             new LatencyModule(server),
             new MemoryModule(server, blueprint.Sampler),
-            new ReplicationModule(),
             new BackupModule(server, blueprint.OpenStore, blueprint.Logs.CreateLogger("backup")),
             new MigrationModule(server),
             new FollowingModule(blueprint.Following),
