@@ -10,10 +10,10 @@ internal static class TlsCost
 {
     private static readonly Load[] Loads =
     [
-        new("GET, 100 bytes", ["-t", "get"], Pipeline: 1, Requests: 80_000),
-        new("GET, pipeline 16", ["-t", "get"], Pipeline: 16, Requests: 600_000),
-        new("GET, 64 KB", ["GET", "large"], Pipeline: 1, Requests: 6_000),
-        new("connect and GET", ["-k", "0", "-c", "4", "-t", "get"], Pipeline: 1, Requests: 250),
+        new("GET, 100 bytes", ["-t", "get"], Pipeline: 1, Requests: 50_000),
+        new("GET, pipeline 16", ["-t", "get"], Pipeline: 16, Requests: 400_000),
+        new("GET, 64 KB", ["GET", "large"], Pipeline: 1, Requests: 4_000),
+        new("connect and GET", ["-k", "0", "-c", "4", "-t", "get"], Pipeline: 1, Requests: 150),
     ];
 
     public static async Task RunAsync(Options options)
@@ -32,8 +32,11 @@ internal static class TlsCost
         foreach (Way way in ways)
         {
             Call(way.Server, ["MSET", "key:000000000000", new string('x', 100), "large", new string('x', 64 * 1024)]);
-            await MeasureAsync(way, Loads[0]);
         }
+
+        // Until the runtime has compiled all for good.
+        await MeasureAsync(ways[0], Loads[0] with { Requests = 200_000 });
+        await MeasureAsync(ways[1], Loads[0] with { Requests = 300_000 });
 
         Console.WriteLine("| µs of the server | node | with TLS | added | Redis | with TLS | added |\n|---|--:|--:|--:|--:|--:|--:|");
         foreach (Load load in Loads)
