@@ -3,6 +3,7 @@ namespace Marekvs.Host.Settings;
 /// <summary>What a data directory consists of, that of a node and that of a backup.</summary>
 internal static class DataLayout
 {
+    public const string Inheriting = "inheriting";
     public const string Lock = "lock";
     public const string Journal = "journal";
     public const string RecordKinds = "record-kinds";

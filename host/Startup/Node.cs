@@ -205,6 +205,7 @@ internal sealed class Node : IAsyncDisposable
         NodeBlueprint blueprint, DataDirectory data, bool repairJournal, Listeners listeners)
     {
         NodeSettings settings = blueprint.Settings;
+        var dump = InheritedDump.Find(blueprint.Server);
         var knowledge = new ClusterKnowledge();
         blueprint.Shared.Load(data.Shared, (ushort)settings.Get(SettingTable.NodeId));
         Keyspace keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
@@ -235,6 +236,11 @@ internal sealed class Node : IAsyncDisposable
         }
 
         blueprint.Server.Open(keyspace, cluster);
+        if (dump is not null)
+        {
+            await InheritAsync(blueprint, dump);
+        }
+
         listeners.Open(blueprint, executor);
         blueprint.Following.Begin();
         cluster.OnChange(() =>
@@ -245,6 +251,20 @@ internal sealed class Node : IAsyncDisposable
         blueprint.Server.FollowCluster();
         blueprint.Sampler.Start();
         return (keyspace, cluster);
+    }
+
+    private static async Task InheritAsync(NodeBlueprint blueprint, InheritedDump dump)
+    {
+        try
+        {
+            await dump.LoadAsync(blueprint.Server, blueprint.Logs.CreateLogger("Marekvs"));
+        }
+        catch
+        {
+            await blueprint.Server.Cluster.DisposeAsync();
+            await blueprint.Server.Keyspace.DisposeAsync();
+            throw;
+        }
     }
 
     private void Serve()

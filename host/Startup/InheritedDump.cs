@@ -1,0 +1,118 @@
+using Marekvs.Abstractions.Storage;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Following;
+using Marekvs.Host.RdbReading;
+using Marekvs.Host.Settings;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Host.Startup;
+
+/// <summary>
+/// The RDB file that redis-server would have loaded from its <c>dir</c>. A node that has no data there yet loads it, or does not
+/// start: to come up empty would look like a loss, and the next SAVE would make it one. A mark lies beside it until all is on
+/// disk, so a load that broke off begins anew.
+/// </summary>
+internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
+{
+    /// <summary>Looks for it and checks it, before the node makes files of its own.</summary>
+    /// <returns>Null when there is nothing to load.</returns>
+    /// <exception cref="StartException">There is data that cannot be taken over like this.</exception>
+    public static InheritedDump? Find(ServerContext server)
+    {
+        NodeSettings settings = server.Settings;
+        string directory = settings.DataDirectory;
+        string mark = Path.Combine(directory, DataLayout.Inheriting);
+        string path = Path.Combine(directory, ValueOf(settings, "dbfilename") ?? "dump.rdb");
+        if (!File.Exists(mark))
+        {
+            if (settings.AllDirectives.Count == 0 || Directory.EnumerateDirectories(directory, $"{DataLayout.StorePrefix}*").Any())
+            {
+                return null;
+            }
+
+            RefuseAppendOnlyFile(settings);
+            if (!File.Exists(path))
+            {
+                return null;
+            }
+        }
+
+        RdbSurvey survey = Check(path, server);
+        FileReplacement.Write(mark, [], UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        return new InheritedDump(path, mark, survey);
+    }
+
+    /// <summary>Loads it, while the data is open and clients are still kept from it.</summary>
+    public async Task LoadAsync(ServerContext server, ILogger logger)
+    {
+        logger.LogInformation("Loading the {Keys} keys of {File}, this once", survey.Keys, path);
+        var monitor = new LinkMonitor(server.Time, logger);
+        foreach ((string what, long count) in survey.LeftOut)
+        {
+            monitor.CountLeftOut(what, count);
+        }
+
+        await Task.Factory.StartNew(
+            () => Load(server, monitor), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        if (monitor.LeftOut > 0)
+        {
+            File.Copy(path, $"{path}.original", overwrite: true);
+            logger.LogWarning("Not all of the file has a place here; it is kept as {File}.original", path);
+        }
+
+        await server.Keyspace.WhenSynced(server.Figures.JournalBytes);
+        File.Delete(mark);
+        DiskSync.SyncDirectory(server.Settings.DataDirectory);
+    }
+
+    private static string? ValueOf(NodeSettings settings, string name) => settings.AllDirectives.LastOrDefault(d => d.Name == name)?.Text;
+
+    private static void RefuseAppendOnlyFile(NodeSettings settings)
+    {
+        string[] names = [ValueOf(settings, "appenddirname") ?? "appendonlydir", ValueOf(settings, "appendfilename") ?? "appendonly.aof"];
+        if ("yes".Equals(ValueOf(settings, "appendonly"), StringComparison.OrdinalIgnoreCase) &&
+            names.Select(name => Path.Combine(settings.DataDirectory, name)).FirstOrDefault(Path.Exists) is { } found)
+        {
+            throw new StartException(
+                $"Redis has its data in {found}, and only RDB files are read here: end Redis with SHUTDOWN SAVE, and start " +
+                "this node once with --appendonly no");
+        }
+    }
+
+    private static RdbSurvey Check(string path, ServerContext server)
+    {
+        if (server.Cluster.IsDistributed)
+        {
+            throw new StartException($"{path} could undo what the cluster has written: move it away, and use marekvs import");
+        }
+
+        try
+        {
+            using FileStream file = File.OpenRead(path);
+            var survey = new RdbSurvey(file, now: 0, server.Lifetime.StopRequested);
+            return survey.Databases <= server.Settings.Get(SettingTable.Databases)
+                ? survey
+                : throw new InvalidDataException($"it needs {survey.Databases} databases");
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            throw new StartException($"{path} cannot be loaded: {e.Message}", e);
+        }
+    }
+
+    private void Load(ServerContext server, LinkMonitor monitor)
+    {
+        using FileStream file = File.OpenRead(path);
+        using var calls = new MasterCalls(server.Keyspace, monitor, server.Time, server.Lifetime.StopRequested);
+        var commands = new MasterCommands(server, calls);
+        commands.DeleteEverything();
+        try
+        {
+            new RdbCommands(file, commands.Apply).Send();
+        }
+        catch (InvalidDataException e)
+        {
+            throw new StartException($"{path} cannot be loaded: {e.Message}", e);
+        }
+    }
+}
