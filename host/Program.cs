@@ -7,12 +7,13 @@ using Microsoft.Extensions.Logging;
 Dictionary<string, string> environment = Environment.GetEnvironmentVariables()
     .Cast<DictionaryEntry>()
     .ToDictionary(v => (string)v.Key, v => (string?)v.Value ?? "", StringComparer.Ordinal);
+var tools = new ImportTools(environment, Terminal.OfProcess(TimeProvider.System));
 if (ImportTools.AreMeant(args))
 {
-    return new ImportTools(environment, Terminal.OfProcess(TimeProvider.System)).Run(args);
+    return tools.Run(args);
 }
 
-return await CommandLine.RunAsync(args, environment, async options =>
+return await new CommandLine(tools.CreateCommands()).RunAsync(args, environment, async options =>
 {
     int? code = await LaunchAsync(options);
     while (code is null)
@@ -34,7 +35,7 @@ async Task<int?> LaunchAsync(LaunchOptions options)
     TimeProvider time = TimeProvider.System;
     List<string> mistakes = [];
     NodeSettings settings = SettingsReader.Read(options.ConfigFile, environment, mistakes, options.Redis);
-    NodeLogging logging = options.CheckOnly || options.ListSettings
+    NodeLogging logging = options.Report is not null
         ? NodeLogging.Open(settings, time)
         : NodeLogging.Open(settings, time, mistakes);
     using ILoggerFactory logs = logging.Factory;
@@ -48,16 +49,9 @@ async Task<int?> LaunchAsync(LaunchOptions options)
         return ConfigurationMistakes;
     }
 
-    if (options.ListSettings)
+    if (options.Report is { } report)
     {
-        Console.Write(SettingsDocument.Describe(blueprint.Plugins.Storage!, blueprint.Plugins.Cluster!));
-        return Fine;
-    }
-
-    if (options.CheckOnly)
-    {
-        string?[] findings = [$"{settings.RedisFile ?? settings.File} is fine", blueprint.Directives.Idle, blueprint.Directives.Unmet];
-        Console.WriteLine(string.Join(Environment.NewLine, findings.OfType<string>()));
+        Console.Write(report(blueprint));
         return Fine;
     }
 

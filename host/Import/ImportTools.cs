@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using Marekvs.Host.Following;
 using Marekvs.Host.Settings;
 
@@ -37,23 +38,30 @@ internal sealed class ImportTools(IReadOnlyDictionary<string, string> environmen
     /// <returns>The exit code.</returns>
     public int Run(string[] args)
     {
+        var program = new Command("marekvs") { new HelpOption() };
+        Array.ForEach(CreateCommands(), program.Add);
+        return program.Parse(args).Invoke();
+    }
+
+    public Command[] CreateCommands()
+    {
         var import = new Command("import", "Bring the keys and functions of RDB files into a running node; keys of the same names are replaced.")
         {
             _sources, _target, _resume, _state,
         };
         var check = new Command("check", "Say what is in RDB files, and what would differ after an import.") { _sources };
-        using var urls = new ServerUrls(environment, terminal.Time);
-        import.SetAction(parsed => Run(parsed, urls, sources => Import(parsed, urls, sources)));
-        check.SetAction(parsed => Run(parsed, urls, Check));
-        return new RootCommand { import, check }.Parse(args).Invoke();
+        import.SetAction(parsed => Run(parsed, (urls, sources) => Import(parsed, urls, sources)));
+        check.SetAction(parsed => Run(parsed, (_, sources) => Check(sources)));
+        return [import, check];
     }
 
-    private int Run(ParseResult parsed, ServerUrls urls, Func<IEnumerable<RdbSource>, bool> tool)
+    private int Run(ParseResult parsed, Func<ServerUrls, IEnumerable<RdbSource>, bool> tool)
     {
         try
         {
+            using var urls = new ServerUrls(environment, terminal.Time);
             using var sources = new RdbSources(terminal, urls);
-            return tool(parsed.GetRequiredValue(_sources).SelectMany(sources.Open)) ? Fine : LeftOut;
+            return tool(urls, parsed.GetRequiredValue(_sources).SelectMany(sources.Open)) ? Fine : LeftOut;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ArgumentException or OutOfMemoryException)
         {

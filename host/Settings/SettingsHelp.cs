@@ -9,7 +9,7 @@ internal static class SettingsHelp
     public static string Describe()
     {
         var text = new StringBuilder();
-        text.AppendLine("Settings (name in modules.json, environment variable, default):");
+        text.AppendLine("Settings (name in modules.json and as an option, environment variable, default):");
         text.AppendLine();
         text.AppendLine($"  {"",-26} {SettingTable.ConfigVariable,-28} modules.json beside the program");
         text.AppendLine("      The configuration file.");

@@ -1,89 +1,115 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Settings.RedisConf;
+using Marekvs.Host.Startup.Help;
 
 namespace Marekvs.Host.Startup;
 
 /// <summary>What the command line says.</summary>
 /// <param name="ConfigFile">The configuration file.</param>
-/// <param name="CheckOnly">Check the configuration and stop.</param>
-/// <param name="ListSettings">Print what can be set and stop.</param>
+/// <param name="Redis">What redis-server would have been started with.</param>
 /// <param name="RepairJournal">Cut the journal where it is damaged.</param>
-internal sealed record LaunchOptions(string ConfigFile, bool CheckOnly, bool ListSettings, bool RepairJournal)
-{
-    public required RedisArguments Redis { get; init; }
+/// <param name="IsDetached">Whether this is the process that goes on in the background.</param>
+/// <param name="Report">What to print of the node instead of starting it, or null.</param>
+internal sealed record LaunchOptions(
+    string ConfigFile, RedisArguments Redis, bool RepairJournal, bool IsDetached, Func<NodeBlueprint, string>? Report);
 
-    /// <summary>Whether this is the process that goes on in the background.</summary>
-    public bool IsDetached { get; init; }
-}
-
-/// <summary>Reads the command line.</summary>
-internal static class CommandLine
+/// <summary>Reads the command line. Help, man page and completion are made from what it declares.</summary>
+internal sealed class CommandLine
 {
-    /// <summary>Runs the program.</summary>
-    /// <param name="args">The command line.</param>
-    /// <param name="environment">The environment variables.</param>
-    /// <param name="launch">Runs a node.</param>
-    /// <returns>The exit code.</returns>
-    public static Task<int> RunAsync(
-        string[] args, IReadOnlyDictionary<string, string> environment, Func<LaunchOptions, Task<int>> launch)
+    private readonly Command _program;
+
+    private readonly Argument<string?> _file = new("redis.conf")
     {
-        var config = new Option<string?>("--config")
+        Arity = ArgumentArity.ZeroOrOne,
+        Description = "A configuration of redis-server; - reads it from standard input. Each of its lines and each " +
+            "setting may follow as an option: --port 6380 --node.id 2.",
+    };
+
+    private readonly Option<string?> _config = new("--config")
+    {
+        HelpName = "modules.json",
+        Description = $"The configuration file; wins over {SettingTable.ConfigVariable}.",
+    };
+
+    private readonly Option<bool> _check = new("--check-config") { Description = "Check configuration and plugins, then stop." };
+
+    private readonly Option<bool> _list = new("--settings")
+    {
+        Description = "Print every setting, those of the chosen providers too, as Markdown, then stop.",
+    };
+
+    private readonly Option<bool> _repair = new("--repair-journal")
+    {
+        Description = "Cut a damaged journal at the damage; what follows is set aside and lost to this node.",
+    };
+
+    private readonly Option<string?> _completion = new("--completion")
+    {
+        HelpName = string.Join('|', Completion.Shells),
+        Description = "Print the script that completes this command in a shell, then stop.",
+    };
+
+    private readonly Option<bool> _manual = new("--man") { Description = "Print the man page, then stop." };
+    private readonly Option<bool> _detached = new(Daemon.Option) { Hidden = true };
+
+    /// <param name="tools">The subcommands.</param>
+    public CommandLine(Command[] tools)
+    {
+        _program = new Command("marekvs", "A distributed key-value database that speaks Redis's protocol.")
         {
-            Description = $"The configuration file; wins over {SettingTable.ConfigVariable}.",
+            _file, _config, _check, _list, _repair, _completion, _manual, _detached,
+            new VersionOption("--version", "-v"), new HelpOption { Action = new HelpWithSettings(new HelpAction()) },
         };
-        var check = new Option<bool>("--check-config") { Description = "Check configuration and plugins, then stop." };
-        var list = new Option<bool>("--settings")
-        {
-            Description = "Print every setting, those of the chosen providers too, as Markdown, then stop.",
-        };
-        var repair = new Option<bool>("--repair-journal")
-        {
-            Description = "Cut a damaged journal at the damage; what follows is set aside and lost to this node.",
-        };
-        var detached = new Option<bool>(Daemon.Option) { Hidden = true };
-        var conf = new Argument<string?>("redis.conf")
-        {
-            Arity = ArgumentArity.ZeroOrOne,
-            Description = "A configuration of redis-server; - reads it from standard input. Each of its lines and each " +
-                "setting may follow as an option: --port 6380 --node.id 2.",
-        };
-        var root = new RootCommand(
-            "Marekvs: a distributed key-value database that speaks Redis's protocol. " +
-            "For RDB files see 'import --help' and 'check --help'.")
-        {
-            conf, config, check, list, repair, detached,
-        };
-        root.Options.OfType<VersionOption>().Single().Aliases.Add("-v");
-        var split = SplitArguments.Of(args, [.. root.Options.SelectMany(option => option.Aliases.Append(option.Name))]);
-        conf.Validators.Add(given =>
+        Array.ForEach(tools, _program.Add);
+        _completion.AcceptOnlyFromAmong(Completion.Shells);
+        _file.Validators.Add(given =>
         {
             if (given.Tokens is [{ Value: ("" or ['-', ..]) and string word }])
             {
                 given.AddError($"Unrecognized command or argument '{word}'.");
             }
         });
-        root.SetAction(parsed =>
+    }
+
+    /// <summary>Runs the program.</summary>
+    /// <param name="args">The command line.</param>
+    /// <param name="environment">The environment variables.</param>
+    /// <param name="launch">Runs a node.</param>
+    /// <returns>The exit code.</returns>
+    public Task<int> RunAsync(
+        string[] args, IReadOnlyDictionary<string, string> environment, Func<LaunchOptions, Task<int>> launch)
+    {
+        var split = SplitArguments.Of(args, [.. _program.Options.SelectMany(option => option.Aliases.Append(option.Name))]);
+        _program.SetAction(parsed =>
         {
-            string? file = parsed.GetValue(conf) is { } named ? Path.GetFullPath(named) : null;
+            string? file = parsed.GetValue(_file) is { } named ? Path.GetFullPath(named) : null;
             string? json = Path.GetExtension(file) == ".json" ? file : null;
+            Lazy<byte[]>? input = split.ReadsInput ? new(() => SavedText.Read(Console.OpenStandardInput()).Bytes) : null;
             return launch(new LaunchOptions(
-                json ?? Path.GetFullPath(parsed.GetValue(config) ?? FileFrom(environment)),
-                parsed.GetValue(check), parsed.GetValue(list), parsed.GetValue(repair))
-            {
-                Redis = new RedisArguments(
-                    json is null ? file : null, split.ReadsInput ? new(() => SavedText.Read(Console.OpenStandardInput()).Bytes) : null,
-                    split.Directives),
-                IsDetached = parsed.GetValue(detached),
-            });
+                json ?? Path.GetFullPath(parsed.GetValue(_config) ?? FileFrom(environment)),
+                new RedisArguments(json is null ? file : null, input, split.Directives),
+                parsed.GetValue(_repair), parsed.GetValue(_detached), ReportFor(parsed)));
         });
-        HelpOption help = root.Options.OfType<HelpOption>().Single();
-        help.Action = new HelpWithSettings((HelpAction)help.Action!);
 
         // Signals are the node's own business: it stops in order and takes the time it needs.
-        return root.Parse(split.Own).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+        return _program.Parse(split.Own).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+    }
+
+    private Func<NodeBlueprint, string>? ReportFor(ParseResult parsed) =>
+        parsed.GetValue(_list) ? node => SettingsDocument.Describe(node.Plugins.Storage!, node.Plugins.Cluster!)
+        : parsed.GetValue(_check) ? Findings
+        : parsed.GetValue(_manual) ? _ => Manual.Of(_program)
+        : parsed.GetValue(_completion) is { } shell ? node => Completion.For(shell, _program, ConfigTable.Build(node.Server))
+        : null;
+
+    private static string Findings(NodeBlueprint node)
+    {
+        string?[] lines = [$"{node.Settings.RedisFile ?? node.Settings.File} is fine", node.Directives.Idle, node.Directives.Unmet];
+        return string.Concat(lines.OfType<string>().Select(line => line + Environment.NewLine));
     }
 
     private static string FileFrom(IReadOnlyDictionary<string, string> environment) =>

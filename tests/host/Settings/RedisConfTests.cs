@@ -101,8 +101,8 @@ public sealed class RedisConfTests : IDisposable
             $"703,2,1,3,900 1 60 5,{_directory.Path},{_directory.Combine("node.sock")}",
             string.Join(',', "timeout acllog-max-len slowlog-max-len databases save dir unixsocket".Split(' ')
                 .Select(name => client.Call("CONFIG", "GET", name).Items[1].Text)));
-        Assert.EndsWith(": appendonly, list-max-ziplist-value, save", node.Directives.Idle);
-        Assert.EndsWith(": loadmodule rejson.so, tls-ciphers", node.Directives.Unmet);
+        Assert.EndsWith(": appendonly, list-max-ziplist-value, save", node.Blueprint.Directives.Idle);
+        Assert.EndsWith(": loadmodule rejson.so, tls-ciphers", node.Blueprint.Directives.Unmet);
     }
 
     [TestMethod]

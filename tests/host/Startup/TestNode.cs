@@ -46,7 +46,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public ServerContext Server => _blueprint.Server;
 
-    public ConfigDirectives Directives => _blueprint.Directives;
+    public NodeBlueprint Blueprint => _blueprint;
 
     public NodeLifetime Lifetime => Server.Lifetime;
 
