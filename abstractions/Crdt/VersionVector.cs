@@ -15,20 +15,32 @@ namespace Marekvs.Abstractions.Crdt;
 public sealed class VersionVector
 {
     private const int EntryBytes = 12;
-    private readonly SortedList<Origin, Stamp> _entries = [];
+
+    private KeyValuePair<Origin, Stamp>[] _entries = [];
 
     /// <summary>How many origins are listed.</summary>
-    public int Count => _entries.Count;
+    public int Count { get; private set; }
 
     /// <summary>The entries, sorted by origin.</summary>
-    public IEnumerable<KeyValuePair<Origin, Stamp>> Entries => _entries;
+    public IEnumerable<KeyValuePair<Origin, Stamp>> Entries
+    {
+        get
+        {
+            for (int i = 0; i < Count; i++)
+            {
+                yield return _entries[i];
+            }
+        }
+    }
 
     /// <summary>Bytes that <see cref="Write"/> needs.</summary>
-    public int EncodedLength => 2 + (_entries.Count * EntryBytes);
+    public int EncodedLength => 2 + (Count * EntryBytes);
 
     /// <summary>The stamp of an origin, or <see cref="Stamp.Zero"/>.</summary>
     /// <param name="origin">The origin asked for.</param>
-    public Stamp this[Origin origin] => _entries.GetValueOrDefault(origin);
+    public Stamp this[Origin origin] => IndexOf(origin) is >= 0 and int at ? _entries[at].Value : Stamp.Zero;
+
+    private ReadOnlySpan<KeyValuePair<Origin, Stamp>> Listed => _entries.AsSpan(0, Count);
 
     /// <summary>Whether a dot lies at or below the vector.</summary>
     /// <param name="dot">The dot.</param>
@@ -40,9 +52,14 @@ public sealed class VersionVector
     /// <param name="stamp">The stamp it reaches at least.</param>
     public void Raise(Origin origin, Stamp stamp)
     {
-        if (stamp > this[origin])
+        int at = IndexOf(origin);
+        if (at >= 0)
         {
-            _entries[origin] = stamp;
+            _entries[at] = new(origin, Stamp.Max(stamp, _entries[at].Value));
+        }
+        else if (stamp > Stamp.Zero)
+        {
+            Insert(~at, origin, stamp);
         }
     }
 
@@ -51,7 +68,7 @@ public sealed class VersionVector
     public void Join(VersionVector other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        foreach ((Origin origin, Stamp stamp) in other._entries)
+        foreach ((Origin origin, Stamp stamp) in other.Listed)
         {
             Raise(origin, stamp);
         }
@@ -62,31 +79,27 @@ public sealed class VersionVector
     public void Forget(Func<Dot, bool> isCovered)
     {
         ArgumentNullException.ThrowIfNull(isCovered);
-        for (int i = _entries.Count - 1; i >= 0; i--)
+        for (int i = Count - 1; i >= 0; i--)
         {
-            if (isCovered(new Dot(_entries.Values[i], _entries.Keys[i])))
+            if (isCovered(new Dot(_entries[i].Value, _entries[i].Key)))
             {
-                _entries.RemoveAt(i);
+                Listed[(i + 1)..].CopyTo(_entries.AsSpan(i));
+                Count--;
             }
         }
     }
 
     /// <summary>A copy.</summary>
-    public VersionVector Clone()
-    {
-        var copy = new VersionVector();
-        copy.Join(this);
-        return copy;
-    }
+    public VersionVector Clone() => new() { _entries = Listed.ToArray(), Count = Count };
 
     /// <summary>Encodes the vector.</summary>
     /// <param name="destination">At least <see cref="EncodedLength"/> bytes.</param>
     /// <returns>The bytes written.</returns>
     public int Write(Span<byte> destination)
     {
-        BinaryPrimitives.WriteUInt16LittleEndian(destination, checked((ushort)_entries.Count));
+        BinaryPrimitives.WriteUInt16LittleEndian(destination, checked((ushort)Count));
         int at = 2;
-        foreach ((Origin origin, Stamp stamp) in _entries)
+        foreach ((Origin origin, Stamp stamp) in Listed)
         {
             BinaryPrimitives.WriteUInt32LittleEndian(destination[at..], origin.Value);
             BinaryPrimitives.WriteUInt64LittleEndian(destination[(at + 4)..], stamp.Value);
@@ -127,10 +140,41 @@ public sealed class VersionVector
                 throw new RecordFormatException("a vector lists an origin of which nothing was seen");
             }
 
-            vector._entries.Add(new Origin(origin), stamp);
+            vector.Insert(i, new Origin(origin), stamp);
         }
 
         consumed = reader.Position;
         return vector;
+    }
+
+    /// <summary>Where an origin is listed; else the complement of where it belongs.</summary>
+    private int IndexOf(Origin origin)
+    {
+        (int low, int high) = (0, Count - 1);
+        while (low <= high)
+        {
+            int middle = (low + high) >> 1;
+            uint found = _entries[middle].Key.Value;
+            if (found == origin.Value)
+            {
+                return middle;
+            }
+
+            (low, high) = found < origin.Value ? (middle + 1, high) : (low, middle - 1);
+        }
+
+        return ~low;
+    }
+
+    private void Insert(int at, Origin origin, Stamp stamp)
+    {
+        if (Count == _entries.Length)
+        {
+            Array.Resize(ref _entries, Math.Max(4, 2 * Count));
+        }
+
+        Listed[at..].CopyTo(_entries.AsSpan(at + 1));
+        _entries[at] = new(origin, stamp);
+        Count++;
     }
 }
