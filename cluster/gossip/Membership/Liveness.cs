@@ -56,11 +56,11 @@ internal sealed class Liveness(TimeSpan interval, TimeSpan downAfter)
     }
 
     /// <summary>This node stood still: what it did not hear then says nothing of the others.</summary>
-    public void Excuse(long milliseconds)
+    public void Excuse(long milliseconds, long now)
     {
-        foreach (Pulse pulse in _pulses.Values)
+        foreach (Pulse pulse in _pulses.Values.Where(pulse => pulse.IsAlive))
         {
-            pulse.Detector.Excuse(milliseconds);
+            pulse.Detector.Excuse(milliseconds, now);
         }
     }
 

@@ -48,6 +48,7 @@ internal sealed class MembershipProtocol
     private long _heardFirst = long.MaxValue;
     private long _retractedAt;
     private bool _tellsState;
+    private bool _hasRead;
 
     /// <param name="options">Settings.</param>
     /// <param name="seal">The envelope of datagrams.</param>
@@ -161,9 +162,10 @@ internal sealed class MembershipProtocol
     /// <summary>One round.</summary>
     /// <param name="now">The time.</param>
     /// <param name="outbox">Receives what to send.</param>
-    public void Tick(long now, List<OutgoingDatagram> outbox)
+    /// <param name="hasUnread">Whether datagrams have arrived that this node has not got round to.</param>
+    public void Tick(long now, List<OutgoingDatagram> outbox, bool hasUnread = false)
     {
-        ExcuseStandstill(now);
+        ExcuseStandstill(now, hasUnread);
         if (_claims.Tick(now))
         {
             _logger.LogWarning("The other node with the number {Number} is silent; this one serves again", Self.Number);
@@ -209,6 +211,7 @@ internal sealed class MembershipProtocol
     /// <param name="outbox">Receives what to send.</param>
     public void Receive(PeerAddress from, ReadOnlySpan<byte> datagram, long now, List<OutgoingDatagram> outbox)
     {
+        _hasRead = true;
         Tally.Received(datagram.Length);
         DatagramRefusal refusal = _seal.Open(from, datagram, out Letter letter);
         if (refusal == DatagramRefusal.None)
@@ -430,16 +433,13 @@ internal sealed class MembershipProtocol
         }
     }
 
-    private void ExcuseStandstill(long now)
+    /// <summary>Silence counts only while this node asks and listens: not the time by which a round is late, and no round
+    /// in which it read nothing of what had arrived.</summary>
+    private void ExcuseStandstill(long now, bool hasUnread)
     {
-        long gap = now - _lastTick;
-        long usual = (long)_options.Interval.TotalMilliseconds;
-        if (gap > 3 * usual)
-        {
-            _liveness.Excuse(gap - usual);
-        }
-
-        _lastTick = now;
+        long counted = hasUnread && !_hasRead ? 0 : (long)_options.Interval.TotalMilliseconds;
+        _liveness.Excuse(Math.Max(0, now - _lastTick - counted), now);
+        (_lastTick, _hasRead) = (now, false);
     }
 
     private void CheckLiveness(long now)

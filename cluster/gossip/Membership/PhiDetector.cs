@@ -1,7 +1,7 @@
 namespace Marekvs.Cluster.Gossip.Membership;
 
 /// <summary>
-/// RepairCandidates a node the more, the longer it is silent compared with how often it was heard: phi = -log10 of the chance
+/// Suspects a node the more, the longer it is silent compared with how often it was heard: phi = -log10 of the chance
 /// that a live node stays silent for so long, arrivals taken for a Poisson process. Where the network loses much,
 /// arrivals are rarer and patience grows by itself, up to a bound.
 /// </summary>
@@ -50,7 +50,8 @@ internal sealed class PhiDetector(double interval, double downAfter)
 
     /// <summary>This node itself stood still; the silence was its own.</summary>
     /// <param name="milliseconds">For how long.</param>
-    public void Excuse(long milliseconds) => _heardAt += milliseconds;
+    /// <param name="now">The time: who was heard since has no silence to be excused.</param>
+    public void Excuse(long milliseconds, long now) => _heardAt = Math.Min(_heardAt + milliseconds, now);
 
     /// <summary>How suspicious the silence is.</summary>
     /// <param name="now">The time.</param>

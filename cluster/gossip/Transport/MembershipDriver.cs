@@ -182,7 +182,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
         {
             PublishOrigin();
             _protocol.AgreeOnKinds(_context.Replica, Now);
-            _protocol.Tick(Now, outbox);
+            _protocol.Tick(Now, outbox, _transport.HasUnread);
             Look();
         }
 

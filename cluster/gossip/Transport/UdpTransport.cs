@@ -48,6 +48,22 @@ internal sealed class UdpTransport : IDisposable
     /// <summary>Where it receives.</summary>
     public ushort Port { get; }
 
+    /// <summary>Whether datagrams wait to be received.</summary>
+    public bool HasUnread
+    {
+        get
+        {
+            try
+            {
+                return _socket.Available > 0;
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                return false;
+            }
+        }
+    }
+
     /// <summary>Sends, or not: nobody waits and nobody is told.</summary>
     public void Send(OutgoingDatagram datagram)
     {

@@ -151,6 +151,35 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
+    [DataRow(true, 0)]
+    [DataRow(false, 3)]
+    public void Node_WhoseTimerRunsWhileNothingIsRead_BlamesNobody(bool tellsOfUnread, int blamed)
+    {
+        var cluster = new SimulatedCluster(seed: 7) { TellsOfUnread = tellsOfUnread };
+        cluster.Form(4);
+        cluster.Node(2).Unread = [];
+        cluster.Run(30_000);
+
+        Assert.AreEqual(blamed, cluster.Node(2).Protocol.View.Members.Count(m => m.State == MemberState.Down));
+    }
+
+    [TestMethod]
+    public void Standstill_AfterWhichANodeIsHeardOnce_DoesNotHideItsDeath()
+    {
+        var cluster = new SimulatedCluster(seed: 7);
+        cluster.Form(2);
+        SimulatedNode stopped = cluster.Node(2);
+        List<(PeerAddress From, byte[] Bytes)> unread = [];
+        (stopped.IsStopped, stopped.Unread) = (true, unread);
+        cluster.Run(60_000);
+        cluster.Crash(cluster.Node(1));
+        (stopped.IsStopped, stopped.Unread) = (false, null);
+        unread.ForEach(datagram => cluster.Deliver(datagram.From, stopped.Address, datagram.Bytes));
+
+        cluster.RunUntil(() => stopped.Sees(1) == MemberState.Down, within: 20_000);
+    }
+
+    [TestMethod]
     public void Seeds_AllMoved_RememberedPeersAreFound()
     {
         var cluster = new SimulatedCluster(seed: 8);

@@ -38,7 +38,7 @@ public sealed class PhiDetectorTests
     public void Silence_Excused_DoesNotCount()
     {
         long now = Beat(0, count: 10, every: 500);
-        _detector.Excuse(60_000);
+        _detector.Excuse(60_000, now + 60_000);
         Assert.IsLessThan(_detector.Threshold, _detector.Phi(now + 64_000));
     }
 

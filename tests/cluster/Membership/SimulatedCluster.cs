@@ -36,6 +36,9 @@ internal sealed class SimulatedCluster(int seed)
     /// <summary>Sees every datagram that is sent.</summary>
     public Action<PeerAddress, OutgoingDatagram> OnSend { get; set; } = (_, _) => { };
 
+    /// <summary>Whether a round knows that datagrams wait; else a mistake is planted.</summary>
+    public bool TellsOfUnread { get; init; } = true;
+
     public long BytesSent { get; private set; }
 
     public static PeerAddress AddressOf(ushort number) => new($"10.0.0.{number}", 7946);
@@ -118,7 +121,11 @@ internal sealed class SimulatedCluster(int seed)
     /// <summary>Delivers bytes as if they came from an address.</summary>
     public void Deliver(PeerAddress from, PeerAddress to, byte[] bytes)
     {
-        if (_listening.TryGetValue(to, out SimulatedNode? node) && !node.IsStopped)
+        if (_listening.TryGetValue(to, out SimulatedNode? node) && node.Unread is { } unread)
+        {
+            unread.Add((from, bytes));
+        }
+        else if (node is { IsStopped: false })
         {
             List<OutgoingDatagram> outbox = [];
             node.Protocol.Receive(from, bytes, Now, outbox);
@@ -136,7 +143,7 @@ internal sealed class SimulatedCluster(int seed)
         if (!node.IsStopped)
         {
             List<OutgoingDatagram> outbox = [];
-            node.Protocol.Tick(Now, outbox);
+            node.Protocol.Tick(Now, outbox, hasUnread: TellsOfUnread && node.Unread?.Count > 0);
             Send(node, outbox);
         }
 

@@ -34,6 +34,9 @@ internal sealed class SimulatedNode
     /// <summary>Stands still: neither ticks nor datagrams arrive, as under SIGSTOP.</summary>
     public bool IsStopped { get; set; }
 
+    /// <summary>Datagrams that wait while no thread is free to read them; null while they are read at once.</summary>
+    public List<(PeerAddress From, byte[] Bytes)>? Unread { get; set; }
+
     /// <summary>The state this node sees another in, or null.</summary>
     public MemberState? Sees(ushort number) => Protocol.View.Find(number)?.State;
 
