@@ -74,6 +74,9 @@ public static class Limits
     /// <summary>Origins in one vector: all that are known, and the node's own, which nobody refuses it.</summary>
     public const int VectorEntriesMax = 2 * OriginsMax;
 
+    /// <summary>Journal bytes that a connected peer may fall behind before writes of clients wait for it.</summary>
+    public const int BacklogBytesMax = 32 * 1024 * 1024;
+
     /// <summary>Slots that ARGETRANGE answers, as in Redis.</summary>
     public const int ArrayRangeSlotsMax = 1_000_000;
 

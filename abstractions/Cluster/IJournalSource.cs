@@ -46,6 +46,12 @@ public interface IJournalSource
     /// <summary>Keeps the journal from a position on, as far as the bound on what is kept for peers allows.</summary>
     /// <param name="position">The first position some peer still needs; <see cref="long.MaxValue"/> for none.</param>
     void Retain(long position);
+
+    /// <summary>Lets writes of clients that add data wait while the journal ends beyond a position.</summary>
+    /// <param name="position">The position; <see cref="long.MaxValue"/> for none.</param>
+    void Throttle(long position)
+    {
+    }
 }
 
 /// <summary>Where a reader is in the journal of a node.</summary>

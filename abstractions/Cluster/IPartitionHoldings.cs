@@ -61,6 +61,11 @@ public interface IPartitionHoldings
     /// <param name="partition">0 to 4095.</param>
     bool IsDropping(ushort partition);
 
+    /// <summary>Gets a partition ready to be brought in: nothing is removed from it any more, now or after a crash.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <returns>False while that takes its time.</returns>
+    bool TryPrepare(ushort partition) => !IsDropping(partition);
+
     /// <summary>Existing keys of a partition here.</summary>
     /// <param name="partition">0 to 4095.</param>
     long KeysIn(ushort partition);

@@ -93,15 +93,18 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
 
     /// <summary>These and those of another set.</summary>
     /// <param name="other">The other set.</param>
-    public PartitionSet Union(PartitionSet other) => Combine(other, static (mine, theirs) => mine | theirs);
+    public PartitionSet Union(PartitionSet other) =>
+        other?.Count == 0 ? this : Combine(other, static (mine, theirs) => mine | theirs);
 
     /// <summary>Those of these that are in another set.</summary>
     /// <param name="other">The other set.</param>
-    public PartitionSet Intersect(PartitionSet other) => Combine(other, static (mine, theirs) => mine & theirs);
+    public PartitionSet Intersect(PartitionSet other) =>
+        Count == 0 || Equals(other) ? this : Combine(other, static (mine, theirs) => mine & theirs);
 
     /// <summary>Those of these that are not in another set.</summary>
     /// <param name="other">The other set.</param>
-    public PartitionSet Except(PartitionSet other) => Combine(other, static (mine, theirs) => mine & ~theirs);
+    public PartitionSet Except(PartitionSet other) =>
+        Count == 0 || other?.Count == 0 ? this : Equals(other) ? None : Combine(other, static (mine, theirs) => mine & ~theirs);
 
     /// <summary>Whether a partition is among them.</summary>
     /// <param name="partition">0 to 4095.</param>
@@ -170,7 +173,7 @@ public sealed class PartitionSet : IEquatable<PartitionSet>
         return new PartitionSet(bits);
     }
 
-    private PartitionSet Combine(PartitionSet other, Func<ulong, ulong, ulong> combine)
+    private PartitionSet Combine(PartitionSet? other, Func<ulong, ulong, ulong> combine)
     {
         ArgumentNullException.ThrowIfNull(other);
         ulong[] bits = new ulong[Words];

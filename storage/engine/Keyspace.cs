@@ -96,13 +96,16 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var presence = new Presence(options.Cluster, _remembered.Held, _remembered.Applied, _copyStamps, options.Node);
         _context = new CausalContext(
             _data, time, clock, times, origin, _remembered.Applied, _remembered.Clears, presence, options.Cluster,
-            options.ClockSkewMax);
+            options.ClockSkewMax)
+        {
+            Faults = options.Faults,
+        };
 
         // Calls.
         _notifications = new Notifications(options.EventSink, options.SubkeySink);
         _tombstones = new Tombstones(_data, _context, _reader);
         _refusals = new WriteRefusals(journal);
-        _waits = new CallWaits(_data, counts);
+        _waits = new CallWaits(_data, counts, journal);
         var locks = _locks = new ShardLocks(_data.Shards);
         EngineCall[] calls =
         [
@@ -124,7 +127,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var watches = new PartitionWatches(peerLock);
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
-        _journalReader = new JournalReader(_context, journal, _remembered.Starts, hasPeers: cursors.Nodes.Length > 0);
+        _journalReader = new JournalReader(
+            _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0);
         _applier = new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, peerLock);
         _exchange = new PartitionExchange(

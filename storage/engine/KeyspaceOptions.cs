@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine;
@@ -96,6 +97,9 @@ public sealed class KeyspaceOptions
 
     /// <summary>Whether every key is staged that can be, so that tests with few keys meet such.</summary>
     internal bool StagesEagerly { get; init; }
+
+    /// <summary>Mistakes that a test plants before the journal is replayed.</summary>
+    internal ReplicationFault Faults { get; init; }
 
     /// <summary>Syncs a file of the journal; the system's way when not given.</summary>
     internal FileSync? SyncFile { get; init; }

@@ -114,7 +114,14 @@ internal sealed class Recovery(
         lock (shard.Lock)
         {
             data.Resident.Stage(1UL << shard.Index, dot.Stamp.UnixMilliseconds);
-            _joins.Join(Find(shard, record), record, dot.Stamp, isReplay: isOwn);
+            KeyEntry entry = Find(shard, record);
+            if (dot.Origin.Node == context.Origin.Node && !context.Faults.HasFlag(ReplicationFault.ForgetCopyWrites))
+            {
+                // A copy stays until its owners have this.
+                entry.WrittenThrough = Stamp.Max(entry.WrittenThrough, dot.Stamp);
+            }
+
+            _joins.Join(entry, record, dot.Stamp, isReplay: isOwn);
             changes.Conclude(_joins.Effects, ChangeCause.Replay);
         }
     }

@@ -8,10 +8,10 @@ namespace Marekvs.Simulation.Tests;
 /// When things happen, drawn from a seed: every time and size by itself, up to ten times smaller or larger than usual.
 /// How long nodes need may depend on it, and nothing else.
 /// </summary>
-internal sealed class Pace(Random random)
+/// <param name="random">The chance.</param>
+/// <param name="widest">How many times, where ten would take too long.</param>
+internal sealed class Pace(Random random, double widest = 10)
 {
-    private const double Widest = 10;
-
     /// <summary>How many times slower than usual the slowest of all is.</summary>
     public double Slowest { get; private set; } = 1;
 
@@ -57,6 +57,7 @@ internal sealed class Pace(Random random)
         OfferMilliseconds = Time(options.OfferMilliseconds),
         HollowMilliseconds = Time(options.HollowMilliseconds),
         LookMilliseconds = Time(options.LookMilliseconds),
+        RestMilliseconds = Time(options.RestMilliseconds),
         TellMilliseconds = Time(options.TellMilliseconds),
     };
 
@@ -82,5 +83,5 @@ internal sealed class Pace(Random random)
     }
 
     /// <summary>As likely smaller as larger.</summary>
-    private double Draw() => Math.Pow(Widest, (2 * random.NextDouble()) - 1);
+    private double Draw() => Math.Pow(widest, (2 * random.NextDouble()) - 1);
 }

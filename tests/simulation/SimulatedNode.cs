@@ -9,6 +9,7 @@ using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Transport;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Storage.Engine;
+using Marekvs.Storage.Engine.Causality;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -61,6 +62,9 @@ internal sealed class SimulatedNode : IDisposable
 
     public IReplica Replica => Keyspace;
 
+    /// <summary>Whether it keeps everything from its next start on, whatever the others do.</summary>
+    public bool KeepsAll { get; set; }
+
     /// <summary>Whether the disk was replaced since the last start.</summary>
     public bool HasOldDisk { get; set; }
 
@@ -112,6 +116,7 @@ internal sealed class SimulatedNode : IDisposable
             RunsInline = true,
             StagesEagerly = Number % 2 == 0,
             Cluster = cluster,
+            Faults = _options.Faults & ReplicationFault.ForgetCopyWrites,
         };
         _keyspace = Keyspace.Open(
             options, _store, SimulatedModules.Table.Types, Time, new Random(_random.Next()), NullLogger.Instance);
@@ -121,13 +126,13 @@ internal sealed class SimulatedNode : IDisposable
         Keyspace.TickAsync().GetAwaiter().GetResult();
         Replicator.TakeSafeIncarnation(_keyspace, _random);
         var outbox = new Queue<Outgoing>();
-        Keeper = new PartitionKeeper(_keyspace, _options.Ownership, outbox);
+        Keeper = new PartitionKeeper(_keyspace, KeepsAll ? new OwnershipOptions() : _options.Ownership, outbox);
         Replicator = new Replicator(
             _keyspace, Keeper, _options.Replication with { Fault = _options.ExchangeFault }, _random, outbox);
         Reads = _options.Reads is { } reads
             ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, wake: static () => { })
             : null;
-        cluster.Leases = Reads?.Table;
+        cluster.Leases = KeepsAll ? null : Reads?.Table;
         Clients = new RoutedClients(this, Replicator, outbox);
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox);
         IPeerProtocol[] protocols = [Keeper, Replicator, Clients.Protocol, clocks];
@@ -260,23 +265,6 @@ internal sealed class SimulatedNode : IDisposable
     public void Select(string[] args) =>
         Connection.Database = args.Select(word => Databases.GetValueOrDefault(word))
             .FirstOrDefault(static number => number != 0);
-
-    /// <summary>Waits until a command has ended or has to wait for another node.</summary>
-    public bool HasEnded(Task<string> reply)
-    {
-        while (!reply.IsCompleted)
-        {
-            if (Reads is { IsAwaited: true })
-            {
-                return false;
-            }
-
-            // Blocks, so that the pool has a thread for what the command waits for.
-            Task.WhenAny(reply).Wait(millisecondsTimeout: 1);
-        }
-
-        return true;
-    }
 
     /// <summary>Time passes for this node.</summary>
     public void Advance(int milliseconds) =>

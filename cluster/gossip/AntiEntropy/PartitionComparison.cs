@@ -25,8 +25,10 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private readonly long[] _agreed = new long[Limits.Partitions];
     private readonly RepairCandidates _candidates = new(replica.Partitions, options);
     private readonly Dictionary<ushort, OpenPartition> _open = [];
+    private readonly Dictionary<ushort, VersionVector> _targets = [];
     private readonly AskedPartitions _asked = new();
     private readonly List<RootRow> _rows = [];
+    private PartitionSet _here = PartitionSet.None;
     private uint _round;
     private int _closer;
     private long _beginAt;
@@ -60,6 +62,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     {
         Stop();
         _round = firstRound;
+        _targets.Clear();
         Array.Fill(_agreed, -1);
         _beginAt = now + options.CompareMilliseconds;
         _settledAt = now + (options.CompareMilliseconds / 4);
@@ -82,7 +85,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// <summary>The peer found that these differ.</summary>
     public void Suspect(IEnumerable<ushort> partitions, long now)
     {
-        foreach (ushort partition in partitions)
+        foreach (ushort partition in partitions.Where(shared.IsShared))
         {
             _candidates.Add(partition, _partitions.VersionOf(partition), now);
         }
@@ -111,7 +114,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             Stop();
         }
 
-        _candidates.BeginRound(isBehind: wantsVectors, isFlooded);
+        PartitionSet wereHere = _here;
+        _here = shared.Here;
+        _candidates.BeginRound(isBehind: wantsVectors || shared.HasHoles, isFlooded, _here);
 
         // What the peer cannot tell today is asked less and less often.
         bool mayAsk = now >= _vectorsAt;
@@ -123,10 +128,12 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _allAt = now + options.CompareAllMilliseconds;
         }
 
+        LookAtTargets(now);
+        shared.BeginRound();
         _rows.Clear();
         _asked.Clear();
         int closer = 0;
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        foreach (ushort partition in _here.Union(wereHere).Members)
         {
             if (!shared.IsShared(partition))
             {
@@ -214,7 +221,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
                 _agreed[partition] = _asked.VersionOf(partition);
                 if (IsUnchanged(partition))
                 {
-                    shared.Agree(partition);
+                    shared.Agree(partition, now);
                 }
             }
         }
@@ -245,7 +252,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _progressAt = now;
-        if (!IsStill(buckets.Partition))
+        if (!IsStill(buckets.Partition) || IsLeftToStreams(buckets))
         {
             _closer--;
             CloseRound(now);
@@ -309,10 +316,35 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _open.Remove(records.Partition);
             isEven = Finish(records.Partition, open, now);
         }
+        else
+        {
+            shared.NoteBrought(now);
+        }
 
         _message.Clear();
         new JoinedMessage(_round, records.Partition, isEven).Write(_message);
         return _message.ToArray();
+    }
+
+    /// <summary>A partition that is written all the time differs by what is on its way. Where it has no hole, streams get
+    /// one round to bring what the peer has applied: that costs less than to list its keys.</summary>
+    private bool IsLeftToStreams(BucketsMessage buckets) =>
+        !_wantedVectors && shared.IsUrgent(buckets.Partition) && shared.IsWholeThere(buckets.Partition) &&
+        _targets.TryAdd(buckets.Partition, buckets.Applied);
+
+    private void LookAtTargets(long now)
+    {
+        foreach ((ushort partition, VersionVector target) in _targets)
+        {
+            if (_wantedVectors || !IsStill(partition) || !shared.IsUrgent(partition))
+            {
+                _targets.Remove(partition);
+            }
+            else if (!_partitions.IsBehind(partition, target))
+            {
+                shared.Agree(partition, now);
+            }
+        }
     }
 
     /// <returns>Whether all chunks were joined.</returns>
@@ -342,7 +374,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         if (isEven)
         {
             Adopt([partition], open.Applied);
-            shared.Agree(partition);
+            shared.Agree(partition, now);
         }
         else
         {

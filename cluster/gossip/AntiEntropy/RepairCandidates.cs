@@ -41,13 +41,14 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
     /// <summary>The next partitions have their turn.</summary>
     /// <param name="isBehind">Whether the peer has applied what no stream will bring here.</param>
     /// <param name="isFlooded">Whether so much is on its way in streams that any partition may differ for it.</param>
-    public void BeginRound(bool isBehind, bool isFlooded)
+    /// <param name="here">The partitions of this node.</param>
+    public void BeginRound(bool isBehind, bool isFlooded, PartitionSet here)
     {
         _isFlooded = isFlooded;
-        _isBehind = isBehind || partitions.IsUneven;
+        _isBehind = isBehind;
         _turn = (_turn + options.RestlessPartitions) % Limits.Partitions;
         int changed = 0;
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        foreach (ushort partition in here.Members)
         {
             long version = partitions.VersionOf(partition);
             _isStill[partition] = version == _seen[partition];

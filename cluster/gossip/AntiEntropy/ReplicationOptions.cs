@@ -1,3 +1,5 @@
+using Marekvs.Abstractions;
+
 namespace Marekvs.Cluster.Gossip.AntiEntropy;
 
 /// <summary>The times and bounds of replication.</summary>
@@ -15,6 +17,15 @@ internal sealed record ReplicationOptions
 
     /// <summary>Journal bytes a peer may be behind before its stream waits for it.</summary>
     public long WindowBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>Journal bytes a peer may be behind before writes of clients wait for it.</summary>
+    public long BacklogBytes { get; init; } = Limits.BacklogBytesMax;
+
+    /// <summary>They do not wait for a peer that has been silent for so long: it may be dead, or cut off.</summary>
+    public long SilentMilliseconds { get; init; } = 2000;
+
+    /// <summary>Nor for one that has taken nothing in for so long, as when its disk is full.</summary>
+    public long StalledMilliseconds { get; init; } = 3000;
 
     /// <summary>Time between words of how far a journal is complete, while it grows now and then.</summary>
     public long BeatMilliseconds { get; init; } = 100;

@@ -70,7 +70,7 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
     public Stamp Look(ushort partition, CopyWrites written, PeerHoldings[] owners, VersionVector past, long now)
     {
         Stamp seenBy(PeerHoldings owner) =>
-            ComparedBy(owner, partition) >= written.Earlier || owner.Covers(partition, past)
+            HasPast(owner, partition, written, past)
                 ? owner.AppliedOf(partition, replica.Origin)
                 : Stamp.Zero;
         bool isWithAll(Stamp stamp) => Array.TrueForAll(owners, owner =>
@@ -95,6 +95,10 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
         _hasChanged |= IsOffered(partition) != wasOffered;
         return owners.Length == 0 ? Stamp.Zero : owners.Min(seenBy);
     }
+
+    /// <summary>Whether an owner has what this node wrote in a partition under earlier incarnations.</summary>
+    public bool HasPast(PeerHoldings owner, ushort partition, CopyWrites written, VersionVector past) =>
+        ComparedBy(owner, partition) >= written.Earlier || owner.Covers(partition, past);
 
     /// <summary>What owners have of a partition, for people.</summary>
     public string Describe(ushort partition, PeerHoldings[] owners, VersionVector past)

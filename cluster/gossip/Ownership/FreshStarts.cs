@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Cluster.Gossip.Ownership;
 
@@ -33,10 +34,23 @@ internal sealed class FreshStarts(IReplica replica, OwnershipOptions options)
         _since ??= now;
         if (now - _since >= _pause)
         {
-            replica.TakeIncarnation(checked((ushort)(replica.Origin.Incarnation + 1)), isComplete: true);
+            Take();
             _takenAt = now;
             _since = now;
             _pause = Math.Min(2 * _pause, PauseMax);
         }
     }
+
+    /// <summary>Partitions are about to be held. Where one has come without what this node wrote there and let go of, its
+    /// share of a counter would begin anew, and replace the old one.</summary>
+    public void BeforeHolding(List<ushort> partitions)
+    {
+        if (options.Fault != OwnershipFault.CountAnew && partitions.Exists(partition =>
+            replica.Copies.DroppedThrough(partition) > Stamp.Zero && !replica.Holdings.IsWhole(partition, [])))
+        {
+            Take();
+        }
+    }
+
+    private void Take() => replica.TakeIncarnation(checked((ushort)(replica.Origin.Incarnation + 1)), isComplete: true);
 }

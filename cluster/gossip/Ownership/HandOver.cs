@@ -9,7 +9,7 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 /// applied here, or it compared and found the same, or joined what was not the same.
 /// </summary>
 /// <remarks>A look at those that wait reads no record and enters no shard: there may be thousands, for minutes.</remarks>
-internal sealed class HandOver(IReplica replica)
+internal sealed class HandOver(IReplica replica, OwnershipOptions options)
 {
     private readonly IPartitionHoldings _holdings = replica.Holdings;
     private readonly LeftOver?[] _leftOver = new LeftOver?[Limits.Partitions];
@@ -30,14 +30,14 @@ internal sealed class HandOver(IReplica replica)
     /// <summary>The node starts: what it was handing over it goes on with.</summary>
     public void Begin()
     {
-        Add(PartitionSet.All.Except(_holdings.Attached).Except(_holdings.Held).Members.Where(partition =>
+        Add(options.Partitions.Except(_holdings.Attached).Except(_holdings.Held).Members.Where(partition =>
             !_holdings.IsDropping(partition) &&
             (replica.Partitions.AppliedIn(partition).Count > 0 || _holdings.KeysIn(partition) > 0)));
     }
 
     public void Add(IEnumerable<ushort> partitions)
     {
-        PartitionSet added = PartitionSet.Of(partitions);
+        PartitionSet added = PartitionSet.Of(partitions).Intersect(options.Partitions);
         VersionVector? past = null;
         foreach (ushort partition in added.Members)
         {
@@ -111,7 +111,10 @@ internal sealed class HandOver(IReplica replica)
     /// <summary>What an owner must have: all that is applied and was written here, when nothing is here beyond it.</summary>
     private VersionVector? Capture(ushort partition, VersionVector past)
     {
-        if (!replica.Partitions.IsTidy(partition))
+        bool isTidy = options.Fault == OwnershipFault.ReadRemovals
+            ? replica.Partitions.Read(partition, new ulong[Limits.DigestBuckets]).IsTidy
+            : replica.Partitions.IsTidy(partition);
+        if (!isTidy)
         {
             return null;
         }

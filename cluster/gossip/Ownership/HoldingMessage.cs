@@ -43,4 +43,7 @@ internal sealed record Holding(PartitionSet Held, PartitionSet Kept, PartitionSe
     /// <summary>Of a node that keeps everything.</summary>
     public static Holding Everything { get; } =
         new(PartitionSet.All, PartitionSet.All, PartitionSet.All, PartitionSet.All);
+
+    /// <summary>Whether the same partitions are there, whatever is applied in them.</summary>
+    public bool HasSameCopies(Holding? other) => Held.Equals(other?.Held) && Kept.Equals(other!.Kept);
 }

@@ -16,6 +16,9 @@ internal sealed class OwnHolding(
     /// <summary>Grows with every change.</summary>
     public uint Version { get; private set; } = 1;
 
+    /// <summary>Grows when partitions come or go.</summary>
+    public uint Moves { get; private set; }
+
     /// <summary>Looks at what is here.</summary>
     /// <returns>Whether it is something else than before.</returns>
     public bool Update(IEnumerable<PeerHoldings> peers)
@@ -26,6 +29,7 @@ internal sealed class OwnHolding(
             return false;
         }
 
+        Moves += now.HasSameCopies(Holding) ? 0u : 1;
         Holding = now;
         Version++;
         return true;
@@ -35,6 +39,13 @@ internal sealed class OwnHolding(
     {
         _message.Clear();
         new HoldingMessage(Version, Holding).Write(_message);
+        outbox.Enqueue(new Outgoing(node, Lane.Prompt, _message.ToArray()));
+    }
+
+    public void TellAtRest(ushort node)
+    {
+        _message.Clear();
+        new AtRestMessage(Version, replica.Journal.End).Write(_message);
         outbox.Enqueue(new Outgoing(node, Lane.Prompt, _message.ToArray()));
     }
 

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Cluster;
+
 namespace Marekvs.Cluster.Gossip.Ownership;
 
 /// <summary>How partitions change hands.</summary>
@@ -20,7 +22,7 @@ internal sealed record OwnershipOptions
     /// <summary>A member that may have a partition is waited for so long before it is taken for empty.</summary>
     public long UnreachedMilliseconds { get; init; } = 10_000;
 
-    /// <summary>Another peer is asked when one has not brought a partition within this time.</summary>
+    /// <summary>Another peer is asked when one has brought nothing for so long.</summary>
     public long DonorMilliseconds { get; init; } = 10_000;
 
     /// <summary>A partition that was compared and still has a hole before some stream is held all the same after this time:
@@ -41,6 +43,15 @@ internal sealed record OwnershipOptions
     /// <summary>Time between two looks at all partitions.</summary>
     public long LookMilliseconds { get; init; } = 100;
 
+    /// <summary>Time between two looks at whether all members are at rest.</summary>
+    public long RestMilliseconds { get; init; } = 2000;
+
     /// <summary>What a node holds is told again after this time, though nothing has changed.</summary>
     public long TellMilliseconds { get; init; } = 5000;
+
+    /// <summary>The partitions that may have keys. A simulation takes few, and is many times faster for it.</summary>
+    public PartitionSet Partitions { get; init; } = PartitionSet.All;
+
+    /// <summary>A mistake that a test plants.</summary>
+    public OwnershipFault Fault { get; init; }
 }

@@ -37,7 +37,7 @@ internal static class OwnershipPlan
         return view.Owners.Width == 0 ? [] : view.Owners.Of(partition).ToArray().Where(node => node != self);
     }
 
-    public static PartitionSet OwnedBy(OwnerTable owners, ushort node) => owners.Width == 0
+    private static PartitionSet OwnedBy(OwnerTable owners, ushort node) => owners.Width == 0
         ? PartitionSet.None
         : PartitionSet.Where(partition => owners.Owns(partition, node));
 }

@@ -26,17 +26,19 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly Deliveries _deliveries;
     private readonly FreshStarts _freshStarts;
     private readonly OwnHolding _own;
+    private readonly RetiredOrigins _retired;
     private readonly long[] _changedAt = new long[Limits.Partitions];
     private readonly Dictionary<ushort, long> _leftAt = [];
     private ClusterView? _view;
     private Shares? _shares;
     private PartitionSet _wanted = PartitionSet.None;
     private HolderMap _holders;
-    private bool _hasBegun;
+    private long? _begunAt;
     private bool _isAnyDown;
     private bool _isStale = true;
     private long _lookAt;
     private long _tellAt;
+    private long _restAt;
 
     public PartitionKeeper(IReplica replica, OwnershipOptions options, Queue<Outgoing> outbox)
     {
@@ -44,10 +46,18 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _holdings = replica.Holdings;
         _holders = options.IsPartial ? HolderMap.Unknown : HolderMap.Everything;
         _takeOver = new TakeOver(replica, options);
-        _handOver = new HandOver(replica);
+        _handOver = new HandOver(replica, options);
         _deliveries = new Deliveries(replica, options);
         _freshStarts = new FreshStarts(replica, options);
+        _retired = new RetiredOrigins(replica);
         _own = new OwnHolding(replica, _handOver, _deliveries, outbox);
+        if (options.IsPartial && options.Fault != OwnershipFault.ClaimAll)
+        {
+            // Before anybody is told what is here, or asks for it.
+            DisclaimIfEmpty();
+            _own.Update([]);
+        }
+
         if (options.IsPartial)
         {
             SetWants();
@@ -59,6 +69,19 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool IsSettled { get; set; }
 
     public bool IsPartial => _options.IsPartial;
+
+    /// <summary>Whether this node waits to serve until all that it holds was compared.</summary>
+    public bool IsCatchingUp { get; set; }
+
+    /// <summary>See <see cref="RetiredOrigins.IsLevelling"/>.</summary>
+    public bool IsLevelling => _retired.IsLevelling;
+
+    /// <summary>Whether members that have not been reached since the start are still waited for.</summary>
+    public bool AwaitsUnreached => IsPartial && (_begunAt is null || _lookAt - _begunAt < _options.UnreachedMilliseconds);
+
+    /// <summary>Whether something is missing here that no stream will bring. Where nodes keep a part, vectors may differ
+    /// for as long as a member is down, with nothing to be had for it.</summary>
+    public bool HasHoles => IsPartial ? !Holding.Whole.Equals(Holding.Held) : _replica.Partitions.IsUneven;
 
     /// <summary>What streams shall bring.</summary>
     public WantedPartitions Wants { get; } = new();
@@ -95,7 +118,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public long Dropped => _handOver.Dropped;
 
     /// <summary>Whether this node has all it shall keep, as far as that can be had.</summary>
-    public bool HasAll => !IsPartial || (_hasBegun && _wanted.Except(_holdings.Held).Members.All(_takeOver.AwaitsOwners));
+    public bool HasAll => !IsPartial || (_begunAt is not null && _wanted.Except(_holdings.Held).Members.All(_takeOver.AwaitsOwners));
 
     /// <summary>See <see cref="OwnershipOptions.AwaitsOwners"/>.</summary>
     public bool AwaitsOwners => _options.AwaitsOwners;
@@ -136,7 +159,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         // What this node holds by now may still be on its way to the others who do.
         VersionVector past = HandOver.OwnPast(_replica);
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        foreach (ushort partition in _options.Partitions.Members)
         {
             bool isAwaited = _deliveries.IsAwaited(partition);
             CopyWrites written = isAwaited || !held.Contains(partition) ? _replica.Copies.WrittenIn(partition) : default;
@@ -153,9 +176,21 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _freshStarts.Look(_peers.Values.Any(peer => peer.IsHollowBeyond(held)), now);
     }
 
-    /// <summary>Whether a peer says that it has a complete copy of a partition.</summary>
-    public bool IsHeldBy(ushort node, ushort partition) =>
-        _peers.TryGetValue(node, out PeerHoldings? peer) && peer.Holds(partition);
+    /// <summary>Whether a peer has a complete copy of a partition, and no other one has a copy that is fresher.</summary>
+    public bool IsHeldBy(ushort node, ushort partition)
+    {
+        int freshness = _peers.GetValueOrDefault(node)?.FreshnessOf(partition) ?? 0;
+        return freshness > 0 && (freshness == PeerHoldings.FreshnessMax || _options.Fault == OwnershipFault.AskAnyHolder ||
+            freshness == BestFreshnessOf(partition));
+    }
+
+    /// <summary>Whether this node has got, of each partition that both hold, what a peer had.</summary>
+    public bool IsComparedWith(ushort node) => _options.Fault == OwnershipFault.JoinByJournal ||
+        PeerOf(node).IsCompared(_holdings.Held);
+
+    /// <summary>Whether a partition that a peer holds too lacks something of what the peer has applied everywhere.</summary>
+    public bool IsBehind(ushort node, VersionVector applied) => !IsPartial || (PeerOf(node).Holding is { } theirs &&
+        _holdings.Held.Intersect(theirs.Attached).Members.Any(partition => _replica.Partitions.IsBehind(partition, applied)));
 
     /// <summary>Whether what is here of a partition are copies of single keys: it is not held, and neither comes nor goes
     /// as a whole.</summary>
@@ -168,7 +203,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>What a comparison with a peer is about.</summary>
     public PeerPartitions With(ushort node) => new(PeerOf(node), this, _takeOver, _handOver, _deliveries, _holdings);
 
-    public bool Takes(MessageKind kind) => kind == MessageKind.Holding;
+    public bool Takes(MessageKind kind) => kind is MessageKind.Holding or MessageKind.AtRest;
 
     public void Follow(ClusterView view, long now)
     {
@@ -181,7 +216,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         foreach (ClusterMember member in view.Members.Where(m => !m.IsSelf))
         {
             ushort node = member.Origin.Node;
-            PeerOf(node);
+            PeerOf(node).IsServing = member.State is MemberState.Active or MemberState.Leaving;
             if (member.State == MemberState.Left)
             {
                 _leftAt.TryAdd(node, now);
@@ -192,13 +227,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
             }
         }
 
-        PartitionSet wanted = OwnershipPlan.Wanted(view);
+        PartitionSet wanted = OwnershipPlan.Wanted(view).Intersect(_options.Partitions);
         foreach (ushort partition in wanted.Except(_wanted).Union(_wanted.Except(wanted)).Members)
         {
             _changedAt[partition] = now;
         }
 
-        (_wanted, _shares) = (wanted, new Shares(view));
+        (_wanted, _shares) = (wanted, new Shares(view, _options.Partitions));
         _isAnyDown = view.Unmet.Count > 0 || view.Members.Any(m => m.State == MemberState.Down);
         _takeOver.Follow(view);
         (_lookAt, _isStale) = (now, true);
@@ -209,6 +244,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         PeerOf(node).Connect();
         if (IsPartial)
         {
+            PeerOf(node).Lacks = _replica.Applied;
             _own.Tell(node);
         }
 
@@ -224,7 +260,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Receive(ushort node, ReadOnlySpan<byte> message, long now)
     {
         var reader = new RecordReader(message);
-        reader.ReadByte();
+        if ((MessageKind)reader.ReadByte() == MessageKind.AtRest)
+        {
+            PeerOf(node).Hear(AtRestMessage.Read(ref reader));
+            return;
+        }
+
         PeerOf(node).Hear(HoldingMessage.Read(ref reader));
         _isStale = true;
     }
@@ -235,6 +276,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
         PeerHoldings peer = PeerOf(node);
         _isStale |= peer.Origin != status.Origin;
         peer.Hear(status);
+        if (peer.Lacks is { } lacks && lacks.Entries.All(entry => status.Applied[entry.Key] >= entry.Value || !IsWriter(entry.Key)))
+        {
+            peer.Lacks = null;
+        }
     }
 
     /// <summary>Something happened that may leave holes.</summary>
@@ -251,18 +296,18 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         _lookAt = now + _options.LookMilliseconds;
-        if (!_hasBegun)
+        if (_begunAt is null)
         {
             Begin(now);
         }
 
         ForgetLeft(now);
         _takeOver.Look(_peers.Values);
-        if (!IsAtRest())
+        if (!IsInOrder())
         {
             _isStale = true;
             PartitionSet withOwners = _shares!.WithOwners(_peers);
-            _handOver.Look(_view, _peers, withOwners);
+            _handOver.Look(_view, _peers, withOwners.Except(_wanted));
             GiveUp(withOwners, now);
             TakeIn(now);
             SetWants();
@@ -273,6 +318,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
         if (now >= _tellAt)
         {
             TellAll(now);
+        }
+
+        if (now >= _restAt && _options.Fault != OwnershipFault.NeverLevel)
+        {
+            _restAt = now + _options.RestMilliseconds;
+            Level();
         }
     }
 
@@ -294,21 +345,69 @@ internal sealed class PartitionKeeper : IPeerProtocol
         Volatile.Write(ref _holders, HolderMap.Of(Holding, _replica.Origin, _peers.Values, _view));
     }
 
-    /// <summary>A node without data has complete copies of nothing.</summary>
     private void Begin(long now)
     {
-        _hasBegun = true;
-        if (_replica.Start == ReplicaStart.New)
+        if (_options.Fault == OwnershipFault.ClaimAll)
         {
-            _holdings.HoldNothing();
+            DisclaimIfEmpty();
         }
 
         _handOver.Begin();
-        _tellAt = now;
+        (_begunAt, _tellAt) = (now, now);
     }
 
+    /// <summary>A node without data has complete copies of nothing; so has one whose first start broke off.</summary>
+    private void DisclaimIfEmpty()
+    {
+        if (_replica.Start == ReplicaStart.New || (_holdings.Held.IsAll &&
+            _replica.Applied.Entries.All(entry => entry.Key.Node == _replica.Origin.Node) &&
+            PartitionSet.All.Members.All(partition => _holdings.KeysIn(partition) == 0)))
+        {
+            _holdings.HoldNothing();
+        }
+    }
+
+    private void Level()
+    {
+        PeerHoldings[] peers = [.. _view!.Members.Where(m => !m.IsSelf).Select(m => PeerOf(m.Origin.Node))];
+        if (_view.Unmet.Count > 0 || !Array.TrueForAll(peers, peer => peer.IsConnected) || !IsInPlace() || !HasDeliveredPast())
+        {
+            _retired.Stop();
+            return;
+        }
+
+        Array.ForEach(peers, peer => _own.TellAtRest(peer.Node));
+        if (Array.TrueForAll(peers, peer => peer.IsAtRest(_replica.Streams.CursorOf(peer.Node))))
+        {
+            _retired.Look(_own.Moves, peers);
+        }
+    }
+
+    private bool HasDeliveredPast()
+    {
+        VersionVector past = HandOver.OwnPast(_replica);
+        return _options.Partitions.Except(_holdings.Held).Members.All(partition =>
+            _replica.Copies.WrittenIn(partition) is not { Earlier.Value: > 0 } written ||
+            Array.TrueForAll(OtherOwners(partition), owner => _deliveries.HasPast(owner, partition, written, past)));
+    }
+
+    private int BestFreshnessOf(ushort partition) => _peers.Values.Max(peer => peer.FreshnessOf(partition));
+
+    private bool IsWriter(Origin origin) => origin == _replica.Origin || _peers.GetValueOrDefault(origin.Node)?.Origin == origin;
+
+    /// <summary>Whether a member may be one that keeps everything, and so takes it that all others do.</summary>
+    private bool MayKeepAll(ClusterMember member) => !member.IsSelf && PeerOf(member.Origin.Node) is var peer && member.State switch
+    {
+        MemberState.Left => false,
+        MemberState.Down => peer.KeepsAll,
+        _ => peer.KeepsAll || (peer.Holding is null && member.IsCompatible),
+    };
+
     /// <summary>Whether this node has what it shall have, and nothing else.</summary>
-    private bool IsAtRest() => _takeOver.Partitions.Count == 0 && _handOver.Kept.Count == 0 && _wanted.Equals(_holdings.Held) &&
+    private bool IsInPlace() => _takeOver.Partitions.Count == 0 && _handOver.Kept.Count == 0 && _wanted.Equals(_holdings.Held);
+
+    /// <summary>Whether one vector speaks for all of that, too.</summary>
+    private bool IsInOrder() => IsInPlace() &&
         _wanted.Equals(_holdings.Attached) && _wanted.Equals(Holding.Whole) && !_replica.Partitions.IsUneven;
 
     /// <summary>Who restarts leaves as well, and goes on where it was; the stream of who stays away is waited for no longer.
@@ -329,15 +428,24 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         bool isJoining = _view!.Self.State == MemberState.Joining;
         PartitionSet due = _wanted.Except(_holdings.Held).Except(_takeOver.Partitions).Filter(partition =>
-            (isJoining || now - _changedAt[partition] >= _options.TakeOverMilliseconds) && !_holdings.IsDropping(partition));
+            (isJoining || now - _changedAt[partition] >= _options.TakeOverMilliseconds) &&
+            (_options.Fault == OwnershipFault.RetakeAtOnce ? !_holdings.IsDropping(partition) : _holdings.TryPrepare(partition)));
         _takeOver.Add(due, now);
         _handOver.Forget(due);
+        foreach (ushort partition in due.Members)
+        {
+            foreach (PeerHoldings peer in _peers.Values)
+            {
+                peer.SetCompared(partition, false);
+            }
+        }
 
         // What came of a partition until the view changed goes as it would if it had all come.
         var abandoned = new List<ushort>();
         List<ushort> complete = _takeOver.TakeComplete(_wanted, _peers.Values, now, abandoned);
         PartitionSet attached = _holdings.Attached;
         _handOver.Add(abandoned.Where(partition => !attached.Contains(partition)));
+        _freshStarts.BeforeHolding(complete);
         if (!_holdings.Hold(complete))
         {
             _takeOver.Add(PartitionSet.Of(complete), now);
@@ -349,7 +457,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     private void GiveUp(PartitionSet withOwners, long now)
     {
-        if (_view!.Self.State is not (MemberState.Active or MemberState.Joining))
+        if (_view!.Self.State is not (MemberState.Active or MemberState.Joining) ||
+            (_holdings.Held.IsAll && _view.Members.Any(MayKeepAll)))
         {
             return;
         }

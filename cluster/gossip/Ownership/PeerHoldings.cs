@@ -1,3 +1,5 @@
+using System.Collections;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Wire;
@@ -7,7 +9,12 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 /// <summary>What one peer has of the partitions, as it says; where nodes keep everything, nothing is said.</summary>
 internal sealed class PeerHoldings(ushort node, bool isPartial)
 {
+    /// <summary>The most that <see cref="FreshnessOf"/> answers.</summary>
+    public const int FreshnessMax = 4;
+
+    private readonly BitArray _compared = new(Limits.Partitions);
     private uint _version;
+    private JournalCursor? _restsSince;
     private StatusMessage? _status;
 
     public ushort Node => node;
@@ -16,6 +23,24 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
 
     /// <summary>What it has; null until it has said so on this connection.</summary>
     public Holding? Holding { get; private set; }
+
+    /// <summary>Whether it serves clients.</summary>
+    public bool IsServing { get; set; }
+
+    /// <summary>Whether it keeps everything, whatever it owns: such a node reports without saying what it holds.</summary>
+    public bool KeepsAll { get; private set; }
+
+    /// <summary>What this node had applied when the two were connected; null once the peer has that too.</summary>
+    public VersionVector? Lacks { get; set; }
+
+    /// <summary>When it last brought something of a partition that this node waits for.</summary>
+    public long BroughtAt { get; set; }
+
+    /// <summary>Grows when partitions may have come or gone there.</summary>
+    public uint Moves { get; private set; }
+
+    /// <summary>Grows when comparisons with it that have begun count no longer.</summary>
+    public uint Epoch { get; private set; }
 
     /// <summary>The complete copies that it can be asked for.</summary>
     public PartitionSet Held => IsConnected && Holding is { } holding ? holding.Held : PartitionSet.None;
@@ -31,6 +56,8 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     public void Connect()
     {
         IsConnected = true;
+        CompareAnew();
+        NoteMove();
         (Holding, _version) = isPartial ? (null, 0u) : (Ownership.Holding.Everything, 1u);
         _status = null;
     }
@@ -46,11 +73,55 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     {
         if (message.Version >= _version)
         {
-            (_version, Holding) = (message.Version, message.Holding);
+            if (!message.Holding.HasSameCopies(Holding))
+            {
+                NoteMove();
+            }
+
+            (_version, Holding, KeepsAll) = (message.Version, message.Holding, false);
         }
     }
 
-    public void Hear(StatusMessage status) => _status = status;
+    public void Hear(StatusMessage status)
+    {
+        _status = status;
+        if (Holding is null && status.Holding == 1)
+        {
+            (_version, Holding, KeepsAll) = (1, Ownership.Holding.Everything, true);
+        }
+    }
+
+    public void Hear(AtRestMessage message)
+    {
+        if (message.Holding == _version && _restsSince?.Incarnation != message.End.Incarnation)
+        {
+            _restsSince = message.End;
+        }
+    }
+
+    /// <summary>Whether it is at rest, and this node has its journal up to when it said so.</summary>
+    public bool IsAtRest(JournalCursor takenIn) =>
+        Applied is not null && _restsSince is { } since && since.Incarnation == Origin!.Value.Incarnation &&
+        takenIn with { Position = since.Position } == since && takenIn.Position >= since.Position;
+
+    public void CompareAnew()
+    {
+        _compared.SetAll(false);
+        Epoch++;
+    }
+
+    /// <summary>Whether all were compared that it holds of some partitions.</summary>
+    public bool IsCompared(PartitionSet partitions) => Holding is not null && partitions.Intersect(Held).Members.All(IsCompared);
+
+    /// <summary>Whether this node has all that the peer had of a partition at some moment of this connection.</summary>
+    public bool IsCompared(ushort partition) => _compared[partition];
+
+    public void SetCompared(ushort partition, bool isCompared) => _compared[partition] = isCompared;
+
+    /// <summary>How likely its copy of a partition is up to date; 0 when it has none. Who serves has caught up once, and
+    /// may have been cut off since.</summary>
+    public int FreshnessOf(ushort partition) =>
+        !Holds(partition) ? 0 : 1 + (IsServing ? 2 : 0) + (Lacks is null && Holding!.Whole.Contains(partition) ? 1 : 0);
 
     /// <summary>Whether it has a complete copy of a partition and can be asked for it.</summary>
     public bool Holds(ushort partition) => Held.Contains(partition);
@@ -70,4 +141,6 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     /// <summary>Up to when it has applied in a partition what an origin writes; zero when that is not known.</summary>
     public Stamp AppliedOf(ushort partition, Origin origin) =>
         Applied is { } applied && Holding!.Whole.Contains(partition) ? applied[origin] : Stamp.Zero;
+
+    private void NoteMove() => (Moves, _restsSince) = (Moves + 1, null);
 }

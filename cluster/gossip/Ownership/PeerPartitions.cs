@@ -9,6 +9,17 @@ internal sealed class PeerPartitions(
     PeerHoldings peer, PartitionKeeper keeper, TakeOver takeOver, HandOver handOver, Deliveries deliveries,
     IPartitionHoldings holdings)
 {
+    private uint _epoch;
+
+    /// <summary>The partitions that may be shared.</summary>
+    public PartitionSet Here => holdings.Held.Union(takeOver.Partitions);
+
+    /// <summary>See <see cref="PartitionKeeper.HasHoles"/>.</summary>
+    public bool HasHoles => keeper.HasHoles;
+
+    /// <summary>The peer is about to be asked.</summary>
+    public void BeginRound() => _epoch = peer.Epoch;
+
     /// <summary>Whether the peer's copy of a partition is compared with this node's.</summary>
     public bool IsShared(ushort partition) => holdings.IsHeld(partition)
         ? peer.Keeps(partition)
@@ -29,24 +40,33 @@ internal sealed class PeerPartitions(
     public bool IsGivenUp(ushort partition) => peer.Keeps(partition) && !peer.Holds(partition);
 
     /// <summary>Whether a partition is not complete without the peer.</summary>
-    public bool IsUrgent(ushort partition) => takeOver.Contains(partition);
+    public bool IsUrgent(ushort partition) => takeOver.Contains(partition) ||
+        ((keeper.IsCatchingUp || keeper.IsLevelling) && !peer.IsCompared(partition) &&
+            peer.Holds(partition) && holdings.IsHeld(partition));
+
+    /// <summary>Whether the peer's applied vector of a partition covers all that streams have brought it.</summary>
+    public bool IsWholeThere(ushort partition) => peer.Holding?.Whole.Contains(partition) == true;
 
     /// <summary>Whether a hole is open that the peer's applied vector may close.</summary>
     public bool IsHollow(ushort partition) => takeOver.Contains(partition)
-        ? !takeOver.IsWhole(partition, keeper.Peers)
-        : !keeper.Holding.Whole.Contains(partition);
+        ? !takeOver.IsWhole(partition)
+        : !keeper.Holding.Whole.Contains(partition) || (keeper.IsLevelling && IsUrgent(partition));
 
     /// <summary>How often this node has dropped a partition.</summary>
     public int DropsOf(ushort partition) => handOver.DropsOf(partition);
 
     /// <summary>A partition was found to be like the peer's, or was made so.</summary>
-    public void Agree(ushort partition)
+    public void Agree(ushort partition, long now)
     {
-        if (peer.Holds(partition))
+        if (_epoch == peer.Epoch && peer.Holds(partition) && !peer.IsCompared(partition))
         {
-            takeOver.Compared(partition);
+            peer.SetCompared(partition, true);
+            NoteBrought(now);
         }
     }
+
+    /// <summary>The peer has brought something that this node lacked.</summary>
+    public void NoteBrought(long now) => peer.BroughtAt = now;
 
     /// <summary>The peer compared a partition with this node's and found it the same, or joined all of it.</summary>
     /// <param name="partition">The partition.</param>

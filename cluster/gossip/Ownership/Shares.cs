@@ -3,12 +3,12 @@ using Marekvs.Abstractions.Cluster;
 namespace Marekvs.Cluster.Gossip.Ownership;
 
 /// <summary>What each of the other members shall keep in one view.</summary>
-internal sealed class Shares(ClusterView view)
+internal sealed class Shares(ClusterView view, PartitionSet partitions)
 {
     private readonly (ushort Node, PartitionSet Owned)[] _others =
     [
-        .. PartitionSet.All.Members.SelectMany(partition => view.Owners.Of(partition).ToArray()).Except([view.Self.Origin.Node])
-            .Select(node => (node, OwnershipPlan.OwnedBy(view.Owners, node))),
+        .. partitions.Members.SelectMany(partition => view.Owners.Of(partition).ToArray()).Except([view.Self.Origin.Node])
+            .Select(node => (node, partitions.Filter(partition => view.Owners.Owns(partition, node)))),
     ];
 
     /// <summary>The partitions of which all those among them that are owners have a complete copy.</summary>

@@ -1,15 +1,17 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Cluster.Gossip.Ownership;
 
-/// <summary>The partitions this node is bringing in.</summary>
+/// <summary>The partitions this node is bringing in. One is complete when it was compared with all who hold it, one after
+/// the other: the first brings nearly everything, but may be the one that was cut off.</summary>
 internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
 {
     private readonly Entering?[] _entering = new Entering?[Limits.Partitions];
     private readonly HashSet<ushort> _begunAnew = [];
     private ClusterView? _view;
-    private HashSet<ushort> _serving = [];
+    private Origin[]? _writers;
 
     public PartitionSet Partitions { get; private set; } = PartitionSet.None;
 
@@ -21,20 +23,18 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
     /// <summary>Whether a partition was taken for empty though a member that is still absent may have it.</summary>
     public bool WasBegunAnew(ushort partition) => _begunAnew.Contains(partition);
 
-    /// <summary>Notes whether the absent members are back.</summary>
+    /// <summary>Notes who writes, and whether the absent members are back.</summary>
     public void Look(IReadOnlyCollection<PeerHoldings> peers)
     {
+        Origin?[] writers = [.. peers.Where(peer => peer.IsConnected).Select(peer => peer.Origin)];
+        _writers = writers.Contains(null) ? null : [.. writers.OfType<Origin>()];
         if (_begunAnew.Count > 0 && !IsAnyAbsent(peers))
         {
             _begunAnew.Clear();
         }
     }
 
-    public void Follow(ClusterView view)
-    {
-        _view = view;
-        _serving = [.. view.Members.Where(m => m.State is MemberState.Active or MemberState.Leaving).Select(m => m.Origin.Node)];
-    }
+    public void Follow(ClusterView view) => _view = view;
 
     public void Add(PartitionSet partitions, long now)
     {
@@ -46,27 +46,13 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         Partitions = Partitions.Union(partitions);
     }
 
-    /// <summary>A partition was found to be like a holder's, or was made so.</summary>
-    public void Compared(ushort partition)
-    {
-        if (_entering[partition] is { } entering)
-        {
-            entering.IsCompared = true;
-        }
-    }
-
     /// <summary>The peer to bring a partition from: each of those that hold it gets its share, and another is asked when one
     /// takes too long.</summary>
     /// <returns>Its number; 0 when there is none.</returns>
-    public ushort DonorOf(ushort partition) => _entering[partition]?.Donor ?? 0;
+    public ushort DonorOf(ushort partition) => _entering[partition]?.Donor?.Node ?? 0;
 
     /// <summary>Whether everything counts that the streams of connected peers bring of a partition.</summary>
-    public bool IsWhole(ushort partition, IEnumerable<PeerHoldings> peers)
-    {
-        PeerHoldings[] connected = [.. peers.Where(peer => peer.IsConnected)];
-        return connected.All(peer => peer.Origin is not null) &&
-            replica.Holdings.IsWhole(partition, connected.Select(peer => peer.Origin!.Value));
-    }
+    public bool IsWhole(ushort partition) => _writers is not null && replica.Holdings.IsWhole(partition, _writers);
 
     /// <summary>Takes out what is complete, and what is no longer wanted.</summary>
     /// <param name="wanted">What is.</param>
@@ -79,16 +65,20 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
     {
         var complete = new List<ushort>();
         bool isAnyAbsent = IsAnyAbsent(peers);
+        bool haveAllTold = HaveAllTold(peers);
+        PeerHoldings[] all = [.. peers];
+        var donors = new List<PeerHoldings>();
         foreach (ushort partition in Partitions.Members)
         {
             Entering entering = _entering[partition]!;
-            ushort[] donors = DonorsOf(partition, peers);
-            long attempts = (now - entering.Since) / options.DonorMilliseconds;
-            entering.Donor = donors.Length == 0 ? (ushort)0 : donors[(partition + attempts) % donors.Length];
-            bool isComplete = donors.Length > 0
-                ? IsComplete(partition, entering, peers, now)
-                : IsNobodys(entering, peers, now);
-            bool isOutOfReach = isComplete && donors.Length == 0 && isAnyAbsent;
+            FindDonors(partition, all, donors);
+            ChooseDonor(partition, entering, donors, now);
+
+            // Whoever may have it and cannot be asked is waited for, but not for ever.
+            bool isComplete = donors.Count > 0
+                ? IsComplete(partition, entering, now)
+                : haveAllTold || now - entering.Since >= options.UnreachedMilliseconds;
+            bool isOutOfReach = isComplete && donors.Count == 0 && isAnyAbsent;
             entering.AwaitsOwners = isOutOfReach && options.AwaitsOwners;
             isComplete &= !entering.AwaitsOwners;
             if (isOutOfReach && isComplete)
@@ -107,15 +97,39 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         return complete;
     }
 
-    private bool IsComplete(ushort partition, Entering entering, IReadOnlyCollection<PeerHoldings> peers, long now)
+    /// <summary>Stays with a donor that has more to bring and does so, else takes the next one that has.</summary>
+    private void ChooseDonor(ushort partition, Entering entering, List<PeerHoldings> donors, long now)
     {
-        if (!entering.IsCompared)
+        int at = entering.Donor is { } last ? donors.IndexOf(last) : -1;
+        if (at >= 0 && options.Fault == OwnershipFault.TrustOneDonor)
+        {
+            return;
+        }
+
+        bool isStalled = at >= 0 && now - Math.Max(entering.AskedAt, donors[at].BroughtAt) >= options.DonorMilliseconds;
+        int first = at < 0 ? partition : isStalled ? at + 1 : at;
+        int passed = 0;
+        while (passed < donors.Count && donors[(first + passed) % donors.Count].IsCompared(partition))
+        {
+            passed++;
+        }
+
+        PeerHoldings? next = donors.Count == 0 ? null : donors[(first + passed) % donors.Count];
+        if (next != entering.Donor)
+        {
+            (entering.Donor, entering.AskedAt) = (next, now);
+        }
+    }
+
+    private bool IsComplete(ushort partition, Entering entering, long now)
+    {
+        if (!entering.Donor!.IsCompared(partition))
         {
             return false;
         }
 
-        entering.ComparedAt = entering.ComparedAt < 0 ? now : entering.ComparedAt;
-        return IsWhole(partition, peers) || now - entering.ComparedAt >= options.HoleMilliseconds;
+        entering.ComparedAt ??= now;
+        return IsWhole(partition) || now - entering.ComparedAt >= options.HoleMilliseconds;
     }
 
     /// <summary>Why partitions are not here yet, for people.</summary>
@@ -123,18 +137,15 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         Partitions.Members.Take(3).Select(partition =>
         {
             IEnumerable<string> holes = peers.Where(peer => peer.IsConnected).Select(peer =>
-                $"{peer.Node}: holds {peer.Holds(partition)} " +
+                $"{peer.Node}: holds {peer.Holds(partition)} compared {peer.IsCompared(partition)} " +
                 $"whole {peer.Origin is { } origin && replica.Holdings.IsWhole(partition, [origin])}");
-            return $"{partition} from {DonorOf(partition)}, compared {_entering[partition]!.IsCompared}: {string.Join(", ", holes)}";
+            return $"{partition} from {DonorOf(partition)}: {string.Join(", ", holes)}";
         }));
 
-    /// <summary>Nobody who can be asked has it. Whoever may have it and cannot be asked is waited for, but not for ever.
-    /// </summary>
-    private bool IsNobodys(Entering entering, IReadOnlyCollection<PeerHoldings> peers, long now) =>
-        now - entering.Since >= options.UnreachedMilliseconds ||
-        _view!.Members
-            .Where(m => !m.IsSelf && (m.State is MemberState.Active or MemberState.Leaving or MemberState.Joining))
-            .All(m => HasTold(m, peers));
+    /// <summary>Whether all members that live have said what they have.</summary>
+    private bool HaveAllTold(IReadOnlyCollection<PeerHoldings> peers) => _view!.Members
+        .Where(m => !m.IsSelf && (m.State is MemberState.Active or MemberState.Leaving or MemberState.Joining))
+        .All(m => HasTold(m, peers));
 
     /// <summary>Whether it is not known of some member what it has. Who left has handed everything over.</summary>
     private bool IsAnyAbsent(IReadOnlyCollection<PeerHoldings> peers) =>
@@ -143,24 +154,28 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
     private static bool HasTold(ClusterMember member, IReadOnlyCollection<PeerHoldings> peers) =>
         peers.Any(peer => peer.Node == member.Origin.Node && peer is { IsConnected: true, Holding: not null });
 
-    /// <summary>Who serves is up to date; of those who do not, all that hold a partition are as good.</summary>
-    private ushort[] DonorsOf(ushort partition, IEnumerable<PeerHoldings> peers)
+    private static void FindDonors(ushort partition, PeerHoldings[] peers, List<PeerHoldings> donors)
     {
-        ushort[] holders = [.. peers.Where(peer => peer.Holds(partition)).Select(peer => peer.Node)];
-        ushort[] serving = [.. holders.Where(_serving.Contains)];
-        return serving.Length > 0 ? serving : holders;
+        donors.Clear();
+        foreach (PeerHoldings peer in peers)
+        {
+            if (peer.Holds(partition))
+            {
+                donors.Add(peer);
+            }
+        }
     }
 
     private sealed class Entering(long since)
     {
         public long Since => since;
 
-        public ushort Donor { get; set; }
+        public PeerHoldings? Donor { get; set; }
+
+        public long AskedAt { get; set; }
 
         public bool AwaitsOwners { get; set; }
 
-        public bool IsCompared { get; set; }
-
-        public long ComparedAt { get; set; } = -1;
+        public long? ComparedAt { get; set; }
     }
 }

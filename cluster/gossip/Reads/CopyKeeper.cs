@@ -100,7 +100,7 @@ internal sealed class CopyKeeper(
         {
             ushort partition = _sweptTo;
             _sweptTo = (ushort)((_sweptTo + 1) % Limits.Partitions);
-            if (partitions.HasCopies(partition) && replica.Holdings.KeysIn(partition) > 0)
+            if (replica.Holdings.KeysIn(partition) > 0 && partitions.HasCopies(partition))
             {
                 Adopt(partition, now);
             }

@@ -18,6 +18,8 @@ internal sealed class PeerSession(ushort node, IReplica replica, PartitionKeeper
 
     public PartitionServer Server { get; } = new(replica, keeper.With(node), options);
 
+    public Backlog Backlog { get; } = new(options);
+
     public bool IsConnected { get; set; }
 
     /// <summary>The newest report of what the peer has applied.</summary>
@@ -29,8 +31,8 @@ internal sealed class PeerSession(ushort node, IReplica replica, PartitionKeeper
     /// <summary>Whether a report came on this connection.</summary>
     public bool HasReported { get; set; }
 
-    /// <summary>When this node last reported to the peer, and where its journal ended then.</summary>
-    public (long At, long End) Reported { get; set; }
+    /// <summary>When this node last reported to the peer, where its journal ended then, and the version of what it held.</summary>
+    public (long At, long End, uint Holding) Reported { get; set; }
 
     public long HeardAt { get; set; }
 

@@ -39,6 +39,7 @@ internal sealed class Replicator(
     private ushort[] _left = [];
     private uint _rounds;
     private long _activeAt;
+    private long? _throttledAt;
 
     // An incarnation taken in this life of which nobody has heard: whoever knows it knows of another life.
     private Origin _untold = replica.Start == ReplicaStart.Clean ? default : replica.Origin;
@@ -49,6 +50,9 @@ internal sealed class Replicator(
     /// <summary>The origins under which connected peers write whose journals are taken in; a new list after every
     /// change.</summary>
     public IReadOnlyList<Origin> ConnectedWriters { get; private set; } = [];
+
+    /// <summary>For how long writes of clients had to wait for peers, since the start.</summary>
+    public long ThrottledMilliseconds { get; private set; }
 
     public IEnumerable<PeerSession> Sessions => _sessions.Values;
 
@@ -104,7 +108,7 @@ internal sealed class Replicator(
         session.FirstEnd = -1;
         session.HeardAt = now;
         session.HasReported = false;
-        session.Reported = (now - _options.StatusMilliseconds, -1);
+        session.Reported = (now - _options.StatusMilliseconds, -1, keeper.Version);
         session.Sender.Stop();
         session.Receiver.Start(now);
         _rounds += 1000;
@@ -177,6 +181,7 @@ internal sealed class Replicator(
 
         Stability.Advance();
         long retained = long.MaxValue;
+        long bound = long.MaxValue;
         foreach (PeerSession session in _sessions.Values)
         {
             if (session.IsConnected)
@@ -184,12 +189,16 @@ internal sealed class Replicator(
                 Pump(session, now);
             }
 
+            bound = Math.Min(bound, session.Backlog.Bound(session.Sender, session.HeardAt, now));
             if (_members.Contains(session.Node))
             {
                 retained = Math.Min(retained, session.Sender.Kept);
             }
         }
 
+        replica.Journal.Throttle(bound);
+        ThrottledMilliseconds += now - _throttledAt ?? 0;
+        _throttledAt = replica.Journal.End.Position > bound ? now : null;
         if (keeper.IsSettled)
         {
             replica.Journal.Retain(retained);
@@ -223,10 +232,11 @@ internal sealed class Replicator(
     {
         JournalCursor end = replica.Journal.End;
         bool isIdle = end.Position == session.Reported.End;
-        if (now - session.Reported.At >= (isIdle ? _options.IdleStatusMilliseconds : _options.StatusMilliseconds))
+        if (session.Reported.Holding != keeper.Version ||
+            now - session.Reported.At >= (isIdle ? _options.IdleStatusMilliseconds : _options.StatusMilliseconds))
         {
-            session.Reported = (now, end.Position);
             keeper.Refresh();
+            session.Reported = (now, end.Position, keeper.Version);
             _message.Clear();
             new StatusMessage(replica.Origin, end, keeper.Version, replica.Applied).Write(_message);
             Send(session, Lane.Prompt, _message.ToArray());
@@ -274,15 +284,9 @@ internal sealed class Replicator(
         }
 
         VersionVector own = replica.Applied;
-        foreach ((Origin origin, Stamp stamp) in status.Applied.Entries)
-        {
-            if (origin != replica.Origin && stamp > own[origin] && !IsStreaming(origin))
-            {
-                return true;
-            }
-        }
-
-        return false;
+        VersionVector beyond = status.Applied.Clone();
+        beyond.Forget(dot => dot.Origin == replica.Origin || own.Covers(dot) || IsStreaming(dot.Origin));
+        return beyond.Count > 0 && keeper.IsBehind(session.Node, beyond);
     }
 
     /// <summary>Whether more than a window of some journal is on its way to this node, or of this node's to a peer: under
@@ -308,7 +312,7 @@ internal sealed class Replicator(
     }
 
     private bool IsStreaming(Origin origin) =>
-        !replica.Partitions.IsUneven && _sessions.TryGetValue(origin.Node, out PeerSession? writer) &&
+        (keeper.IsPartial || !keeper.HasHoles) && _sessions.TryGetValue(origin.Node, out PeerSession? writer) &&
         writer.IsConnected && writer.Status?.Origin == origin;
 
     private void Take(PeerSession session, ReadOnlySpan<byte> message, long now)

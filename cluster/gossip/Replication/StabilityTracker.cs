@@ -102,10 +102,18 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
             HashSet<Origin> writers = [replica.Origin, .. _active.Select(node => _heard[node].Origin)];
             var agreed = new HashSet<Origin>(writers);
             Stamp least = new(ulong.MaxValue);
-            foreach (Origin origin in vectors.SelectMany(vector => vector.Entries).Select(entry => entry.Key).Concat(writers).Distinct())
+            var all = new VersionVector();
+            vectors.ForEach(all.Join);
+            foreach (Origin origin in all.Entries.Select(entry => entry.Key).Concat(writers.Where(writer => all[writer] == Stamp.Zero)))
             {
-                Stamp low = vectors.Min(vector => vector[origin]);
-                if (!writers.Contains(origin) && low == vectors.Max(vector => vector[origin]))
+                (Stamp low, Stamp high) = (Stamp.Latest, Stamp.Zero);
+                foreach (VersionVector vector in vectors)
+                {
+                    Stamp stamp = vector[origin];
+                    (low, high) = (stamp < low ? stamp : low, Stamp.Max(high, stamp));
+                }
+
+                if (low == high && !writers.Contains(origin))
                 {
                     agreed.Add(origin);
                 }

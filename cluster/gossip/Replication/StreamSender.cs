@@ -177,6 +177,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         _kept = Math.Min(_kept, position);
         _closed = Stamp.Zero;
         _isStreaming = true;
+
+        // Where much is left out the first batch may be long in coming, and the peer would ask again meanwhile.
+        _isHurried |= !_wanted.IsAll;
         _leftOut = replica.Journal.FloorAt(position);
         _message.Clear();
         new BeginMessage(_origin, replica.Journal.End with { Position = position }, floor, _version, _leftOut).Write(_message);

@@ -10,6 +10,9 @@ namespace Marekvs.Cluster.Gossip.Transport;
 /// Tells when a node that joins has what the others had when it met them; only then does it serve. Whoever is heard of is
 /// waited for, connected or not: what it has may be newer. Who is down is not, so a sole survivor goes on alone.
 /// </summary>
+/// <remarks>Where nodes keep different partitions, a place in a journal says nothing of what the stream left out, and
+/// vectors need never become comparable. So the journals come first, and then each partition is compared with all who
+/// hold it. Those that join count too: when all start at once, any of them may have the newest copy.</remarks>
 /// <param name="replica">This node.</param>
 /// <param name="keeper">Knows whether its partitions are here.</param>
 internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
@@ -33,7 +36,7 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
 
         VersionVector own = replica.Applied;
         HashSet<ushort> even = [];
-        foreach (PeerSession session in sessions.Where(s => s is { IsConnected: true, Status: not null }))
+        foreach (PeerSession session in sessions.Where(s => s is { IsConnected: true, HasReported: true }))
         {
             _targets.TryAdd(session.Node, session.Status!.Value);
             if (IsReached(session.Node, _targets[session.Node], own))
@@ -42,7 +45,14 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
             }
         }
 
-        if (!Sources(view).All(m => even.Contains(m.Origin.Node)) || !keeper.HasAll)
+        ushort[] awaited = [.. Sources(view).Select(m => m.Origin.Node), .. Joiners(view, sessions)];
+        if (!awaited.All(even.Contains))
+        {
+            return false;
+        }
+
+        keeper.IsCatchingUp = keeper.IsPartial && !(keeper.HasAll && awaited.All(keeper.IsComparedWith));
+        if (keeper.IsCatchingUp)
         {
             return false;
         }
@@ -60,8 +70,12 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
         !m.IsSelf && m.State is (MemberState.Active or MemberState.Leaving) &&
         m.IsCompatible);
 
-    /// <summary>Where nodes keep different partitions, what one has applied of others is not for the other to reach: its
-    /// journal is, and each partition is compared by itself.</summary>
+    /// <summary>Others that join. One that takes no part, as for a wrong clock, keeps nobody from serving for long.</summary>
+    private IEnumerable<ushort> Joiners(ClusterView view, IEnumerable<PeerSession> sessions) => view.Members
+        .Where(m => keeper.IsPartial && m is { IsSelf: false, State: MemberState.Joining, IsCompatible: true })
+        .Select(m => m.Origin.Node)
+        .Where(node => keeper.AwaitsUnreached || sessions.Any(s => s.Node == node && s is { HasReported: true, Sender.IsStreaming: true }));
+
     private bool IsReached(ushort node, StatusMessage target, VersionVector own)
     {
         if (!keeper.IsPartial)

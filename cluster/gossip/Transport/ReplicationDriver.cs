@@ -222,6 +222,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _thread.Join();
         }
 
+        _context.Replica.Journal.Throttle(long.MaxValue);
         _arrival.Dispose();
         _end.Dispose();
     }
@@ -276,6 +277,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             }
             catch (StorageException e)
             {
+                _context.Replica.Journal.Throttle(long.MaxValue);
                 _complaints.Tell("Replication waits: the storage provider failed", e.Message);
             }
         }
@@ -452,6 +454,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new("replication_refused_total", "Messages of peers that did not decode or said what cannot be.",
                 _conversations.Refused),
             new("replication_inbox_bytes", "Bytes of peers that wait to be taken in.", Interlocked.Read(ref _inboxBytes)),
+            new("throttled_seconds_total", "Time in which writes had to wait for a peer that was far behind.",
+                _replicator.ThrottledMilliseconds / 1000.0),
             .. _reads.ReadFigures(),
             .. _publication.Figures,
             .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, WorstStaleness()),

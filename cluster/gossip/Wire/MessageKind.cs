@@ -39,6 +39,9 @@ internal enum MessageKind : byte
     /// <summary>Which partitions the sender has.</summary>
     Holding = 20,
 
+    /// <summary>Nothing that retired origins wrote is on its way from the sender.</summary>
+    AtRest = 21,
+
     /// <summary>Asks an owner for a key, and a lease on it.</summary>
     Fetch = 30,
 

@@ -17,6 +17,7 @@ internal static class MessageVersions
         [MessageKind.Fence] = 2,
         [MessageKind.Fenced] = 2,
         [MessageKind.Lift] = 2,
+        [MessageKind.AtRest] = 2,
     };
 
     /// <summary>The version that brought a kind.</summary>

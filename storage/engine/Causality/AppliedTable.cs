@@ -228,17 +228,21 @@ internal sealed class AppliedTable
                 KeepApart(origin);
             }
 
-            _detached.RaiseFloors(origin, floor);
             _gaps[origin] = new StreamGap(floor, floor);
         }
     }
 
-    /// <summary>A stream begins; it brings all attached partitions, and some others.</summary>
-    public void Begin(Origin origin, StreamFilter filter, PartitionSet before)
+    /// <summary>A stream begins; it brings all attached partitions, and some others. In those a hole before it counts
+    /// whatever the common vector says, and also where they have not heard of its origin yet.</summary>
+    public void Begin(Origin origin, StreamFilter filter, PartitionSet before, Stamp floor = default)
     {
         lock (_lock)
         {
             _detached.Begin(origin, filter, before);
+            if (floor > Stamp.Zero)
+            {
+                _detached.RaiseFloors(origin, floor);
+            }
         }
     }
 

@@ -96,7 +96,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
     {
         foreach ((ushort partition, _) in _own.All)
         {
-            if (IndexOf(partition, origin) >= 0)
+            if (IndexOf(partition, origin) is >= 0 and int at && FloorsOf(partition)[at].Stamp < floor)
             {
                 SetFloor(partition, origin, floor);
             }

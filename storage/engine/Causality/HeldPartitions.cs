@@ -6,15 +6,23 @@ namespace Marekvs.Storage.Engine.Causality;
 
 /// <summary>The partitions of which this node has a complete copy, and those whose data is still to be removed. A node alone
 /// has all.</summary>
+/// <remarks>A sweep spares keys that are in use, and its replay does not. So a partition is brought in again only once
+/// the store has its sweep for good: else a crash would leave a vector that covers keys which are gone.</remarks>
 internal sealed class HeldPartitions
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ushort, Stamp> _dropped = [];
     private readonly SortedSet<ushort> _awaited = [];
+    private readonly HashSet<ushort> _swept = [];
+    private readonly HashSet<ushort> _sweptAndWritten = [];
     private volatile PartitionSet _all = PartitionSet.All;
+    private volatile bool _awaitsFlush;
 
     /// <summary>All of them, as of now.</summary>
     public PartitionSet All => _all;
+
+    /// <summary>Whether a partition waits for a checkpoint that is flushed.</summary>
+    public bool AwaitsFlush => _awaitsFlush;
 
     public bool Contains(ushort partition) => _all.Contains(partition);
 
@@ -88,6 +96,38 @@ internal sealed class HeldPartitions
         {
             _dropped.Remove(partition);
             _awaited.Remove(partition);
+            _swept.Add(partition);
+        }
+    }
+
+    /// <summary>See <see cref="IPartitionHoldings.TryPrepare"/>.</summary>
+    public bool TryPrepare(ushort partition)
+    {
+        lock (_lock)
+        {
+            bool isUnflushed = _swept.Contains(partition) || _sweptAndWritten.Contains(partition);
+            _awaitsFlush |= isUnflushed;
+            return !isUnflushed && !_dropped.ContainsKey(partition);
+        }
+    }
+
+    /// <summary>A checkpoint begins.</summary>
+    public void BeginCheckpoint()
+    {
+        lock (_lock)
+        {
+            _sweptAndWritten.UnionWith(_swept);
+            _swept.Clear();
+        }
+    }
+
+    /// <summary>The last checkpoint is durable.</summary>
+    public void NoteDurable()
+    {
+        lock (_lock)
+        {
+            _sweptAndWritten.Clear();
+            _awaitsFlush = false;
         }
     }
 

@@ -53,4 +53,7 @@ internal enum ReplicationFault
 
     /// <summary>What a script wrote before one of its commands failed is not told to anybody.</summary>
     WithholdFailed = 1 << 15,
+
+    /// <summary>After a crash, copies of keys count as if nothing had been written to them here.</summary>
+    ForgetCopyWrites = 1 << 20,
 }

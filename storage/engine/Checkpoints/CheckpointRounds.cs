@@ -116,8 +116,8 @@ internal sealed class CheckpointRounds(
 
         // What expires is not journaled, and must leave the store all the same.
         bool isBehind = ahead != 0 || data.DirtyKeys > 0 || journal.HasLessToStore;
-        bool isFlushDue = time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
-            _end - _flushedTo > AheadMaxWhenQuiet;
+        bool isFlushDue = state.AwaitsFlush || (time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
+            _end - _flushedTo > AheadMaxWhenQuiet);
         if (isRequested || (isBehind && isTime) || ahead >= pace.Bytes || isFlushDue)
         {
             _quietFlushAt = isFlushDue ? _end : _quietFlushAt;

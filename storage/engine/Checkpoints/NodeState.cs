@@ -24,6 +24,7 @@ internal sealed class NodeState(
     /// <param name="watermark">The position, if it is known; else it is the end.</param>
     public (CheckpointState State, long Position) Take(long? watermark)
     {
+        remembered.Held.BeginCheckpoint();
         lock (peerLock)
         {
             // Taken before the position: whatever this node's own entry covers is in the journal by then. No peer's
@@ -39,7 +40,14 @@ internal sealed class NodeState(
     }
 
     /// <summary>The newest checkpoint is durable.</summary>
-    public void NoteDurable() => remembered.Cursors.NoteDurable();
+    public void NoteDurable()
+    {
+        remembered.Cursors.NoteDurable();
+        remembered.Held.NoteDurable();
+    }
+
+    /// <summary>Whether something waits for that.</summary>
+    public bool AwaitsFlush => remembered.Held.AwaitsFlush;
 
     /// <summary>Returns when every call that was under way is over: what it has journaled is also settled.</summary>
     private void WaitForCalls()

@@ -205,6 +205,11 @@ internal sealed class CallRunner(
 
             data.Resident.Stage(mask, now.Now);
             bool grows = (work.Flags & CommandFlags.DenyOom) != 0 || (work.RunsCommands && !work.OnlyDeletes);
+            if (waits.Backlog.IsExceeded && grows && waits.Backlog.Hold(ticket))
+            {
+                return ExecuteOutcome.Parked;
+            }
+
             if (data.Ledger is not null && grows && HoldForRoom(work.Flags, writer, ticket) is { } bounded)
             {
                 return bounded;

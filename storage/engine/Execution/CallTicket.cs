@@ -88,6 +88,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>A write waited for memory and a checkpoint has passed since: it may go on.</summary>
     internal bool HasWaitedForMemory { get; set; }
 
+    /// <summary>A write waited for peers that were behind: it is its turn.</summary>
+    internal bool HasWaitedForPeers { get; set; }
+
     /// <summary>Whether the data may grow, once a write has waited for the evictor to say so.</summary>
     internal bool? HasRoom { get; private set; }
 
@@ -361,6 +364,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitState = null;
         WaitedMilliseconds = 0;
         HasWaitedForMemory = false;
+        HasWaitedForPeers = false;
         HasRoom = null;
         TakesLong = false;
         Shards = 0;

@@ -73,7 +73,7 @@ internal sealed class EntryApplier(
                 context.Applied.OpenGap(origin, floor);
             }
 
-            context.Applied.Begin(origin, filter, _brought.GetValueOrDefault(origin.Node, PartitionSet.None));
+            context.Applied.Begin(origin, filter, _brought.GetValueOrDefault(origin.Node, PartitionSet.None), floor);
             _brought[origin.Node] = filter.Partitions;
             cursors.Set(origin.Node, at);
             return true;

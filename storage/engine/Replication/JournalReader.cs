@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -12,9 +13,10 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <param name="context">Under which number it writes, and what is closed.</param>
 /// <param name="journal">Its journal.</param>
 /// <param name="starts">Where it began to write under other numbers.</param>
+/// <param name="backlog">Writes that wait for peers.</param>
 /// <param name="hasPeers">Whether there are others, who have not said yet what they need.</param>
 internal sealed class JournalReader(
-    CausalContext context, JournalLog journal, IncarnationStarts starts, bool hasPeers) : IJournalSource
+    CausalContext context, JournalLog journal, IncarnationStarts starts, BacklogWaits backlog, bool hasPeers) : IJournalSource
 {
     /// <summary>Journal bytes looked at in one read, whoever wrote them.</summary>
     private const long BytesReadMax = 8 * 1024 * 1024;
@@ -87,6 +89,8 @@ internal sealed class JournalReader(
     public bool TellGrowth(long position, Action tell) => journal.TellGrowth(position, tell);
 
     public void Retain(long position) => Volatile.Write(ref _retained, position);
+
+    public void Throttle(long position) => backlog.Throttle(position);
 
     private JournalRange ReadAnew(long from, int bytesMax, PartitionSet wanted, RecordWriter entries)
     {

@@ -110,6 +110,8 @@ internal sealed class PartitionHoldings(
 
     public bool IsDropping(ushort partition) => held.IsDropped(partition);
 
+    public bool TryPrepare(ushort partition) => held.TryPrepare(partition);
+
     public long KeysIn(ushort partition) => Volatile.Read(ref data.Partitions.Keys[partition]);
 
     /// <summary>Does again what the journal tells of.</summary>

@@ -102,6 +102,9 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 _message.WriteInt64(sender.Site.Now);
                 _message.WriteInt64(1);
                 break;
+            case MessageKind.AtRest:
+                new AtRestMessage(1, sender.Replica.Journal.End).Write(_message);
+                break;
             case MessageKind.Holding:
                 new HoldingMessage(1, new Holding(PartitionSet.All, PartitionSet.None, PartitionSet.Of(Partitions), PartitionSet.None))
                     .Write(_message);

@@ -26,7 +26,7 @@ public sealed class HandOverTests
         node.Run("SET k 1");
         await node.ReopenAsync();
         var replica = (IReplica)node.Keyspace;
-        var handOver = new HandOver(replica);
+        var handOver = new HandOver(replica, new OwnershipOptions());
         replica.Holdings.Detach([Partition]);
         handOver.Add([Partition]);
 
@@ -44,7 +44,7 @@ public sealed class HandOverTests
         await using var node = new KeyspaceRunner(new StringsModule());
         Keyspace replica = node.Keyspace;
         node.Run("SET k 1");
-        var handOver = new HandOver(replica);
+        var handOver = new HandOver(replica, new OwnershipOptions());
         replica.Holdings.Detach([Partition]);
         handOver.Add([Partition]);
         replica.TakeIncarnation((ushort)(replica.Origin.Incarnation + 1), isComplete: true);

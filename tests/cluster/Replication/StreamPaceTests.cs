@@ -145,23 +145,23 @@ public sealed class StreamPaceTests : IAsyncDisposable
         ushort partition = Abstractions.Records.KeyAddress.PartitionOf("a"u8);
         var suspects = new RepairCandidates(partitions, Options);
         long later = _now + Options.CompareMilliseconds;
-        suspects.BeginRound(isBehind: false, isFlooded: false);
+        suspects.BeginRound(isBehind: false, isFlooded: false, PartitionSet.All);
         _writer.Site.Run("SET a 1");
         suspects.Add(partition, partitions.VersionOf(partition), _now);
         Assert.IsTrue(suspects.IsWorthALook(partition, _now));
-        suspects.BeginRound(isBehind: false, isFlooded: true);
+        suspects.BeginRound(isBehind: false, isFlooded: true, PartitionSet.All);
         Assert.IsFalse(suspects.IsWorthALook(partition, later), "a stream may bring it");
-        suspects.BeginRound(isBehind: false, isFlooded: false);
+        suspects.BeginRound(isBehind: false, isFlooded: false, PartitionSet.All);
         _writer.Site.Run("SET a 2");
         Assert.IsFalse(suspects.IsWorthALook(partition, later), "it is on its way");
-        suspects.BeginRound(isBehind: true, isFlooded: true);
+        suspects.BeginRound(isBehind: true, isFlooded: true, PartitionSet.All);
         Assert.IsTrue(suspects.IsWorthALook(partition, _now), "no stream brings it");
 
         int turns = 0;
         int rounds = Abstractions.Limits.Partitions / Options.RestlessPartitions;
         for (int i = 0; i < rounds; i++)
         {
-            suspects.BeginRound(isBehind: false, isFlooded: false);
+            suspects.BeginRound(isBehind: false, isFlooded: false, PartitionSet.All);
             turns += suspects.IsWorthALook(partition, _now) ? 1 : 0;
         }
 
@@ -182,7 +182,7 @@ public sealed class StreamPaceTests : IAsyncDisposable
                 _writer.Site.Run($"SET key{i} {round}");
             }
 
-            suspects.BeginRound(isBehind: false, isFlooded: false);
+            suspects.BeginRound(isBehind: false, isFlooded: false, PartitionSet.All);
         }
 
         Assert.IsTrue(suspects.IsWorthAsking(still));
@@ -190,7 +190,7 @@ public sealed class StreamPaceTests : IAsyncDisposable
         suspects.Add(still, partitions.VersionOf(still), _now);
         Assert.IsFalse(suspects.IsWorthALook(still, _now), "nobody knows yet whether the peer's stands still too");
         Assert.IsTrue(suspects.IsWorthALook(still, _now + Options.CompareMilliseconds));
-        suspects.BeginRound(isBehind: false, isFlooded: false);
+        suspects.BeginRound(isBehind: false, isFlooded: false, PartitionSet.All);
         Assert.IsTrue(suspects.IsWorthAsking(restless), "all is quiet");
     }
 

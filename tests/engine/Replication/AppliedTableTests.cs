@@ -17,6 +17,20 @@ public sealed class AppliedTableTests
     private static readonly Origin[] Writers = [new(2, 1), new(3, 1)];
 
     [TestMethod]
+    public void Stream_ThatBeginsBehindAHoleUnderANewOrigin_DoesNotCountInADetachedPartition()
+    {
+        var table = new AppliedTable();
+        (Origin before, Origin after, Stamp floor) = (new Origin(2, 1), new Origin(2, 2), new Stamp(10));
+        table.Detach(7, new Dot(Stamp.Zero, new Origin(1, 1)));
+        table.Begin(before, new StreamFilter(PartitionSet.All, Stamp.Zero), PartitionSet.None);
+        table.OpenGap(after, floor);
+        table.Begin(after, new StreamFilter(PartitionSet.All, floor), PartitionSet.All, floor);
+        table.RaiseStream(after, new Stamp(20));
+
+        Assert.IsFalse(table.Covers(7, new Dot(new Stamp(5), after)));
+    }
+
+    [TestMethod]
     public void Claims_AnyHistory_CoverOnlyWhatIsThere()
     {
         for (int seed = 1; seed <= 400; seed++)
@@ -133,7 +147,7 @@ public sealed class AppliedTableTests
                     Reopen();
                     break;
                 case 17:
-                    Table.TryAttach(partition, Self, Writers.Select(w => w.Node));
+                    Table.TryAttach(partition, Self, [.. Writers.Select(w => w.Node)]);
                     break;
                 case 18:
                     Table.Fold();
@@ -160,7 +174,7 @@ public sealed class AppliedTableTests
             for (ushort partition = 0; partition < Marekvs.Abstractions.Limits.Partitions; partition++)
             {
                 Compare(partition);
-                Table.TryAttach(partition, Self, Writers.Select(writer => writer.Node));
+                Table.TryAttach(partition, Self, [.. Writers.Select(writer => writer.Node)]);
             }
 
             Table.Fold();
@@ -221,6 +235,7 @@ public sealed class AppliedTableTests
             if (_cursors[writer] < _journals[writer].Count)
             {
                 Table.OpenGap(writer, new Stamp(_clock));
+                Table.Begin(writer, new StreamFilter(_filters[writer], new Stamp(_clock)), _filters[writer], new Stamp(_clock));
                 _cursors[writer] = _journals[writer].Count;
             }
         }

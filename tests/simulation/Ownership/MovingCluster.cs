@@ -1,365 +1,316 @@
 using System.Globalization;
+using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Ownership;
-using Marekvs.Cluster.Gossip.Reads;
-using Marekvs.Cluster.Gossip.Transport;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
-/// <summary>
-/// A cluster in which every node keeps only what it owns, while nodes join, leave, die and come back: everybody sees the
-/// members alike, a while after the fact.
-/// </summary>
-internal sealed class MovingCluster : IDisposable
+/// <summary>A cluster in which every node keeps only what it owns, while nodes join, leave, die and come back. Each has its
+/// own view of the members, so both sides of a cut take partitions over.</summary>
+/// <param name="options">What its nodes are like.</param>
+/// <param name="replicas">Owners of each partition.</param>
+/// <param name="seed">Where chance comes from.</param>
+internal sealed class MovingCluster(SimulationOptions options, int replicas, int seed = 1) : IDisposable
 {
-    private const long StartMilliseconds = 1_735_689_600_000;
-    private const int StepMilliseconds = 5;
-    private const long DownMilliseconds = 1000;
-    private readonly long _downAfter;
-    private readonly Random _random;
-    private readonly SimulationOptions _options;
-    private readonly SimulatedNetwork _network;
-    private readonly List<Member> _members = [];
+    private const int StepMilliseconds = 10;
+    private const int GossipMilliseconds = 50;
+
+    private readonly Random _random = new(seed);
+    private readonly List<MovingMember> _members = [];
+    private readonly Dictionary<ushort, SimulatedNode> _byNumber = [];
     private readonly List<string> _trace = [];
-    private long _number;
-    private string _seen = "";
 
-    /// <param name="seed">Where chance comes from.</param>
-    /// <param name="replicas">Owners of each partition.</param>
-    /// <param name="ownership">How partitions change hands.</param>
-    /// <param name="reads">How nodes read what they do not hold, where clients ask any node; null when they ask holders.
-    /// </param>
-    /// <param name="keepsJournals">Whether journals are kept for others; null when the seed says so.</param>
-    /// <param name="pace">When things happen, where that is left to chance.</param>
-    public MovingCluster(
-        int seed, int replicas, OwnershipOptions? ownership = null, ReadOptions? reads = null,
-        bool? keepsJournals = null, Pace? pace = null)
-    {
-        _random = new Random(seed);
-        _downAfter = pace?.Time(DownMilliseconds) ?? DownMilliseconds;
-        _network = new SimulatedNetwork(_random);
-        Replicas = replicas;
-        bool isTiny = _random.Next(3) == 0;
-        isTiny = !keepsJournals ?? isTiny;
-        _options = new SimulationOptions
-        {
-            SegmentBytes = 16 * 1024,
-            RetainBytes = isTiny ? 0 : 1L << 30,
-            Ownership = ownership ?? new OwnershipOptions
-            {
-                IsPartial = true,
-                AwaitsOwners = seed % 4 == 2,
-                TakeOverMilliseconds = 200,
-                DropMilliseconds = 1000,
-                DonorMilliseconds = 4000,
-                UnreachedMilliseconds = 6000,
-                UntidyMilliseconds = 5000,
-                OfferMilliseconds = 1000,
-                HollowMilliseconds = 4000,
-            },
-            Reads = reads,
-        };
-        if (pace is not null)
-        {
-            _options = _options with
-            {
-                Replication = pace.Vary(_options.Replication),
-                Ownership = pace.Vary(_options.Ownership),
-                Reads = reads is null ? null : pace.Vary(reads),
-            };
-        }
-    }
+    public SimulationOptions Options => options;
 
-    public int Replicas { get; }
+    public int Replicas => replicas;
 
-    public long Now { get; private set; } = StartMilliseconds;
+    /// <summary>Silence after which a node is taken for down.</summary>
+    public long DownAfter { get; init; } = 1000;
+
+    /// <summary>How long something may take that has to happen.</summary>
+    public long Patience { get; init; } = 60_000;
+
+    public long Now { get; private set; } = SimulatedCluster.StartMilliseconds;
 
     public IReadOnlyList<string> History => _trace;
 
-    public ClusterView View { get; private set; } = null!;
+    public SimulatedNetwork Network { get; } = new(new Random(~seed));
 
-    /// <summary>Nodes that serve.</summary>
-    public IEnumerable<SimulatedNode> Serving => _members
-        .Where(m => m.Node.IsUp && m.State is MemberState.Active or MemberState.Leaving).Select(m => m.Node);
+    /// <summary>All there ever were.</summary>
+    public List<SimulatedNode> Nodes { get; } = [];
 
     public IEnumerable<SimulatedNode> Active => _members.Where(m => m.Node.IsUp && m.State == MemberState.Active).Select(m => m.Node);
 
+    /// <summary>Who owns what once all have heard who is active.</summary>
+    public OwnerTable Owners => Placements.Of([.. Active.Select(node => node.Number)], replicas);
+
     /// <summary>Whether some node is on its way in or out, or down.</summary>
-    public bool IsOnTheMove => _members.Exists(m =>
-        m.State is MemberState.Joining or MemberState.Leaving || (m.State == MemberState.Active && !m.Node.IsUp && !m.IsLost) ||
-        (m.State == MemberState.Left && m.UpAt < long.MaxValue));
+    public bool IsOnTheMove => _members.Exists(m => !m.IsGone && (m.State != MemberState.Active || !m.Node.IsUp));
 
-    public SimulatedNetwork Network => _network;
+    /// <summary>Whether an empty node heard of none of the others, and so began with empty partitions.</summary>
+    public bool HasSecondFounder { get; private set; }
 
-    /// <summary>Who is still on the move, and why.</summary>
-    public string DescribeMoves() => string.Join("; ", _members.Where(m => m.State is MemberState.Joining or MemberState.Leaving)
-        .Select(m => $"{m.Node} is {m.State}, up {m.Node.IsUp}, caught up {m.CatchUp?.IsDone}, has {m.Node.IsUp && m.Node.Keeper.HasAll}, " +
-            $"may go {m.Node.IsUp && m.Node.Keeper.IsHandedOver}: {(m.Node.IsUp ? m.Node.Keeper.Missing : "")}"));
+    /// <summary>Is told of each node that has started.</summary>
+    public Action<SimulatedNode> Started { get; set; } = static _ => { };
 
-    public SimulatedNode Add()
+    /// <summary>Is told of each node that begins to serve.</summary>
+    public Action<SimulatedNode> Joined { get; set; } = static _ => { };
+
+    /// <summary>Is told of each step.</summary>
+    public Action Stepped { get; set; } = static () => { };
+
+    private PartitionSet Partitions => options.Ownership.Partitions;
+
+    public static ushort PartitionOf(string key) => KeyAddress.PartitionOf(Encoding.Latin1.GetBytes(key));
+
+    public static bool Holds(SimulatedNode node, string key) => node.IsUp && node.Replica.Holdings.IsHeld(PartitionOf(key));
+
+    /// <summary>Keys in partitions that this cluster uses, without end.</summary>
+    public IEnumerable<string> Keys(string prefix) =>
+        Enumerable.Range(0, int.MaxValue).Select(i => $"{prefix}.{i}").Where(key => Partitions.Contains(PartitionOf(key)));
+
+    /// <summary>A key that has these owners, in this order.</summary>
+    public string KeyOf(params SimulatedNode[] owners) =>
+        Keys("key").Take(1000).First(key => Owners.Of(PartitionOf(key)).SequenceEqual([.. owners.Select(node => node.Number)]));
+
+    public MovingMember Of(SimulatedNode node) => _members[node.Number - 1];
+
+    /// <summary>Starts the first nodes, and waits until they serve.</summary>
+    public SimulatedNode[] Form(int nodes, bool keepAll = false)
     {
-        var node = new SimulatedNode((ushort)(_members.Count + 1), _options, _random, Now);
-        var member = new Member(node);
-        _members.Add(member);
-        Start(member);
+        SimulatedNode[] first = [.. Enumerable.Range(0, nodes).Select(_ => Add(keepAll))];
+        Await(() => !IsOnTheMove, DescribeMoves);
+        return first;
+    }
+
+    public SimulatedNode Add(bool keepsAll = false)
+    {
+        var node = new SimulatedNode((ushort)(Nodes.Count + 1), options, _random, Now) { KeepsAll = keepsAll };
+        Nodes.Add(node);
+        _byNumber.Add(node.Number, node);
+        _members.Add(new MovingMember(node, replicas, DownAfter));
+        Start(node);
         return node;
+    }
+
+    public void Start(SimulatedNode node)
+    {
+        Of(node).Start(Now);
+        Trace($"{node} starts as {node.Keyspace.Origin}");
+        Started(node);
     }
 
     /// <summary>A node leaves in good order.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="backAfter">How long after that it starts again; null for never.</param>
+    /// <param name="backAfter">How long after that it starts again; null for never, unless it went while it missed
+    /// somebody.</param>
     public void Leave(SimulatedNode node, long? backAfter = null)
     {
         Trace($"{node} leaves");
-        Member member = Of(node);
-        (member.State, member.BackAfter) = (MemberState.Leaving, backAfter);
+        (Of(node).State, Of(node).BackAfter) = (MemberState.Leaving, backAfter);
     }
 
     /// <summary>Kills a node.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="backAfter">When it starts again; null for never, and its disk is gone as well.</param>
-    public void Kill(SimulatedNode node, long? backAfter)
+    /// <param name="backAfter">When it starts again; null for never.</param>
+    public void Kill(SimulatedNode node, long? backAfter = null)
     {
         Trace(backAfter is null ? $"{node} is lost" : $"kill {node}");
         node.Crash(losesTail: false);
-        Member member = Of(node);
-        member.DownAt = Now;
-        member.UpAt = backAfter is { } after ? Now + after : long.MaxValue;
-        member.IsLost = backAfter is null;
+        Of(node).UpAt = Now + backAfter ?? long.MaxValue;
     }
 
-    /// <summary>A node that a client asks for a key; null when there is none.</summary>
-    public SimulatedNode? ServerOf(string key)
+    /// <summary>Cuts some nodes off from all others.</summary>
+    public void CutOff(params SimulatedNode[] side)
     {
-        ushort partition = PartitionOf(key);
-        SimulatedNode[] servers = _options.Reads is null
-            ? [.. Serving.Where(node => node.Replica.Holdings.IsHeld(partition))]
-            : [.. Active];
-        return servers.Length == 0 ? null : servers[_random.Next(servers.Length)];
+        Trace($"cut {string.Join(' ', side.AsEnumerable())} off");
+        foreach (SimulatedNode other in Nodes.Except(side))
+        {
+            Array.ForEach(side, node => Network.Cut(node.Number, other.Number));
+            Array.ForEach(side, node => Network.Cut(other.Number, node.Number));
+        }
     }
 
-    /// <summary>Whether clients may ask a node for a key once everything is in its place.</summary>
-    public bool Serves(SimulatedNode node, string key) =>
-        _options.Reads is not null || View.Owners.Owns(PartitionOf(key), node.Number);
-
-    /// <summary>Runs a command at a node, while time passes if it has to ask others.</summary>
-    public string Run(SimulatedNode node, params string[] command)
+    /// <summary>A node that keeps no journal for others writes so much that it lets go of what it has.</summary>
+    public void OutrunJournal(SimulatedNode node)
     {
-        Task<string> reply = node.Connection.StartArguments(command);
-        for (long until = Now + 60_000; !node.HasEnded(reply);)
+        string own = Keys("filler").First(key => Holds(node, key));
+        for (int i = 0; i < 40; i++)
         {
-            if (Now > until)
-            {
-                throw new InvalidOperationException($"{node} does not answer {string.Join(' ', command)}");
-            }
-
-            Step();
+            Run(node, "SET", own, $"{i,1000}");
         }
 
-        return reply.GetAwaiter().GetResult();
+        node.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
     }
 
-    /// <summary>The bulk strings of an answer.</summary>
-    public string[] RunMany(SimulatedNode node, params string[] command) => ReplyText.Read(Run(node, command)).Texts;
-
-    public static ushort PartitionOf(string key) => KeyAddress.PartitionOf(System.Text.Encoding.Latin1.GetBytes(key));
-
-    public void Step()
+    /// <summary>No link is cut and no node slow any more.</summary>
+    public void Heal()
     {
-        Now += StepMilliseconds;
-        SimulatedNode[] nodes = [.. _members.Select(m => m.Node)];
-        foreach (SimulatedNode node in nodes)
-        {
-            node.Time.Advance(TimeSpan.FromMilliseconds(StepMilliseconds));
-        }
-
-        foreach (Member member in _members.Where(m => !m.Node.IsUp && m.UpAt <= Now))
-        {
-            member.State = MemberState.Joining;
-            Start(member);
-        }
-
-        _network.Update(nodes, Now);
-        _network.Deliver(nodes.ToDictionary(node => node.Number), Now);
-        foreach (SimulatedNode node in nodes.Where(node => node.IsUp))
-        {
-            node.Tick(Now);
-            _network.Collect(node, Now);
-        }
-
-        if (Now % 50 == 0)
-        {
-            GoOn();
-        }
+        Trace("heal");
+        Network.HealAll();
+        _members.ForEach(member => member.TurnMilliseconds = 1);
     }
 
-    public void Run(long milliseconds)
+    /// <summary>Runs a command at a node, while time passes if it has to wait.</summary>
+    public ReplyText Run(SimulatedNode node, params string[] command)
     {
-        for (long until = Now + milliseconds; Now < until;)
-        {
-            Step();
-        }
+        var call = new PendingCall(node, command);
+        Await(() => call.GoOn() is not null, () => $"{node} does not answer {string.Join(' ', command)}");
+        return ReplyText.Read(call.GoOn()!);
     }
+
+    public void Run(long milliseconds) => RunUntil(static () => false, milliseconds);
 
     /// <summary>Waits until something holds.</summary>
     /// <returns>Whether it did in time.</returns>
     public bool RunUntil(Func<bool> holds, long most)
     {
-        for (long until = Now + most; Now < until;)
+        for (long until = Now + most; !holds(); Step())
         {
-            Step();
-            if (Now % 100 == 0 && holds())
+            if (Now >= until)
             {
-                return true;
+                return false;
             }
         }
 
-        return false;
+        return true;
     }
 
-    /// <summary>Whether every partition is on its owners and nowhere else, and the same on all of them.</summary>
-    /// <returns>Null, or what is not so.</returns>
-    public string? FindMisplaced()
+    /// <summary>Waits for what has to happen.</summary>
+    public void Await(Func<bool> holds, Func<string?>? fault = null)
     {
+        if (!RunUntil(holds, Patience))
+        {
+            throw new TimeoutException(fault?.Invoke());
+        }
+    }
+
+    /// <summary>Waits until every partition is on its owners and nowhere else, and the same on all of them.</summary>
+    public void Settle() => Await(() => Now % 200 == 0 && !IsOnTheMove && FindMisplaced() is null, () => IsOnTheMove ? DescribeMoves() : FindMisplaced());
+
+    /// <summary>Waits until every node knows that all have applied what was written so far.</summary>
+    public bool BecomesStable()
+    {
+        Stamp written = Active.Max(node => node.Replica.Applied[node.Replica.Origin]);
+        return RunUntil(() => Active.All(node => node.Replicator.Stability.Stable >= written), Patience);
+    }
+
+    public void Step()
+    {
+        Now += StepMilliseconds;
+        Nodes.ForEach(node => node.Advance(StepMilliseconds));
+        foreach (MovingMember member in _members.Where(m => !m.Node.IsUp && m.UpAt <= Now))
+        {
+            Start(member.Node);
+        }
+
+        Network.Update(Nodes, Now);
+        Network.Deliver(_byNumber, Now);
+        foreach (MovingMember member in _members.Where(m => m.Node.IsUp && Now % m.TurnMilliseconds == 0))
+        {
+            member.Node.Tick(Now);
+            Network.Collect(member.Node, Now);
+        }
+
+        if (Now % GossipMilliseconds == 0)
+        {
+            Gossip();
+        }
+
+        Stepped();
+    }
+
+    public void Trace(string line) =>
+        _trace.Add(string.Create(CultureInfo.InvariantCulture, $"{Now - SimulatedCluster.StartMilliseconds,6} {line}"));
+
+    public void Dispose() => Nodes.ForEach(node => node.Dispose());
+
+    private string DescribeMoves() => string.Join("; ", _members.Where(m => m.Node.IsUp && m.State != MemberState.Active).Select(
+        m => $"{m.Node} is {m.State}, has all {m.Node.Keeper.HasAll}, may go {m.Node.Keeper.IsHandedOver}: {m.Node.Keeper.Missing}"));
+
+    private string? FindMisplaced()
+    {
+        OwnerTable table = Owners;
         foreach (SimulatedNode node in Active)
         {
             Holding holding = node.Keeper.Holding;
-            PartitionSet owned = PartitionSet.Where(partition => View.Owners.Owns(partition, node.Number));
-            if (!holding.Held.Equals(owned) || !holding.Kept.Equals(owned))
+            PartitionSet owned = Partitions.Filter(partition => table.Owns(partition, node.Number));
+            if (!holding.Held.Equals(owned) || !holding.Kept.Equals(owned) || !node.Keeper.Wants.Partitions.Equals(owned))
             {
-                return $"{node} owns {owned.Count} partitions, holds {holding.Held.Count} and keeps {holding.Kept.Count}: {node.Keeper.LeftOver}";
-            }
-        }
-
-        foreach (ushort partition in PartitionSet.All.Members)
-        {
-            SimulatedNode[] owners = [.. Active.Where(node => View.Owners.Owns(partition, node.Number))];
-            ulong root = owners[0].Replica.Partitions.RootOf(partition);
-            if (owners.Any(node => node.Replica.Partitions.RootOf(partition) != root))
-            {
-                return $"the owners of {partition} differ";
+                return $"{node} owns {owned.Count} partitions, holds {holding.Held.Count} and keeps {holding.Kept.Count}: " +
+                    node.Keeper.LeftOver + node.Keeper.Missing +
+                    string.Concat(holding.Kept.Except(holding.Held).Members.Take(1).Select(p => $"{p}: {node.Keeper.DescribeDelivery(p)}"));
             }
 
-            if (Active.Except(owners).FirstOrDefault(node => node.Replica.Holdings.KeysIn(partition) > 0) is { } other)
+            if (!node.Keeper.HasDelivered || node.Replicator.Sessions.Any(session => _byNumber[session.Node].IsUp &&
+                session.Sender is not { IsStreaming: true, Lag: <= 0 }))
             {
-                return $"{other} has keys of {partition}, which it does not own: {other.Keeper.DescribeDelivery(partition)}";
+                return $"not all have what {node} wrote";
+            }
+
+            foreach (ushort partition in Partitions.Members)
+            {
+                IPartitionStore first = _byNumber[table.Of(partition)[0]].Replica.Partitions;
+                if (owned.Contains(partition) && node.Replica.Partitions.RootOf(partition) != first.RootOf(partition))
+                {
+                    return $"the owners of {partition} differ";
+                }
+
+                if (!owned.Contains(partition) && node.Replica.Holdings.KeysIn(partition) > 0)
+                {
+                    return $"{node} has keys of {partition}, which it does not own: {node.Keeper.DescribeDelivery(partition)}";
+                }
             }
         }
 
         return null;
     }
 
-    /// <summary>Whether every partition has as many complete copies as it should, and all journals are taken in: no node
-    /// is cut off from another, for what it wrote since is on its own disk only.</summary>
-    public bool IsSafe()
+    private void Gossip()
     {
-        SimulatedNode[] active = [.. Active];
-        ushort[] numbers = [.. active.Select(node => node.Number)];
-        int least = Math.Min(Replicas, active.Length);
-        return PartitionSet.All.Members.All(p => active.Count(node => node.Replica.Holdings.IsHeld(p)) >= least) &&
-            active.All(node => node.Keeper.HasDelivered) &&
-            active.All(node => node.Replicator.Sessions.Where(s => numbers.Contains(s.Node)).All(
-                s => s.IsConnected && s.Sender.IsStreaming && s.Sender.Lag <= 0));
-    }
-
-    public void Trace(string line) =>
-        _trace.Add(string.Create(CultureInfo.InvariantCulture, $"{Now - StartMilliseconds,6} {line}"));
-
-    public void Dispose() => _members.ForEach(member => member.Node.Dispose());
-
-    private Member Of(SimulatedNode node) => _members.Find(member => member.Node == node)!;
-
-    private void Start(Member member)
-    {
-        // It is not up yet, and not taken for down either.
-        member.DownAt = Now;
-        View = ViewOf(null);
-        member.Node.Start(FirstViewOf(member), Now);
-        member.CatchUp = new CatchUp(member.Node.Replica, member.Node.Keeper);
-        Trace($"{member.Node} starts as {member.Node.Keyspace.Origin}");
-    }
-
-    /// <summary>Members enter the next part of their lives, and everybody is told.</summary>
-    private void GoOn()
-    {
-        foreach (Member member in _members.Where(member => member.Node.IsUp))
+        List<MovingMember> up = _members.FindAll(member => member.Node.IsUp);
+        up.ForEach(GoOn);
+        foreach (MovingMember member in up)
         {
-            SimulatedNode node = member.Node;
-            member.CatchUp!.Look(ViewOf(member), node.Replicator.Sessions);
-            if (member.State == MemberState.Joining && member.CatchUp.IsDone)
+            up.FindAll(other => other != member && Network.Joins(member.Node, other.Node)).ForEach(member.Learn);
+        }
+
+        foreach (MovingMember member in up)
+        {
+            if (member.State == MemberState.Left)
             {
-                Trace($"{node} is active");
-                member.State = MemberState.Active;
+                member.Node.Stop();
+                continue;
             }
-            else if (member.State == MemberState.Leaving && node.Keeper.IsHandedOver && node.Replicator.IsTakenIn)
-            {
-                Trace($"{node} has left");
-                member.State = MemberState.Left;
-                member.UpAt = member.BackAfter is { } after ? Now + after : long.MaxValue;
-                node.Stop();
-            }
-        }
 
-        string seen = string.Join(' ', _members.Select(member => $"{StateOf(member)}{member.Node.Life}"));
-        if (seen == _seen)
-        {
-            return;
-        }
-
-        _seen = seen;
-        _number++;
-        View = ViewOf(null);
-        foreach (Member member in _members.Where(member => member.Node.IsUp))
-        {
-            member.Node.Follow(ViewOf(member), Now);
+            member.Look(Now);
+            HasSecondFounder |= member.Node.Keeper.IsSettled && member.View.Unmet.Count == 0 && member.State == MemberState.Joining &&
+                member.View.Members.All(m => m.State == MemberState.Joining) && member.View.Members.Count < Nodes.Count;
         }
     }
 
-    private MemberState StateOf(Member member) =>
-        member.State != MemberState.Left && !member.Node.IsUp && Now - member.DownAt >= _downAfter
-            ? MemberState.Down
-            : member.State;
-
-    /// <summary>A node that starts knows itself, and the numbers of those that it knew before.</summary>
-    private ClusterView FirstViewOf(Member self) => new(
-        0, [new ClusterMember(new Origin(self.Node.Number, 1), IsSelf: true, self.State)], Replicas, OwnerTable.Empty,
-        OwnerTable.Empty)
+    /// <summary>A member enters the next part of its life.</summary>
+    private void GoOn(MovingMember member)
     {
-        Unmet = self.Node.Life == 0
-            ? []
-            : [.. _members.Where(m => m != self && m.State != MemberState.Left).Select(m => m.Node.Number)],
-    };
+        SimulatedNode node = member.Node;
+        if (member.State == MemberState.Joining && node.Keeper.IsSettled && member.CatchUp.Look(member.View, node.Replicator.Sessions))
+        {
+            Trace($"{node} is active");
+            member.State = MemberState.Active;
+            Joined(node);
+        }
+        else if (member.State == MemberState.Leaving && member.View.Self.State == MemberState.Leaving &&
+            node.Keeper.IsHandedOver && node.Replicator.IsTakenIn)
+        {
+            bool missesNobody = _members.TrueForAll(other => other == member || other.IsGone ||
+                (member.View.Find(other.Node.Number)?.State == MemberState.Active && Network.Joins(node, other.Node)));
+            Trace($"{node} has left");
+            member.State = MemberState.Left;
+            member.UpAt = Now + member.BackAfter ?? (missesNobody ? long.MaxValue : Now + DownAfter);
+        }
 
-    private ClusterView ViewOf(Member? self)
-    {
-        ushort[] nodes(params MemberState[] states) =>
-            [.. _members.Where(m => states.Contains(StateOf(m))).Select(m => m.Node.Number)];
-        ushort[] holding = nodes(MemberState.Active, MemberState.Leaving);
-        ushort[] active = nodes(MemberState.Active);
-        return new ClusterView(
-            _number + 1,
-            [.. _members.Select(m => new ClusterMember(new Origin(m.Node.Number, 1), m == self, StateOf(m)))],
-            Replicas,
-            Placements.Of(active.Length == 0 ? holding : active, Replicas),
-            Placements.Of(holding, Replicas));
-    }
-
-    private sealed class Member(SimulatedNode node)
-    {
-        public SimulatedNode Node => node;
-
-        public MemberState State { get; set; } = MemberState.Joining;
-
-        public CatchUp? CatchUp { get; set; }
-
-        public long DownAt { get; set; }
-
-        public long UpAt { get; set; }
-
-        public long? BackAfter { get; set; }
-
-        public bool IsLost { get; set; }
+        member.Beat(Now);
     }
 }

@@ -1,99 +1,82 @@
-using Marekvs.Cluster.Gossip.Reads;
-
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>One run from one seed: nodes come, go and are cut off while clients write, and then all is at rest.</summary>
 internal static class MovingRun
 {
     /// <param name="seed">Where chance comes from.</param>
-    /// <param name="reads">How nodes read what they do not hold, where clients ask any node; null when they ask holders.
-    /// </param>
-    /// <param name="history">What happened, line by line.</param>
-    /// <returns>Null, or what is wrong.</returns>
-    public static string? Run(int seed, ReadOptions? reads, out IReadOnlyList<string> history)
+    /// <param name="watched">A key of which the history tells whenever it changes on a node.</param>
+    /// <returns>Null, or what is wrong; and what happened, line by line.</returns>
+    public static (string? Fault, IReadOnlyList<string> History) Run(int seed, string? watched = null)
     {
         var random = new Random(seed);
-        var pace = new Pace(new Random(~seed));
-        using MovingCluster cluster = Start(seed, nodes: random.Next(3, 6), replicas: random.Next(2, 4), reads, pace);
-        history = cluster.History;
+        var pace = new Pace(new Random(~seed), widest: seed % 10 == 5 ? 10 : 3);
+        SimulationOptions options = MovingOptions.From(seed, random, pace);
+        using var cluster = new MovingCluster(options, replicas: random.Next(2, Math.Min(4, options.Nodes)), seed)
+        {
+            DownAfter = 200 + pace.Time(800),
+            Patience = (long)(20_000 * pace.Slowest),
+        };
+        var workload = new MovingWorkload(cluster, random);
+        var chaos = new MovingChaos(cluster, workload, random);
+        var joins = new JoinCheck(cluster, workload.Texts);
+        (cluster.Started, cluster.Joined) = (joins.Started, joins.Joined);
+        if (!string.IsNullOrEmpty(watched))
+        {
+            Watch(cluster, watched);
+        }
+
         try
         {
-            var workload = new MovingWorkload(cluster, random);
-            for (int action = random.Next(3, 7); action > 0; action--)
+            cluster.Form(options.Nodes);
+            workload.Write(500);
+            if (random.Next(2) == 0)
             {
-                Disturb(cluster, random, (long)(20_000 * pace.Slowest));
-                Write(cluster, workload, random.Next(200, 4000));
+                workload.Settle();
             }
 
-            cluster.Network.HealAll();
-            long most = (long)(60_000 * pace.Slowest);
-            if (!cluster.RunUntil(() => !cluster.IsOnTheMove && cluster.FindMisplaced() is null, most))
+            for (int left = random.Next(3, 9); left > 0; left--)
             {
-                return cluster.IsOnTheMove ? cluster.DescribeMoves() : cluster.FindMisplaced();
+                chaos.Disturb();
+                workload.Write(random.Next(100, 2500));
             }
 
-            // A view that is at rest stays so.
-            cluster.Run(3000);
-            return cluster.FindMisplaced() ?? workload.Check();
+            workload.Settle();
+            if (seed % 2 == 0 && cluster.Nodes.TrueForAll(node => node.IsUp))
+            {
+                Assert.IsTrue(cluster.BecomesStable(), "what all have applied stands still");
+            }
+
+            workload.Check();
+            return (null, cluster.History);
         }
         catch (Exception e)
         {
-            return e.ToString();
+            cluster.Nodes.FindAll(node => node.IsUp).ForEach(node => cluster.Trace(StateOf(node)));
+            return (e is AssertFailedException or TimeoutException ? e.Message.ReplaceLineEndings(" ") : e.ToString(), cluster.History);
         }
     }
 
-    private static void Disturb(MovingCluster cluster, Random random, long patience)
+    private static string StateOf(SimulatedNode node) =>
+        $"{node.Keyspace.Origin} has {NodeChecks.Describe(node.Replica.Applied)}; held {node.Keeper.Holding.Held.Count}, " +
+        $"whole {node.Keeper.Holding.Whole.Count}, attached {node.Keeper.Holding.Attached.Count}, levelling {node.Keeper.IsLevelling}; " +
+        string.Join(", ", node.Replicator.Sessions.Where(session => session.IsConnected).Select(
+            session => $"n{session.Node} lags {session.Sender.Lag} and differs in {session.Comparison.Differing}")) +
+        $"; {node.Keeper.Missing}; {node.Keeper.LeftOver}";
+
+    public static void Watch(MovingCluster cluster, string key)
     {
-        SimulatedNode[] active = [.. cluster.Active];
-        SimulatedNode node = active[random.Next(active.Length)];
-        switch (random.Next(10))
+        var last = new Dictionary<SimulatedNode, string>();
+        ushort partition = MovingCluster.PartitionOf(key);
+        cluster.Stepped = () => cluster.Nodes.FindAll(node => node.IsUp).ForEach(node =>
         {
-            case < 2 when active.Length < 6:
-                cluster.Add();
-                break;
-            case < 4 when active.Length > cluster.Replicas + 1:
-                cluster.Leave(node, random.Next(2) == 0 ? random.Next(100, 3000) : null);
-                break;
-            case < 7 when !cluster.IsOnTheMove && active.Length > 2:
-                cluster.Kill(node, random.Next(100, 8000));
-                break;
-            case 7 when !cluster.IsOnTheMove && active.Length > cluster.Replicas &&
-                cluster.RunUntil(cluster.IsSafe, patience):
-                cluster.Kill(node, backAfter: null);
-                break;
-            default:
-                SimulatedNode other = active[random.Next(active.Length)];
-                cluster.Trace($"cut {node} off from {other}");
-                cluster.Network.Cut(node.Number, other.Number);
-                break;
-        }
-
-        if (random.Next(3) == 0)
-        {
-            cluster.Network.HealAll();
-        }
-    }
-
-    public static MovingCluster Start(int seed, int nodes, int replicas, ReadOptions? reads = null, Pace? pace = null)
-    {
-        var cluster = new MovingCluster(seed, replicas, reads: reads, pace: pace);
-        for (int i = 0; i < nodes; i++)
-        {
-            cluster.Add();
-        }
-
-        long most = (long)(20_000 * (pace?.Slowest ?? 1));
-        Assert.IsTrue(cluster.RunUntil(() => cluster.Active.Count() == nodes, most), "all nodes become active");
-        return cluster;
-    }
-
-    public static void Write(MovingCluster cluster, MovingWorkload workload, long milliseconds)
-    {
-        for (long until = cluster.Now + milliseconds; cluster.Now < until;)
-        {
-            workload.Step();
-            cluster.Step();
-            cluster.Step();
-        }
+            string role = MovingCluster.Holds(node, key) ? "holds" : node.Keeper.Wanted.Contains(partition) ? "wants"
+                : node.Keeper.Holding.Kept.Contains(partition) ? "offers" : "copies";
+            string seen = $"{node.Keyspace.Origin} {role} {string.Join("; ", NodeChecks.Records(node, key).DefaultIfEmpty($"no {key}"))}";
+            if (last.GetValueOrDefault(node) != seen)
+            {
+                last[node] = seen;
+                cluster.Trace($"   {seen}, applied {NodeChecks.Applied(node, key)}");
+            }
+        });
     }
 }

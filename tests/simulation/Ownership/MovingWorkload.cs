@@ -2,11 +2,14 @@ using System.Globalization;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
-/// <summary>Commands of clients, and what must be there in the end: elements that were added and never removed, counters
-/// that are the sums of all increments.</summary>
+/// <summary>Commands of clients at any node, several at a time, and what must be there in the end: elements that were added
+/// and never removed, counters that are the sums of all increments, the last word on keys that one node writes. What all
+/// owners had once is never answered with nil.</summary>
 internal sealed class MovingWorkload(MovingCluster cluster, Random random)
 {
-    private const int KeysOfKind = 6;
+    private const int KeysOfKind = 4;
+    private const int Clients = 8;
+    private const int FloodWrites = 60;
 
     private static readonly Kind[] Kinds =
     [
@@ -18,135 +21,182 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
 
     private readonly Dictionary<string, Collection> _collections = [];
     private readonly Dictionary<string, long> _counts = [];
-    private readonly Dictionary<string, string> _texts = [];
+    private readonly Dictionary<string, string?> _registers = [];
+    private readonly Dictionary<string, string> _names = [];
+    private readonly List<string> _texts = [];
+    private readonly List<Call> _calls = [];
+    private int _settledTexts;
     private long _written;
 
-    public void Step()
+    /// <summary>Keys that were written once, with their names for values.</summary>
+    public IReadOnlyList<string> Texts => _texts;
+
+    /// <summary>Whether no node takes a key for absent because its owners are.</summary>
+    private bool IsStrict => cluster.Options.Ownership.AwaitsOwners && !cluster.HasSecondFounder;
+
+    /// <summary>Clients send commands for a while.</summary>
+    public void Write(long milliseconds)
     {
-        string number = random.Next(KeysOfKind).ToString(CultureInfo.InvariantCulture);
+        for (long until = cluster.Now + milliseconds; cluster.Now < until; cluster.Step())
+        {
+            if (GoOn() < Clients && random.Next(2) == 0 && cluster.Active.ToArray() is { Length: > 0 } active)
+            {
+                Begin(active[random.Next(active.Length)]);
+            }
+        }
+    }
+
+    /// <summary>One client writes faster than nodes copy.</summary>
+    public void Flood(SimulatedNode node, int left = FloodWrites)
+    {
+        if (left > 0)
+        {
+            Send(node, ["SET", KeyOf($"flood{left % KeysOfKind}"), Unique().PadLeft(4000)], _ => Flood(node, left - 1));
+        }
+    }
+
+    /// <summary>Everything works again, and comes to rest.</summary>
+    public void Settle()
+    {
+        cluster.Heal();
+        cluster.Await(() => GoOn() == 0, () => $"{_calls[0].Node} does not answer {string.Join(' ', _calls[0].Command)}");
+        cluster.Settle();
+        _settledTexts = _texts.Count;
+    }
+
+    /// <summary>Compares what every node shows with what must be there.</summary>
+    public void Check()
+    {
+        foreach (SimulatedNode node in cluster.Active)
+        {
+            foreach ((string key, Collection collection) in _collections)
+            {
+                Send(node, collection.Kind.List(key), reply => collection.Check(reply.Texts, $"{node}: {key}"), mayFail: false);
+            }
+
+            foreach ((string key, string? value) in _counts.Select(of => (of.Key, (string?)$"{of.Value}"))
+                .Concat(_registers.Select(of => (of.Key, of.Value))).Concat(_texts.Select(key => (key, (string?)key))))
+            {
+                Send(node, ["GET", key], reply => Assert.AreEqual(value, reply.Text, $"{node}: {key}"), mayFail: false);
+            }
+        }
+
+        cluster.Await(() => GoOn() == 0);
+    }
+
+    private void Begin(SimulatedNode node)
+    {
+        int number = random.Next(KeysOfKind);
         Kind kind = Kinds[random.Next(Kinds.Length)];
+        string key = KeyOf($"{kind.Name}{number}");
+        _collections.TryAdd(key, new Collection(kind));
         switch (random.Next(100))
         {
-            case < 40:
-                Add(kind, kind.Name + number);
+            case < 25:
+                string element = "e" + Unique();
+                Send(node, kind.Add(key, element), _ => _collections[key].Elements.Add(element));
                 break;
-            case < 58:
-                Remove(kind, kind.Name + number);
+            case < 40:
+                Send(node, kind.List(key), reply => Remove(node, key, reply.Texts));
                 break;
             case < 60:
-                Delete(kind, kind.Name + number);
+                Count(node, KeyOf($"count{number}"), random.Next(1, 10));
                 break;
-            case < 90:
-                Count("count" + number);
+            case < 80:
+                Replace(node, KeyOf($"{node}register{number}"));
+                break;
+            case < 90 when _settledTexts > 0:
+                string settled = _texts[random.Next(_settledTexts)];
+                Send(node, ["GET", settled], reply => Assert.IsTrue(reply.Text == settled || !IsStrict, $"{node} denies {settled}"));
                 break;
             default:
-                Write();
+                string text = KeyOf("text" + Unique());
+                Send(node, ["SET", text, text], _ => _texts.Add(text));
                 break;
         }
     }
 
-    /// <summary>Compares what nodes show with what must be there.</summary>
-    /// <returns>Null, or what is wrong.</returns>
-    public string? Check()
+    private void Remove(SimulatedNode node, string key, string[] shown)
     {
-        foreach (SimulatedNode node in cluster.Active.ToArray())
+        Collection collection = _collections[key];
+        if (shown.Length > 0 && random.Next(10) > 0)
         {
-            foreach ((string key, Collection collection) in _collections.Where(of => cluster.Serves(node, of.Key)))
-            {
-                string[] found = cluster.RunMany(node, collection.Kind.List(key));
-                string[] lost = [.. collection.Elements.Except(found)];
-                string[] back = [.. found.Except(collection.Elements).Except(collection.Doubtful)];
-                if (lost.Length + back.Length > 0)
-                {
-                    return $"{node}: {key} lacks {string.Join(',', lost)} and has {string.Join(',', back)}, which was removed";
-                }
-            }
-
-            foreach ((string key, long sum) in _counts.Where(of => cluster.Serves(node, of.Key)))
-            {
-                string found = ReplyText.Read(cluster.Run(node, "GET", key)).Text ?? "nothing";
-                if (found != sum.ToString(CultureInfo.InvariantCulture))
-                {
-                    return $"{node}: {key} is {found} and was counted to {sum}";
-                }
-            }
-
-            foreach ((string key, string value) in _texts.Where(of => cluster.Serves(node, of.Key)))
-            {
-                if (cluster.Run(node, "GET", key) is var reply && !reply.Contains(value, StringComparison.Ordinal))
-                {
-                    return $"{node}: {key} is {reply.Trim()} where {value} was written";
-                }
-            }
+            string element = shown[random.Next(shown.Length)];
+            Send(node, collection.Kind.Remove(key, element), reply => collection.Remove(reply.Number == 1 ? [element] : []));
         }
+        else if (shown.Length > 0)
+        {
+            Send(node, ["DEL", key], _ =>
+            {
+                // What the node has not shown may have come meanwhile, and is gone then too.
+                collection.Remove(shown);
+                collection.Doubtful.UnionWith(collection.Elements);
+                collection.Elements.Clear();
+            });
+        }
+    }
 
-        return null;
+    private void Count(SimulatedNode node, string key, long amount) =>
+        Send(node, ["INCRBY", key, $"{amount}"], _ => _counts[key] = _counts.GetValueOrDefault(key) + amount);
+
+    /// <summary>Sets or deletes a key that only this node writes.</summary>
+    private void Replace(SimulatedNode node, string key)
+    {
+        string? value = random.Next(2) == 0 ? null : "v" + Unique();
+        Send(node, value is null ? ["DEL", key] : ["SET", key, value], _ =>
+        {
+            _registers[key] = value;
+            if (!IsStrict)
+            {
+                _registers.Remove(key);
+            }
+        });
     }
 
     private string Unique() => (++_written).ToString(CultureInfo.InvariantCulture);
 
-    private void Add(Kind kind, string key)
+    private string KeyOf(string name) => _names.TryGetValue(name, out string? key) ? key : _names[name] = cluster.Keys(name).First();
+
+    private void Send(SimulatedNode node, string[] command, Action<ReplyText> answered, bool mayFail = true)
     {
-        if (cluster.ServerOf(key) is { } node)
+        var call = new Call(node, command, new PendingCall(node, command), answered, mayFail);
+        if (!TryEnd(call))
         {
-            string element = "e" + Unique();
-            Run(node, kind.Add(key, element));
-            _collections.TryAdd(key, new Collection(kind));
-            _collections[key].Elements.Add(element);
+            _calls.Add(call);
         }
     }
 
-    private void Remove(Kind kind, string key)
+    /// <returns>How many calls still wait.</returns>
+    private int GoOn()
     {
-        if (cluster.ServerOf(key) is { } node && cluster.RunMany(node, kind.List(key)) is { Length: > 0 } shown)
+        foreach (Call call in _calls.ToArray().Where(call => call.Pending.IsLost || TryEnd(call)))
         {
-            string element = shown[random.Next(shown.Length)];
-            if (Run(node, kind.Remove(key, element)) == ":1\r\n")
-            {
-                _collections[key].Elements.Remove(element);
-                _collections[key].Doubtful.Remove(element);
-            }
+            _calls.Remove(call);
         }
+
+        return _calls.Count;
     }
 
-    private void Delete(Kind kind, string key)
+    private bool TryEnd(Call call)
     {
-        if (cluster.ServerOf(key) is { } node && cluster.RunMany(node, kind.List(key)) is { Length: > 0 } shown)
+        if (call.Pending.GoOn() is not { } text)
         {
-            // What the node has not shown may have come meanwhile, and is gone then too.
-            Run(node, "DEL", key);
-            _collections[key].Doubtful.UnionWith(_collections[key].Elements.Except(shown));
-            _collections[key].Elements.Clear();
+            return false;
         }
+
+        string line = $"{call.Node} {string.Join(' ', call.Command.Select(word => word.Trim()))} -> {text.ReplaceLineEndings(" ")}";
+        cluster.Trace(line);
+        if (!call.MayFail || !text.StartsWith("-CLUSTERDOWN", StringComparison.Ordinal))
+        {
+            ReplyText reply = ReplyText.Read(text);
+            Assert.IsFalse(reply.IsError, line);
+            call.Answered(reply);
+        }
+
+        return true;
     }
 
-    private void Count(string key)
-    {
-        if (cluster.ServerOf(key) is { } node)
-        {
-            long amount = random.Next(1, 10);
-            Run(node, "INCRBY", key, amount.ToString(CultureInfo.InvariantCulture));
-            _counts[key] = _counts.GetValueOrDefault(key) + amount;
-        }
-    }
-
-    /// <summary>A key of its own, in whatever partition.</summary>
-    private void Write()
-    {
-        string key = "text" + Unique();
-        if (cluster.ServerOf(key) is { } node)
-        {
-            Run(node, "SET", key, "v" + key);
-            _texts[key] = "v" + key;
-        }
-    }
-
-    private string Run(SimulatedNode node, params string[] command)
-    {
-        string reply = cluster.Run(node, command);
-        cluster.Trace($"{node} {string.Join(' ', command)} -> {reply.TrimEnd().Replace("\r\n", " ", StringComparison.Ordinal)}");
-        return reply;
-    }
+    private sealed record Call(SimulatedNode Node, string[] Command, PendingCall Pending, Action<ReplyText> Answered, bool MayFail);
 
     /// <summary>A type of collection.</summary>
     private sealed record Kind(
@@ -161,5 +211,18 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
 
         /// <summary>What may be there.</summary>
         public HashSet<string> Doubtful { get; } = [];
+
+        public void Remove(string[] elements)
+        {
+            Elements.ExceptWith(elements);
+            Doubtful.ExceptWith(elements);
+        }
+
+        public void Check(string[] found, string where)
+        {
+            string lost = string.Join(',', Elements.Except(found));
+            string back = string.Join(',', found.Except(Elements).Except(Doubtful));
+            Assert.IsTrue(lost + back is "", $"{where} has lost [{lost}] and got back [{back}]");
+        }
     }
 }

@@ -10,87 +10,93 @@ public sealed class OwnershipTests
 {
     private const string SeedVariable = "MAREKVS_OWNERSHIP_SEED";
     private const string SeedsVariable = "MAREKVS_OWNERSHIP_SEEDS";
+    private const string KeyVariable = "MAREKVS_SIM_KEY";
+
+    private static readonly SimulationOptions AllPartitions = MovingOptions.Hasty() with
+    {
+        Ownership = MovingOptions.Hasty().Ownership with { Partitions = PartitionSet.All },
+    };
+
+    [TestMethod]
+    public void ManySeeds_NothingIsLost_NothingComesBack_NothingStays()
+    {
+        string? watched = Environment.GetEnvironmentVariable(KeyVariable);
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count: 12, seed => MovingRun.Run(seed, watched));
+        Assert.IsEmpty(failures, string.Join('\n', failures));
+    }
+
+    [TestMethod]
+    public void Seed_RunTwice_HasTheSameHistory() =>
+        CollectionAssert.AreEqual(MovingRun.Run(7).History.ToArray(), MovingRun.Run(7).History.ToArray());
 
     [TestMethod]
     public void FiveNodes_ThreeCopies_EachPartitionOnItsOwners()
     {
-        using MovingCluster cluster = MovingRun.Start(1, nodes: 5, replicas: 3);
-        var workload = new MovingWorkload(cluster, new Random(1));
-        MovingRun.Write(cluster, workload, 2000);
-        Settle(cluster);
-        Assert.IsNull(workload.Check());
+        using var cluster = new MovingCluster(AllPartitions, replicas: 3);
+        MovingWorkload workload = Begin(cluster, nodes: 5);
+        workload.Settle();
+        workload.Check();
+
         Assert.AreEqual(3 * Limits.Partitions, cluster.Active.Sum(node => node.Keeper.Holding.Held.Count));
         foreach (SimulatedNode node in cluster.Active)
         {
             Assert.IsTrue(node.Keeper.Holding.Whole.Equals(node.Keeper.Holding.Held), "no hole is left open");
-            CopyCount copies = OwnershipFigures.Count(node.Keeper, cluster.View);
-            Assert.AreEqual(new CopyCount(3, 0), copies);
-            Assert.AreEqual(Limits.Partitions, node.Keeper.Holders.Even.Count + Limits.Partitions - node.Keeper.Holding.Held.Count);
+            Assert.AreEqual(new CopyCount(3, 0), OwnershipFigures.Count(node.Keeper, cluster.Of(node).View));
+            Assert.AreEqual(node.Keeper.Holding.Held, node.Keeper.Holders.Even);
         }
     }
 
     [TestMethod]
     public void Join_OfANode_TakesItsShareOver_BeforeItServes()
     {
-        using MovingCluster cluster = MovingRun.Start(2, nodes: 3, replicas: 2);
-        var workload = new MovingWorkload(cluster, new Random(2));
-        MovingRun.Write(cluster, workload, 2000);
+        using var cluster = new MovingCluster(AllPartitions, replicas: 2);
+        MovingWorkload workload = Begin(cluster, nodes: 3);
         SimulatedNode fourth = cluster.Add();
-        Assert.IsTrue(cluster.RunUntil(() => cluster.Active.Contains(fourth), 20_000), "it becomes active");
+        cluster.Await(() => cluster.Active.Contains(fourth));
+
         Assert.IsGreaterThan(Limits.Partitions / 3, fourth.Keeper.Holding.Held.Count);
-        MovingRun.Write(cluster, workload, 500);
-        Settle(cluster);
-        Assert.IsNull(workload.Check());
+        workload.Write(500);
+        workload.Settle();
+        workload.Check();
     }
 
     [TestMethod]
     public void Leave_OfANode_HandsEverythingOver_BeforeItGoes()
     {
-        using MovingCluster cluster = MovingRun.Start(3, nodes: 4, replicas: 2);
-        var workload = new MovingWorkload(cluster, new Random(3));
-        MovingRun.Write(cluster, workload, 2000);
-        Settle(cluster);
-        SimulatedNode leaving = cluster.Active.First();
-        cluster.Leave(leaving);
-        Assert.IsTrue(
-            cluster.RunUntil(
-                () =>
-                {
-                    workload.Step();
-                    return !leaving.IsUp;
-                },
-                20_000),
-            "it goes");
-        Settle(cluster);
-        Assert.IsNull(workload.Check());
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        MovingWorkload workload = Begin(cluster, nodes: 4);
+        workload.Settle();
+        cluster.Leave(cluster.Nodes[0]);
+        workload.Write(10_000);
+
+        Assert.IsFalse(cluster.Nodes[0].IsUp, "it goes while clients write");
+        workload.Settle();
+        workload.Check();
     }
 
     [TestMethod]
     public void Loss_OfANode_OthersTakeItsPartitionsOver()
     {
-        using MovingCluster cluster = MovingRun.Start(4, nodes: 5, replicas: 3);
-        var workload = new MovingWorkload(cluster, new Random(4));
-        MovingRun.Write(cluster, workload, 2000);
-        Settle(cluster);
-        cluster.Kill(cluster.Active.Last(), backAfter: null);
-        MovingRun.Write(cluster, workload, 3000);
-        Settle(cluster);
-        Assert.IsNull(workload.Check());
-        Assert.AreEqual(3 * Limits.Partitions, cluster.Active.Sum(node => node.Keeper.Holding.Held.Count));
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 3);
+        MovingWorkload workload = Begin(cluster, nodes: 5);
+        workload.Settle();
+        cluster.Kill(cluster.Nodes[4]);
+        workload.Write(3000);
+
+        workload.Settle();
+        workload.Check();
     }
 
     [TestMethod]
     public void Return_OfANode_GetsBackWhatIsItsOwn_AndNothingThatWasRemoved()
     {
-        using MovingCluster cluster = MovingRun.Start(5, nodes: 5, replicas: 3);
-        var workload = new MovingWorkload(cluster, new Random(5));
-        MovingRun.Write(cluster, workload, 2000);
-        SimulatedNode gone = cluster.Active.Last();
-        cluster.Kill(gone, backAfter: 6000);
-        MovingRun.Write(cluster, workload, 5000);
-        Assert.IsTrue(cluster.RunUntil(() => cluster.Active.Contains(gone), 20_000), "it comes back");
-        Settle(cluster);
-        Assert.IsNull(workload.Check());
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 3);
+        MovingWorkload workload = Begin(cluster, nodes: 5);
+        cluster.Kill(cluster.Nodes[4], backAfter: 6000);
+        workload.Write(5000);
+
+        workload.Settle();
+        workload.Check();
         foreach (SimulatedNode node in cluster.Active)
         {
             Assert.IsTrue(node.Keeper.Holding.Attached.Equals(node.Keeper.Holding.Held), "all vectors are one again");
@@ -98,14 +104,29 @@ public sealed class OwnershipTests
     }
 
     [TestMethod]
-    public void ManySeeds_NothingIsLost_NothingComesBack_NothingStays()
+    public void Nodes_ThatKeptEverything_GoOverOneByOne_AndKeepItUntilTheLastHas()
     {
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count: 12, seed =>
-            (MovingRun.Run(seed, reads: null, out IReadOnlyList<string> history), history));
-        Assert.IsEmpty(failures, string.Join('\n', failures));
+        using var cluster = new MovingCluster(AllPartitions, replicas: 2);
+        var workload = new MovingWorkload(cluster, new Random(1));
+        foreach (SimulatedNode node in cluster.Form(4, keepAll: true))
+        {
+            workload.Write(2000);
+            Assert.IsTrue(cluster.Nodes.TrueForAll(one => one.Replica.Holdings.Held.IsAll));
+            node.KeepsAll = false;
+            cluster.Leave(node, backAfter: 2000);
+            workload.Write(3000);
+            cluster.Await(() => !cluster.IsOnTheMove);
+        }
+
+        workload.Settle();
+        workload.Check();
     }
 
-    private static void Settle(MovingCluster cluster) => Assert.IsTrue(
-        cluster.RunUntil(() => !cluster.IsOnTheMove && cluster.FindMisplaced() is null, 30_000),
-        $"every partition is on its owners: {cluster.FindMisplaced()}");
+    private static MovingWorkload Begin(MovingCluster cluster, int nodes)
+    {
+        cluster.Form(nodes);
+        var workload = new MovingWorkload(cluster, new Random(nodes));
+        workload.Write(2000);
+        return workload;
+    }
 }

@@ -1,49 +1,28 @@
-using Marekvs.Simulation.Tests.Reads;
+using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Storage.Engine.Causality;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
-/// <summary>Partitions change hands while clients read and write through whatever node they like.</summary>
+/// <summary>What clients write at nodes that do not own their keys.</summary>
 [TestClass]
 public sealed class RoamingTests
 {
-    private const string SeedVariable = "MAREKVS_ROAMING_SEED";
-    private const string SeedsVariable = "MAREKVS_ROAMING_SEEDS";
-
-    [TestMethod]
-    public void ManySeeds_AnyNodeServesEveryKey_NothingIsLost_NothingStays()
-    {
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count: 3, seed =>
-            (MovingRun.Run(seed, HastyReads.Draw(new Random(seed)), out IReadOnlyList<string> history), history));
-        Assert.IsEmpty(failures, string.Join('\n', failures));
-    }
-
     [TestMethod]
     public void Write_WhileTheOnlyOwnerIsDown_GetsThere_ThoughNoJournalIsKept()
     {
-        const string Key = "set1";
-        using var cluster = new MovingCluster(seed: 1, replicas: 1, reads: HastyReads.Draw(new Random(1)), keepsJournals: false);
-        SimulatedNode[] nodes = [cluster.Add(), cluster.Add()];
-        Assert.IsTrue(cluster.RunUntil(() => cluster.Active.Count() == 2, 20_000), "both nodes become active");
-        SimulatedNode owner = nodes.Single(node => cluster.View.Owners.Owns(MovingCluster.PartitionOf(Key), node.Number));
-        SimulatedNode other = nodes.Single(node => node != owner);
-        cluster.Run(other, "SADD", Key, "before");
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { RetainBytes = 0 }, replicas: 1);
+        SimulatedNode[] nodes = cluster.Form(2);
+        (SimulatedNode owner, SimulatedNode other, string key) = (nodes[0], nodes[1], cluster.KeyOf(nodes[0]));
+        cluster.Run(other, "SADD", key, "before");
         cluster.Run(1000);
+        cluster.Kill(owner);
+        cluster.Run(other, "SADD", key, "alone");
+        cluster.OutrunJournal(other);
+        cluster.Start(owner);
 
-        cluster.Kill(owner, backAfter: 900);
-        cluster.Run(other, "SADD", Key, "alone");
-        string own = Enumerable.Range(1, 100).Select(i => $"filler{i}").First(
-            key => cluster.View.Owners.Owns(MovingCluster.PartitionOf(key), other.Number));
-        for (int i = 0; i < 40; i++)
-        {
-            cluster.Run(other, "SET", own, new string('x', 1000));
-        }
-
-        other.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
-        Assert.IsTrue(cluster.RunUntil(() => cluster.Active.Contains(owner), 20_000), "the owner comes back");
-        CollectionAssert.DoesNotContain(cluster.RunMany(owner, "SMEMBERS", Key), "alone", "the journal is gone");
-        Assert.IsTrue(
-            cluster.RunUntil(() => cluster.RunMany(owner, "SMEMBERS", Key).Order().SequenceEqual(["alone", "before"]), 10_000),
-            "the owner has both");
+        cluster.Settle();
+        CollectionAssert.AreEquivalent(new[] { "alone", "before" }, cluster.Run(owner, "SMEMBERS", key).Texts);
     }
 
     /// <summary>A node offers what it wrote to an owner out of reach, and then has to keep the partition itself.
@@ -51,25 +30,98 @@ public sealed class RoamingTests
     [TestMethod]
     public void Leave_OfANode_ThatTookOverWhatItHadOffered_Ends()
     {
-        using MovingCluster cluster = MovingRun.Start(1, nodes: 3, replicas: 2, reads: HastyReads.Draw(new Random(1)));
-        SimulatedNode[] nodes = [.. cluster.Active];
-        (SimulatedNode writer, SimulatedNode lost, SimulatedNode owner) = (nodes[0], nodes[1], nodes[2]);
-        Assert.IsTrue(cluster.RunUntil(() => cluster.FindMisplaced() is null, 20_000), "each keeps what it owns");
-        string key = Enumerable.Range(1, 100).Select(i => $"set{i}").First(
-            key => !cluster.View.Owners.Owns(MovingCluster.PartitionOf(key), writer.Number));
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        (SimulatedNode writer, SimulatedNode leaver, SimulatedNode owner) = (nodes[0], nodes[1], nodes[2]);
+        cluster.Settle();
+        string key = cluster.KeyOf(leaver, owner);
         cluster.Network.Cut(writer.Number, owner.Number);
-        cluster.Network.Cut(owner.Number, writer.Number);
+        cluster.Network.Holds = (_, to, message) => to == owner.Number && message[0] == (byte)MessageKind.Records;
         cluster.Run(2000);
         cluster.Run(writer, "SADD", key, "m");
-        cluster.Kill(lost, backAfter: null);
-        Assert.IsTrue(
-            cluster.RunUntil(() => writer.Replica.Holdings.IsHeld(MovingCluster.PartitionOf(key)), 20_000),
-            "the writer keeps the partition");
+        cluster.Run(2000);
+        cluster.Leave(leaver);
+        cluster.Await(() => MovingCluster.Holds(writer, key));
         Assert.IsFalse(writer.Keeper.HasDelivered, "the other owner has not got it");
 
-        cluster.Network.HealAll();
+        cluster.Heal();
+        cluster.Network.Release(cluster.Now);
         cluster.Leave(writer);
-        Assert.IsTrue(cluster.RunUntil(() => !writer.IsUp, 20_000), "it goes");
-        CollectionAssert.AreEqual(new[] { "m" }, cluster.RunMany(owner, "SMEMBERS", key));
+        cluster.Await(() => !writer.IsUp);
+        CollectionAssert.AreEqual(new[] { "m" }, cluster.Run(owner, "SMEMBERS", key).Texts);
+    }
+
+    [TestMethod]
+    public void Key_DeletedAtACopyJustBeforeACrash_StaysDeleted() => DeleteAndCrash(ReplicationFault.None);
+
+    [TestMethod]
+    public void Key_DeletedJustBeforeACrash_PlantedFaultIsFound() =>
+        Assert.Throws<AssertFailedException>(() => DeleteAndCrash(ReplicationFault.ForgetCopyWrites));
+
+    [TestMethod]
+    public void Key_ThatOutlivedItsPartition_SurvivesACrashAfterThatCameBack() => RetakeAndCrash(OwnershipFault.None);
+
+    [TestMethod]
+    public void RetakeAtOnce_Planted_IsFound() =>
+        Assert.Throws<AssertFailedException>(() => RetakeAndCrash(OwnershipFault.RetakeAtOnce));
+
+    [TestMethod]
+    public void Counter_RaisedAgainInAPartitionThatBeganAnew_KeepsBoth() => CountTwice(OwnershipFault.None);
+
+    [TestMethod]
+    public void CountAnew_Planted_IsFound() =>
+        Assert.Throws<AssertFailedException>(() => CountTwice(OwnershipFault.CountAnew));
+
+    private static void RetakeAndCrash(OwnershipFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault) with { CheckpointMilliseconds = 600_000 }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(2);
+        string key = cluster.Keys("key").First(key => !Placements.Of([1, 2, 3], 2).Owns(MovingCluster.PartitionOf(key), 1));
+        cluster.Run(nodes[1], "SET", key, "v");
+        cluster.Settle();
+        SimulatedNode third = cluster.Add();
+        cluster.Await(() => cluster.Run(nodes[0], "GET", key).Text == "v" && nodes[0].Keeper.DropsOf(MovingCluster.PartitionOf(key)) > 0);
+        cluster.Kill(third);
+        cluster.Await(() => cluster.Run(nodes[0], "GET", key).Text == "v" && MovingCluster.Holds(nodes[0], key));
+        cluster.Kill(nodes[0], backAfter: 10);
+
+        cluster.Settle();
+        Assert.AreEqual("v", cluster.Run(nodes[1], "GET", key).Text);
+    }
+
+    private static void CountTwice(OwnershipFault fault)
+    {
+        SimulationOptions options = MovingOptions.Hasty(fault);
+        using var cluster = new MovingCluster(options with { Ownership = options.Ownership with { AwaitsOwners = false } }, replicas: 1);
+        SimulatedNode[] nodes = cluster.Form(2);
+        string key = cluster.KeyOf(nodes[1]);
+        cluster.Run(nodes[0], "INCRBY", key, "5");
+        cluster.Settle();
+        cluster.CutOff(nodes[0]);
+        cluster.Await(() => MovingCluster.Holds(nodes[0], key));
+        cluster.Run(nodes[0], "INCRBY", key, "2");
+        cluster.Heal();
+
+        cluster.Settle();
+        Assert.AreEqual("7", cluster.Run(nodes[1], "GET", key).Text);
+    }
+
+    private static void DeleteAndCrash(ReplicationFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { Faults = fault, RetainBytes = 0 }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        (SimulatedNode writer, string key) = (nodes[0], cluster.KeyOf(nodes[1], nodes[2]));
+        cluster.Run(writer, "SET", key, "v");
+        cluster.Settle();
+        writer.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
+        Assert.AreEqual(1, cluster.Run(writer, "DEL", key).Number);
+        cluster.Kill(writer, backAfter: 10);
+        cluster.CutOff(writer);
+        cluster.Run(500);
+        cluster.OutrunJournal(writer);
+        cluster.Heal();
+
+        cluster.Settle();
+        Assert.IsNull(cluster.Run(nodes[1], "GET", key).Text);
     }
 }

@@ -1,0 +1,141 @@
+using Marekvs.Cluster.Gossip.Ownership;
+
+namespace Marekvs.Simulation.Tests.Ownership;
+
+/// <summary>Nodes that are new or were away, and what is believed of them.</summary>
+[TestClass]
+public sealed class JoinTests
+{
+    [TestMethod]
+    public void Node_ThatMissedMoreThanJournalsKeep_HasItWhenItServes() => ComeBack(OwnershipFault.None);
+
+    [TestMethod]
+    public void JoinByJournal_Planted_IsFound() =>
+        Assert.Throws<AssertFailedException>(() => ComeBack(OwnershipFault.JoinByJournal));
+
+    [TestMethod]
+    public void Node_ThatIsEmpty_IsAskedForNothing() => ComeBackEmpty(OwnershipFault.None);
+
+    [TestMethod]
+    public void ClaimAll_Planted_IsFound() =>
+        Assert.Throws<AssertFailedException>(() => ComeBackEmpty(OwnershipFault.ClaimAll));
+
+    [TestMethod]
+    public void Owner_ThatWasCutOff_IsNotAskedWhileItIsBehind() => AskAfterACut(OwnershipFault.None);
+
+    [TestMethod]
+    public void AskAnyHolder_Planted_IsFound() =>
+        Assert.Throws<AssertFailedException>(() => AskAfterACut(OwnershipFault.AskAnyHolder));
+
+    [TestMethod]
+    public void Newcomer_TakesOverFromAllHolders() => JoinBetweenTwoSides(OwnershipFault.None);
+
+    [TestMethod]
+    public void TrustOneDonor_Planted_IsFound() =>
+        Assert.Throws<AssertFailedException>(() => JoinBetweenTwoSides(OwnershipFault.TrustOneDonor));
+
+    [TestMethod]
+    public void Crash_AfterWhichOnePeerIsFartherThanTheOthers_HoldsNothingBackForGood() => CrashUnevenly(OwnershipFault.None);
+
+    [TestMethod]
+    public void NeverLevel_Planted_IsFound() =>
+        Assert.Throws<AssertFailedException>(() => CrashUnevenly(OwnershipFault.NeverLevel));
+
+    [TestMethod]
+    public void Nodes_ThatAllStartAtOnce_WaitForWhatEachOtherHas() => ComeBack(OwnershipFault.None, allRestart: true);
+
+    [TestMethod]
+    public void Node_WhoseFirstStartBrokeOff_HoldsNothing()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode node = cluster.Add();
+        node.Crash(losesTail: true);
+        cluster.Start(node);
+
+        Assert.AreEqual(0, node.Keeper.Holding.Held.Count);
+    }
+
+    private static void CrashUnevenly(OwnershipFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault), replicas: 2) { Patience = 20_000 };
+        SimulatedNode[] nodes = cluster.Form(4);
+        cluster.Settle();
+        cluster.Network.Holds = (from, to, _) => from == 1 && to != 2;
+        cluster.Run(300);
+        cluster.Kill(nodes[0], backAfter: 100);
+        cluster.Network.Holds = static (_, _, _) => false;
+        cluster.Settle();
+
+        Assert.IsTrue(cluster.BecomesStable());
+    }
+
+    private static void ComeBack(OwnershipFault fault, bool allRestart = false)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault) with { RetainBytes = 0 }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        string key = cluster.KeyOf(nodes[0], nodes[1]);
+        cluster.Run(nodes[1], "SET", key, "old");
+        cluster.Settle();
+        cluster.Kill(nodes[0]);
+        cluster.Run(nodes[1], "SET", key, "new");
+        cluster.OutrunJournal(nodes[1]);
+        Array.ForEach(allRestart ? nodes[1..] : [], node => cluster.Kill(node, backAfter: 0));
+        cluster.Start(nodes[0]);
+        cluster.Await(() => cluster.Active.Contains(nodes[0]));
+
+        Assert.AreEqual("new", cluster.Run(nodes[0], "GET", key).Text);
+    }
+
+    private static void ComeBackEmpty(OwnershipFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault) with { RetainBytes = 0 }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        (SimulatedNode wiped, SimulatedNode owner, SimulatedNode reader) = (nodes[0], nodes[1], nodes[2]);
+        string key = cluster.KeyOf(wiped, owner);
+        cluster.Run(wiped, "SET", key, "v");
+        cluster.Settle();
+        Array.ForEach([wiped, reader], node => cluster.Network.Cut(node.Number, owner.Number));
+        cluster.Kill(wiped, backAfter: 10);
+        cluster.Of(wiped).Wipe();
+        cluster.Of(wiped).SettlesAfter = 5000;
+        cluster.Run(2000);
+
+        Assert.StartsWith("-CLUSTERDOWN", cluster.Run(reader, "GET", key).Text);
+    }
+
+    private static void AskAfterACut(OwnershipFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault), replicas: 2) { DownAfter = 10_000 };
+        SimulatedNode[] nodes = cluster.Form(3);
+        string key = cluster.KeyOf(nodes[0], nodes[1]);
+        cluster.Settle();
+        cluster.Run(100);
+        cluster.CutOff(nodes[0]);
+        cluster.Run(nodes[1], "SET", key, "v");
+        cluster.Run(3000);
+        cluster.Network.Holds = (from, to, _) => (from, to) == (2, 1);
+        cluster.Heal();
+        cluster.Run(1000);
+
+        Assert.AreEqual("v", cluster.Run(nodes[2], "GET", key).Text);
+    }
+
+    private static void JoinBetweenTwoSides(OwnershipFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault) with { RetainBytes = 0 }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(2);
+        string[] keys = [.. cluster.Keys("key").Take(20)];
+        cluster.CutOff(nodes[0]);
+        Array.ForEach(keys, key => cluster.Run(nodes[1], "SET", key, "v"));
+        cluster.Run(2000);
+        cluster.OutrunJournal(nodes[1]);
+        SimulatedNode newcomer = cluster.Add();
+        cluster.Of(newcomer).SettlesAfter = 1000;
+
+        foreach (string key in keys.Where(key => Placements.Of([1, 2, 3], 2).Owns(MovingCluster.PartitionOf(key), 3)))
+        {
+            cluster.Await(() => MovingCluster.Holds(newcomer, key));
+            Assert.AreEqual("v", cluster.Run(newcomer, "GET", key).Text);
+        }
+    }
+}

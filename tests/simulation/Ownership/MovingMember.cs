@@ -1,0 +1,97 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Transport;
+
+namespace Marekvs.Simulation.Tests.Ownership;
+
+/// <summary>Where a node is in its life, and what gossip has told it of the others.</summary>
+internal sealed class MovingMember(SimulatedNode node, int replicas, long downAfter)
+{
+    private readonly SortedList<ushort, (MemberState State, long At)> _heard = [];
+    private ushort[] _remembered = [];
+    private long _startedAt;
+
+    public SimulatedNode Node => node;
+
+    public MemberState State { get; set; }
+
+    public CatchUp CatchUp { get; private set; } = null!;
+
+    public ClusterView View { get; private set; } = null!;
+
+    /// <summary>When it starts again; <see cref="long.MaxValue"/> for never.</summary>
+    public long UpAt { get; set; }
+
+    /// <summary>How long it stays away once it has left; null for ever.</summary>
+    public long? BackAfter { get; set; }
+
+    /// <summary>How long after its next start it listens before it relies on what it has heard.</summary>
+    public long SettlesAfter { get; set; } = 100;
+
+    /// <summary>Time from one turn of its protocols to the next, while it is starved of processor time.</summary>
+    public long TurnMilliseconds { get; set; } = 1;
+
+    public bool IsGone => !node.IsUp && UpAt == long.MaxValue;
+
+    public void Start(long now)
+    {
+        _remembered = [.. _remembered.Union(_heard.Keys)];
+        _heard.Clear();
+        (State, _startedAt) = (MemberState.Joining, now);
+        Beat(now);
+        View = ViewAt(now, number: 1);
+        node.Start(View, now);
+        node.Keeper.IsSettled = false;
+        CatchUp = new CatchUp(node.Replica, node.Keeper);
+    }
+
+    public void Wipe()
+    {
+        node.Wipe();
+        _heard.Clear();
+        _remembered = [];
+    }
+
+    public void Beat(long now) => _heard[node.Number] = (State, now);
+
+    /// <summary>Hears what another knows of everybody.</summary>
+    public void Learn(MovingMember other)
+    {
+        foreach ((ushort number, (MemberState State, long At) news) in other._heard)
+        {
+            if (news.At > _heard.GetValueOrDefault(number).At)
+            {
+                _heard[number] = news;
+            }
+        }
+    }
+
+    /// <summary>Lets the node follow what was heard.</summary>
+    public void Look(long now)
+    {
+        if (!_heard.Values.Select(news => StateOf(news, now)).SequenceEqual(View.Members.Select(m => m.State)))
+        {
+            View = ViewAt(now, View.Number + 1);
+            node.Follow(View, now);
+        }
+
+        node.Keeper.IsSettled = now - _startedAt >= SettlesAfter + (_heard.Count > 1 ? 0 : downAfter);
+    }
+
+    private MemberState StateOf((MemberState State, long At) news, long now) =>
+        news.State != MemberState.Left && now - news.At >= downAfter ? MemberState.Down : news.State;
+
+    private ClusterView ViewAt(long now, long number)
+    {
+        ClusterMember[] members =
+            [.. _heard.Select(of => new ClusterMember(new Origin(of.Key, 1), of.Key == node.Number, StateOf(of.Value, now)))];
+        ushort[] nodes(params MemberState[] states) => [.. members.Where(m => states.Contains(m.State)).Select(m => m.Origin.Node)];
+        ushort[] holding = nodes(MemberState.Active, MemberState.Leaving);
+        ushort[] active = nodes(MemberState.Active);
+        return new ClusterView(
+            number, members, replicas, Placements.Of(active.Length == 0 ? holding : active, replicas), Placements.Of(holding, replicas))
+        {
+            Unmet = [.. _remembered.Except(_heard.Keys)],
+        };
+    }
+}

@@ -1,0 +1,55 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Simulation.Tests.Reads;
+
+namespace Marekvs.Simulation.Tests.Ownership;
+
+/// <summary>What nodes are like that keep a part each.</summary>
+internal static class MovingOptions
+{
+    /// <summary>Most clusters have their keys in these, for a run costs by the partitions that move.</summary>
+    private static readonly PartitionSet Few = PartitionSet.Where(partition => partition % 128 == 0);
+
+    /// <summary>Partitions change hands sooner than in earnest.</summary>
+    public static SimulationOptions Hasty(OwnershipFault fault = OwnershipFault.None) => new()
+    {
+        SegmentBytes = 16 * 1024,
+        Replication = new ReplicationOptions { BacklogBytes = 64 * 1024 },
+        Reads = HastyReads.Draw(new Random(1)),
+        Ownership = new OwnershipOptions
+        {
+            IsPartial = true,
+            AwaitsOwners = true,
+            TakeOverMilliseconds = 200,
+            DropMilliseconds = 1000,
+            DonorMilliseconds = 4000,
+            UnreachedMilliseconds = 6000,
+            UntidyMilliseconds = 5000,
+            OfferMilliseconds = 1000,
+            HollowMilliseconds = 4000,
+            RestMilliseconds = 400,
+            Partitions = Few,
+            Fault = fault,
+        },
+    };
+
+    /// <summary>What a seed stands for.</summary>
+    public static SimulationOptions From(int seed, Random random, Pace pace)
+    {
+        SimulationOptions options = Hasty();
+        return options with
+        {
+            Nodes = random.Next(3, 6),
+            RetainBytes = random.Next(3) == 0 ? 0 : options.RetainBytes,
+            CheckpointMilliseconds = pace.Time(5000),
+            Replication = pace.Vary(options.Replication) with { BacklogBytes = pace.Size(options.Replication.BacklogBytes) },
+            Reads = pace.Vary(HastyReads.Draw(random)),
+            Ownership = pace.Vary(options.Ownership) with
+            {
+                AwaitsOwners = seed % 4 != 3,
+                Partitions = seed % 100 == 0 ? PartitionSet.All : Few,
+            },
+        };
+    }
+}
