@@ -6,7 +6,7 @@ internal sealed record ClusterOptions(IReadOnlySet<string> Only, int Rounds, Tim
     public static readonly IReadOnlyList<string> Parts =
     [
         "idle", "cost", "throughput", "propagation", "counters", "streams", "heal", "restart", "wipe", "bootstrap",
-        "scale",
+        "scale", "growth",
     ];
 
     public static ClusterOptions From(Options options)

@@ -38,6 +38,16 @@ internal sealed class ClusterRun : IDisposable
 
     public static async Task RunAsync(ClusterOptions options)
     {
+        if (options.Only.Contains("growth"))
+        {
+            Console.WriteLine("growth");
+            await Growth.MeasureAsync(options);
+            if (options.Only.Count == 1)
+            {
+                return;
+            }
+        }
+
         using NodeNetwork network = MakeNetwork();
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
             Nodes, secret: "hush", settings: SettingsOf(options), network: network, showsLogs: false);
@@ -358,7 +368,7 @@ internal sealed class ClusterRun : IDisposable
             $"listen: {has / seconds:F0} keys/s, {has * 100 / 1e6 / seconds:F1} MB/s of values, {megabytes / seconds:F1} MB/s on the wire");
     }
 
-    private static long Figure(string info, string name)
+    public static long Figure(string info, string name)
     {
         string line = info.Split("\r\n").First(line => line.StartsWith(name + ":", StringComparison.Ordinal));
         return long.Parse(line[(name.Length + 1)..], CultureInfo.InvariantCulture);
@@ -410,7 +420,7 @@ internal sealed class ClusterRun : IDisposable
         return client.Call(["EXISTS", .. keys]).Integer;
     }
 
-    private static double At(IReadOnlyList<double> sorted, double share) => sorted[(int)(share * (sorted.Count - 1))];
+    public static double At(IReadOnlyList<double> sorted, double share) => sorted[(int)(share * (sorted.Count - 1))];
 
     private static Task PassAsync(TimeSpan time) => Task.Delay(time, TimeProvider.System);
 }
