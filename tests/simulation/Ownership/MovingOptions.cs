@@ -11,6 +11,9 @@ internal static class MovingOptions
     /// <summary>Most clusters have their keys in these, for a run costs by the partitions that move.</summary>
     private static readonly PartitionSet Few = PartitionSet.Where(partition => partition % 128 == 0);
 
+    /// <summary>Keys may be anywhere.</summary>
+    public static SimulationOptions AllPartitions => Hasty() with { Ownership = Hasty().Ownership with { Partitions = PartitionSet.All } };
+
     /// <summary>Partitions change hands sooner than in earnest.</summary>
     public static SimulationOptions Hasty(OwnershipFault fault = OwnershipFault.None) => new()
     {

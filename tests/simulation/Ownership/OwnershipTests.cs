@@ -12,11 +12,6 @@ public sealed class OwnershipTests
     private const string SeedsVariable = "MAREKVS_OWNERSHIP_SEEDS";
     private const string KeyVariable = "MAREKVS_SIM_KEY";
 
-    private static readonly SimulationOptions AllPartitions = MovingOptions.Hasty() with
-    {
-        Ownership = MovingOptions.Hasty().Ownership with { Partitions = PartitionSet.All },
-    };
-
     [TestMethod]
     public void ManySeeds_NothingIsLost_NothingComesBack_NothingStays()
     {
@@ -32,7 +27,7 @@ public sealed class OwnershipTests
     [TestMethod]
     public void FiveNodes_ThreeCopies_EachPartitionOnItsOwners()
     {
-        using var cluster = new MovingCluster(AllPartitions, replicas: 3);
+        using var cluster = new MovingCluster(MovingOptions.AllPartitions, replicas: 3);
         MovingWorkload workload = Begin(cluster, nodes: 5);
         workload.Settle();
         workload.Check();
@@ -49,7 +44,7 @@ public sealed class OwnershipTests
     [TestMethod]
     public void Join_OfANode_TakesItsShareOver_BeforeItServes()
     {
-        using var cluster = new MovingCluster(AllPartitions, replicas: 2);
+        using var cluster = new MovingCluster(MovingOptions.AllPartitions, replicas: 2);
         MovingWorkload workload = Begin(cluster, nodes: 3);
         SimulatedNode fourth = cluster.Add();
         cluster.Await(() => cluster.Active.Contains(fourth));
@@ -106,7 +101,7 @@ public sealed class OwnershipTests
     [TestMethod]
     public void Nodes_ThatKeptEverything_GoOverOneByOne_AndKeepItUntilTheLastHas()
     {
-        using var cluster = new MovingCluster(AllPartitions, replicas: 2);
+        using var cluster = new MovingCluster(MovingOptions.AllPartitions, replicas: 2);
         var workload = new MovingWorkload(cluster, new Random(1));
         foreach (SimulatedNode node in cluster.Form(4, keepAll: true))
         {

@@ -162,8 +162,11 @@ public sealed class SeveralOwnersTests
 
         public Story(string fault = nameof(ReadFault.None))
         {
-            Cluster = MovingRun.Start(seed: 1, nodes: 3, replicas: 1, new ReadOptions { Fault = Enum.Parse<ReadFault>(fault) });
-            Assert.IsTrue(Cluster.RunUntil(() => Cluster.FindMisplaced() is null, 20_000), "each keeps what it owns");
+            Cluster = new MovingCluster(
+                MovingOptions.AllPartitions with { Reads = new ReadOptions { Fault = Enum.Parse<ReadFault>(fault) } }, replicas: 1);
+            Cluster.Form(3);
+            Cluster.Settle();
+            Cluster.Run(500);
             _until = Cluster.Now + 60_000;
         }
 
@@ -172,7 +175,7 @@ public sealed class SeveralOwnersTests
         public SteppedClient Client(int node) => new(Cluster.Active.Single(active => active.Number == node));
 
         public string KeyOf(ushort owner) => Enumerable.Range(1, 100).Select(i => $"key{i}")
-            .First(key => Cluster.View.Owners.Owns(MovingCluster.PartitionOf(key), owner));
+            .First(key => Cluster.Owners.Owns(MovingCluster.PartitionOf(key), owner));
 
         public void HoldStream(ushort from, ushort to) => Cluster.Network.Holds =
             (sender, receiver, bytes) => (sender, receiver, (MessageKind)bytes[0]) == (from, to, MessageKind.Batch);
