@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using Marekvs.Abstractions;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Tls;
@@ -16,7 +17,7 @@ namespace Marekvs.Host.Tls;
 /// a read can be cancelled to wake the loop. TLS lies right on the socket, for on Kestrel's pipes every byte would be copied
 /// twice more.
 /// </summary>
-internal sealed class TlsConnection : DefaultConnectionContext, IDuplexPipe, IConnectionSocketFeature
+internal sealed class TlsConnection : ConnectionContext, IDuplexPipe, IConnectionSocketFeature
 {
     private const int RecordBytes = 16 * 1024;
     private const int UnreadBytesMax = 1024 * 1024;
@@ -33,14 +34,22 @@ internal sealed class TlsConnection : DefaultConnectionContext, IDuplexPipe, ICo
     private readonly Pipe _received = new(Inline);
 
     public TlsConnection(Socket socket)
-        : base($"tls-{socket.Handle}")
     {
         (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
         _stream = new SslStream(new NetworkStream(socket));
         Output = PipeWriter.Create(_stream, WholeRecords);
-        Transport = this;
+        (ConnectionId, Transport) = ($"tls-{socket.Handle}", this);
         Features.Set<IConnectionSocketFeature>(this);
     }
+
+    public override string ConnectionId { get; set; }
+
+    /// <summary>Outlasts the connection: other threads wake a session without knowing that it has ended.</summary>
+    public override IDuplexPipe Transport { get; set; }
+
+    public override IFeatureCollection Features { get; } = new FeatureCollection();
+
+    public override IDictionary<object, object?> Items { get; set; } = new ConnectionItems();
 
     public Socket Socket { get; }
 
@@ -91,9 +100,6 @@ internal sealed class TlsConnection : DefaultConnectionContext, IDuplexPipe, ICo
     {
         Close();
         await _stream.DisposeAsync();
-
-        // The base would flush what nobody can take any more.
-        Transport = null!;
         await base.DisposeAsync();
     }
 

@@ -45,6 +45,21 @@ public sealed class ClientTlsTests : IDisposable
         await Eventually.HoldsAsync("all have left", () => node.Server.Clients.Count == 0);
     }
 
+    /// <summary>A wake runs on a thread of the pool, where a failure ends the process.</summary>
+    [TestMethod]
+    public async Task Session_ThatHasEnded_CanStillBeWoken()
+    {
+        await using TestNode node = await StartAsync();
+        using RedisConnection client = Connect(node);
+        client.Run("PING");
+        var session = node.Server.Clients.Sessions.Single();
+        await node.StopAsync();
+
+        ((IThreadPoolWorkItem)session).Execute();
+        session.Kill();
+        ((IThreadPoolWorkItem)session).Execute();
+    }
+
     [TestMethod]
     public async Task Clients_AreLetInByCertificateAndVersion()
     {
