@@ -22,7 +22,7 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
         NodeSettings settings = server.Settings;
         string directory = settings.DataDirectory;
         string mark = Path.Combine(directory, DataLayout.Inheriting);
-        string path = Path.Combine(directory, ValueOf(settings, "dbfilename") ?? "dump.rdb");
+        string path = settings.RdbFile ?? Path.Combine(directory, "dump.rdb");
         if (!File.Exists(mark))
         {
             if (settings.AllDirectives.Count == 0 || Directory.EnumerateDirectories(directory, $"{DataLayout.StorePrefix}*").Any())

@@ -16,6 +16,7 @@ internal sealed class StartDirectives(SettingsReader reader)
         ["backupdirname"] = SettingTable.BackupDirectory,
         ["daemonize"] = SettingTable.Daemonizes,
         ["databases"] = SettingTable.Databases,
+        ["dbfilename"] = SettingTable.RdbFile,
         ["dir"] = SettingTable.DataDirectory,
         ["enable-debug-command"] = SettingTable.DebugCommand,
         ["io-threads"] = SettingTable.SocketThreads,
