@@ -364,6 +364,7 @@ internal sealed class MeshTransport : IAsyncDisposable
     private async Task CallAsync(ushort node, byte lane, Dialer dialer)
     {
         PeerTls? tls = Tls();
+        long began = _time.GetTimestamp();
         try
         {
             await CallAsync(node, lane, dialer, tls, encrypts: tls is not null);
@@ -374,6 +375,12 @@ internal sealed class MeshTransport : IAsyncDisposable
             if (tls.IsRequired)
             {
                 throw new MeshRefusedException(reason);
+            }
+
+            // Who has only lost patience may well speak TLS, and is asked again.
+            if (_time.GetElapsedTime(began) > IntroducedWithin / 2)
+            {
+                throw;
             }
 
             _complaints.Tell($"Node {node} is called in the clear", reason);
