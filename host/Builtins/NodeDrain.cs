@@ -10,23 +10,26 @@ namespace Marekvs.Host.Builtins;
 internal sealed class NodeDrain(NodeLifetime lifetime, ILogger logger)
 {
     private readonly Lock _lock = new();
-    private Task? _leave;
+    private Task<bool>? _leave;
     private Task? _drain;
 
-    /// <summary>Whether the other nodes have taken over: none, running, done or failed.</summary>
+    /// <summary>How far the wait for the other nodes is: none, running, done or failed.</summary>
     public string Handover => Describe(_leave);
+
+    /// <summary>Whether that wait ended because they had taken over, and not because its time was up.</summary>
+    public bool IsConfirmed => _leave is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Whether the store has everything: none, running, done or failed.</summary>
     public string Checkpoint => Describe(_drain);
 
-    /// <summary>Begins, unless it has begun.</summary>
-    /// <param name="leave">Hands over to the other nodes.</param>
+    /// <summary>Begins, unless it is under way or has succeeded.</summary>
+    /// <param name="leave">Hands over to the other nodes, and says whether they took over.</param>
     /// <param name="checkpoint">Brings the store up to date.</param>
-    public void Begin(Func<Task> leave, Func<Task> checkpoint)
+    public void Begin(Func<Task<bool>> leave, Func<Task> checkpoint)
     {
         lock (_lock)
         {
-            if (_drain is null or { IsFaulted: true })
+            if (_drain is null or { IsFaulted: true } || (_drain.IsCompleted && !IsConfirmed))
             {
                 logger.LogInformation("Draining: no new connections; the other nodes take over, then a checkpoint");
                 lifetime.BeginDraining();

@@ -181,10 +181,12 @@ internal sealed class ServerContext
     }
 
     /// <summary>Hands over to the other nodes, as long as the grace period lasts; clients are served meanwhile.</summary>
-    public async Task LeaveClusterAsync()
+    /// <returns>Whether they took over in time.</returns>
+    public async Task<bool> LeaveClusterAsync()
     {
         using var grace = new CancellationTokenSource(LeaveWithin, Time);
         await Cluster.LeaveAsync(grace.Token);
+        return !grace.IsCancellationRequested;
     }
 
     /// <summary>Builtins register before the data is touched, so that all mistakes show first; they run after this.

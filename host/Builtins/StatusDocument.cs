@@ -61,6 +61,7 @@ internal static class StatusDocument
         {
             ["handover"] = server.Drain.Handover,
             ["checkpoint"] = server.Drain.Checkpoint,
+            ["confirmed"] = server.Drain.IsConfirmed,
         };
         document["errors"] = new JsonArray([.. server.Errors.All.Select(error => JsonSerializer.SerializeToNode(
             error, JsonSerializerOptions.Web))]);

@@ -100,6 +100,8 @@ internal static class StatusFacts
             s => s.Server.Statistics.ConnectionsReceived),
         Counter("clients.rejected", "connections_rejected", "Connections turned away.",
             s => s.Server.Statistics.ConnectionsRejected),
+        Counter("clients.commands", "client_commands", "Commands run, of all kinds together.",
+            s => s.Server.Statistics.CommandsProcessed),
         Counter("clients.receivedBytes", "received_bytes", "Bytes received from clients.",
             s => s.Server.Statistics.InputBytes),
         Counter("clients.sentBytes", "sent_bytes", "Bytes sent to clients.", s => s.Server.Statistics.OutputBytes),
