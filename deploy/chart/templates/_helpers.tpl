@@ -1,0 +1,45 @@
+{{- define "marekvs.labels" -}}
+app.kubernetes.io/name: marekvs
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* The variables that make a pod a member. */}}
+{{- define "marekvs.env" -}}
+{{- $secret := .Values.secretName | default .Release.Name | quote -}}
+- name: POD_NAME
+  valueFrom: {fieldRef: {fieldPath: metadata.name}}
+- name: POD_NAMESPACE
+  valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+- name: MAREKVS_NODE_ID
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+- name: MAREKVS_ZONE
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+- name: DOTNET_PROCESSOR_COUNT
+  valueFrom: {resourceFieldRef: {resource: requests.cpu}}
+- name: MAREKVS_REQUIREPASS
+  valueFrom: {secretKeyRef: {name: {{ $secret }}, key: password}}
+- name: MAREKVS_CLUSTER_SECRET
+  valueFrom: {secretKeyRef: {name: {{ $secret }}, key: cluster-secret}}
+- name: MAREKVS_USERS
+  valueFrom: {secretKeyRef: {name: {{ $secret }}, key: users, optional: true}}
+- {name: MAREKVS_CLUSTER, value: gossip}
+- {name: MAREKVS_CLUSTER_NAME, value: {{ .Release.Name | quote }}}
+- {name: MAREKVS_REPLICAS, value: {{ .Values.replicas | quote }}}
+- {name: MAREKVS_PARTIAL, value: {{ .Values.partial | quote }}}
+- {name: MAREKVS_SEEDS, value: "{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc"}
+- {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc"}
+- {name: MAREKVS_DATA_DIR, value: /data}
+- {name: MAREKVS_RESP_ADDR, value: "*:6379"}
+- {name: MAREKVS_HTTP_ADDR, value: "*:9121"}
+- {name: MAREKVS_MESH_ADDR, value: "*:7373"}
+- {name: MAREKVS_GOSSIP_ADDR, value: "*:7946"}
+{{- if .Values.tlsSecretName }}
+- {name: MAREKVS_PLAIN, value: "false"}
+- {name: MAREKVS_PORT_TLS, value: "6379"}
+- {name: MAREKVS_TLS_CLUSTER, value: "yes"}
+- {name: MAREKVS_TLS_HTTP, value: "true"}
+- {name: MAREKVS_TLS_CERT_FILE, value: /tls/tls.crt}
+- {name: MAREKVS_TLS_KEY_FILE, value: /tls/tls.key}
+- {name: MAREKVS_TLS_CA_CERT_FILE, value: /tls/ca.crt}
+{{- end }}
+{{- end }}

@@ -1,0 +1,33 @@
+{{- if .Values.networkPolicy.enabled -}}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Release.Name }}
+  labels:
+    {{- include "marekvs.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "marekvs.labels" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "marekvs.labels" . | nindent 14 }}
+      ports:
+        - {port: 7373}
+        - {port: 7946, protocol: UDP}
+    {{- with .Values.networkPolicy.clients }}
+    - from:
+        {{- toYaml . | nindent 8 }}
+      ports:
+        - {port: 6379}
+    {{- end }}
+    {{- with .Values.networkPolicy.monitors }}
+    - from:
+        {{- toYaml . | nindent 8 }}
+      ports:
+        - {port: 9121}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,29 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}
+  labels:
+    {{- include "marekvs.labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "marekvs.labels" . | nindent 4 }}
+  ports:
+    - {name: resp, port: 6379}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-nodes
+  labels:
+    {{- include "marekvs.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  # Nodes must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "marekvs.labels" . | nindent 4 }}
+  ports:
+    - {name: resp, port: 6379}
+    - {name: http, port: 9121}
+    - {name: mesh, port: 7373}
+    - {name: gossip, port: 7946, protocol: UDP}

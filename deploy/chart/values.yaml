@@ -1,0 +1,48 @@
+# Nodes. Before lowering it, read "Removing a node" in docs/kubernetes.md.
+size: 3
+# Copies of each partition. Choose it once.
+replicas: 3
+# Whether a node keeps only the partitions it owns; else every node keeps all. Choose it once.
+partial: false
+
+image:
+  repository: marekvs
+  # The chart's appVersion if empty.
+  tag: ""
+  pullSecrets: []
+
+# A Secret of yours with the keys password, cluster-secret and, optionally, users. Named as the release if empty.
+secretName: ""
+# A Secret with tls.crt, tls.key and ca.crt. With it clients, HTTP and nodes speak TLS only. Choose it once.
+tlsSecretName: ""
+
+storage:
+  size: 10Gi
+  className: ""
+
+resources:
+  requests:
+    cpu: "1"
+    memory: 2Gi
+  limits:
+    memory: 2Gi
+
+# Further variables of docs/settings.md, such as MAREKVS_SYNC: "always".
+settings: {}
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+
+networkPolicy:
+  enabled: true
+  # Who may reach the port for clients, and who that for HTTP: pods of the same namespace. An empty list admits nobody.
+  clients:
+    - podSelector: {}
+  monitors:
+    - podSelector: {}
+
+# Needs the Prometheus Operator; add its namespace to networkPolicy.monitors.
+serviceMonitor:
+  enabled: false
+  labels: {}
