@@ -291,6 +291,6 @@ public sealed partial class NodeProcess : IDisposable
     [GeneratedRegex(@"RESP on \S+:(?<port>\d+)")]
     private static partial Regex RespAddress();
 
-    [GeneratedRegex(@"HTTP on \S+:(?<port>\d+)")]
+    [GeneratedRegex(@"HTTPS? on \S+:(?<port>\d+)")]
     private static partial Regex HttpAddress();
 }

@@ -1,0 +1,123 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: marekvsclusters.marekvs.io
+spec:
+  group: marekvs.io
+  scope: Namespaced
+  names: {kind: MarekvsCluster, plural: marekvsclusters, singular: marekvscluster, shortNames: [mkv]}
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+        scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}
+      additionalPrinterColumns:
+        - {name: Size, type: integer, jsonPath: .status.size}
+        - {name: Ready, type: integer, jsonPath: .status.readyNodes}
+        - {name: Phase, type: string, jsonPath: .status.phase}
+        - {name: Message, type: string, jsonPath: .status.message}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+      schema:
+        openAPIV3Schema:
+          type: object
+          required: [spec]
+          properties:
+            metadata:
+              type: object
+              properties:
+                name: {type: string, maxLength: 52, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$"}
+            spec:
+              type: object
+              required: [version, storage, secretName]
+              x-kubernetes-validations:
+                - {rule: self.size >= self.replicas, message: size is less than replicas}
+                - {rule: self.replicas == oldSelf.replicas, message: replicas cannot be changed}
+                - {rule: self.partial == oldSelf.partial, message: partial cannot be changed}
+                - {rule: has(self.tlsSecretName) == has(oldSelf.tlsSecretName), message: TLS cannot be switched on or off}
+              properties:
+                size: {type: integer, default: 3, minimum: 1, maximum: 1000, description: "Nodes; with autoscaling, the fewest."}
+                replicas: {type: integer, default: 3, minimum: 1, maximum: 16, description: Copies of each partition.}
+                partial: {type: boolean, default: false, description: Whether a node keeps only the partitions it owns.}
+                image: {type: string, default: marekvs, minLength: 1, description: The image without its tag.}
+                version: {type: string, minLength: 1, description: The tag of the image.}
+                storage:
+                  type: object
+                  required: [size]
+                  x-kubernetes-validations:
+                    - rule: has(self.className) == has(oldSelf.className) && (!has(self.className) || self.className == oldSelf.className)
+                      message: className cannot be changed
+                  properties:
+                    size: {type: string, pattern: "^[1-9][0-9]{0,5}[MGT]i?$", description: Of each node's volume. Volumes only grow.}
+                    className: {type: string, maxLength: 253}
+                secretName: {type: string, minLength: 1, description: "A Secret with password, cluster-secret and, optionally, users."}
+                tlsSecretName: {type: string, minLength: 1, description: "A Secret with tls.crt, tls.key and ca.crt."}
+                autoscaling:
+                  type: object
+                  description: Targets for the average node; the one that is nearest decides.
+                  required: [maxSize]
+                  properties:
+                    maxSize: {type: integer, minimum: 1, maximum: 1000}
+                    memoryPercent: {type: integer, minimum: 1, maximum: 99, description: "Data in memory, of memory.max."}
+                    diskPercent: {type: integer, minimum: 1, maximum: 99, description: "The store, of storage.size."}
+                    commandsPerSecond: {type: integer, minimum: 1, maximum: 1000000000}
+                    periodSeconds: {type: integer, default: 300, minimum: 10, maximum: 86400, description: Time between decisions.}
+                paused: {type: boolean, description: The operator changes nothing while it is set.}
+                settings: {type: object, additionalProperties: {type: string}, description: Further MAREKVS_ variables.}
+                resources:
+                  type: object
+                  default: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 2Gi}}
+                  properties:
+                    requests:
+                      type: object
+                      additionalProperties: {x-kubernetes-int-or-string: true, pattern: '^[0-9]+(\.[0-9]+)?([mkMGT]|[KMGT]i)?$'}
+                    limits:
+                      type: object
+                      additionalProperties: {x-kubernetes-int-or-string: true, pattern: '^[0-9]+(\.[0-9]+)?([mkMGT]|[KMGT]i)?$'}
+                podAnnotations: {type: object, additionalProperties: {type: string}, description: A change restarts the nodes in turn.}
+                nodeSelector: {type: object, additionalProperties: {type: string}}
+                tolerations:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      key: {type: string}
+                      operator: {type: string}
+                      value: {type: string}
+                      effect: {type: string}
+                      tolerationSeconds: {type: integer}
+                imagePullSecrets:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name: {type: string}
+            status:
+              type: object
+              properties:
+                observedGeneration: {type: integer}
+                phase: {type: string}
+                message: {type: string}
+                size: {type: integer}
+                readyNodes: {type: integer}
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type: {type: string}
+                      status: {type: string}
+                      reason: {type: string}
+                      message: {type: string}
+                      observedGeneration: {type: integer}
+                      lastTransitionTime: {type: string, format: date-time}
+                autoscaling:
+                  type: object
+                  properties:
+                    size: {type: integer, description: The size that autoscaling has chosen.}
+                    sample:
+                      type: object
+                      properties:
+                        at: {type: string, format: date-time}
+                        commands: {type: integer}

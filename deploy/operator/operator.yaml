@@ -1,0 +1,63 @@
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: marekvs-operator
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: marekvs-operator
+rules:
+  - {apiGroups: [marekvs.io], resources: [marekvsclusters], verbs: [list]}
+  - {apiGroups: [marekvs.io], resources: [marekvsclusters/status], verbs: [update]}
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [get, create, patch]}
+  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create]}
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
+  - {apiGroups: [""], resources: [services], verbs: [list, create]}
+  - {apiGroups: [""], resources: [pods], verbs: [list, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}
+  - {apiGroups: [""], resources: [secrets], verbs: [get]}
+  - {apiGroups: [""], resources: [events], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: marekvs-operator
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: marekvs-operator}
+subjects:
+  - {kind: ServiceAccount, name: marekvs-operator}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: marekvs-operator
+spec:
+  replicas: 2
+  selector:
+    matchLabels: {app.kubernetes.io/name: marekvs-operator}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: marekvs-operator}
+    spec:
+      serviceAccountName: marekvs-operator
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: operator
+          image: marekvs-operator:0.1.0
+          args: [--in-cluster, --namespace, $(POD_NAMESPACE), --identity, $(POD_NAME)]
+          env:
+            - name: POD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - {name: DOTNET_EnableDiagnostics, value: "0"}
+          resources:
+            requests: {cpu: 50m, memory: 128Mi}
+            limits: {memory: 256Mi}
+          securityContext:
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using System.Globalization;
+using k8s;
+using k8s.Models;
+using Marekvs.Operator.Decisions;
+using Marekvs.Operator.Model;
+using Marekvs.Operator.Objects;
+
+namespace Marekvs.Operator.Control;
+
+/// <summary>Turns a step into its request. Each names the version or identity of what was observed, so that the API server
+/// refuses it if that has changed. Changes are patches, which leave alone the fields that this client does not know.</summary>
+internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation seen, CancellationToken cancellation)
+{
+    private readonly string _space = seen.Cluster.Namespace();
+
+    public Task RunAsync(Step? step) => step switch
+    {
+        null => Task.CompletedTask,
+        Step.Create(V1Service service) => api.CoreV1.CreateNamespacedServiceAsync(service, _space, cancellationToken: cancellation),
+        Step.Create(V1StatefulSet set) => api.AppsV1.CreateNamespacedStatefulSetAsync(set, _space, cancellationToken: cancellation),
+        Step.Create(V1PodDisruptionBudget budget) =>
+            api.PolicyV1.CreateNamespacedPodDisruptionBudgetAsync(budget, _space, cancellationToken: cancellation),
+        Step.Scale(int size) => PatchAsync(seen.Set!, ("/spec/replicas", size), Annotation(seen.Set!, Names.Size, $"{size}")),
+        Step.SetTemplate(var template) => PatchAsync(seen.Set!, ("/spec/template", template)),
+        Step.Expand(var volume, var size) => PatchAsync(volume, ("/spec/resources/requests/storage", size)),
+        Step.Mark(var volume, var at) =>
+            PatchAsync(volume, Annotation(volume, Names.RetiredAt, at?.ToString("O", CultureInfo.InvariantCulture))),
+        Step.Drain(var node) => nodes.DrainAsync(node.Pod, seen.Secret!.Data[Names.PasswordKey], cancellation),
+        Step.Restart(var node) => api.CoreV1.DeleteNamespacedPodAsync(
+            node.Pod.Name(), _space, new V1DeleteOptions { Preconditions = new() { Uid = node.Pod.Uid() } }, cancellationToken: cancellation),
+        _ => throw new UnreachableException(),
+    };
+
+    private Task PatchAsync(IMetadata<V1ObjectMeta> target, params (string Path, object Value)[] changes)
+    {
+        string operations = KubernetesJson.Serialize(changes.Append((Path: "/metadata/resourceVersion", Value: target.ResourceVersion()))
+            .Select(change => new { op = "add", path = change.Path, value = change.Value }).ToArray());
+        var patch = new V1Patch(operations, V1Patch.PatchType.JsonPatch);
+        return target is V1StatefulSet
+            ? api.AppsV1.PatchNamespacedStatefulSetAsync(patch, target.Name(), _space, cancellationToken: cancellation)
+            : api.CoreV1.PatchNamespacedPersistentVolumeClaimAsync(patch, target.Name(), _space, cancellationToken: cancellation);
+    }
+
+    /// <summary>The change that sets an annotation, or removes it for null.</summary>
+    private static (string Path, object Value) Annotation(IMetadata<V1ObjectMeta> target, string name, string? value)
+    {
+        Dictionary<string, string> annotations = target.Annotations()?.Where(other => other.Key != name).ToDictionary() ?? [];
+        if (value is not null)
+        {
+            annotations[name] = value;
+        }
+
+        return ("/metadata/annotations", annotations);
+    }
+}

@@ -1,0 +1,42 @@
+using k8s;
+using k8s.Models;
+using Marekvs.Operator.Model;
+
+namespace Marekvs.Operator.Decisions;
+
+/// <summary>What is to be said of a cluster, and the one thing to do now, if any.</summary>
+internal sealed record Decision(Phase Phase, string Message, Step? Step = null);
+
+internal enum Phase
+{
+    Ready,
+    Creating,
+    ScalingUp,
+    ScalingDown,
+    Rolling,
+    Resizing,
+
+    /// <summary>For the nodes to be healthy.</summary>
+    Waiting,
+
+    /// <summary>Until a person does something.</summary>
+    Paused,
+}
+
+/// <summary>One request that changes something. There is none that deletes a volume.</summary>
+internal abstract record Step
+{
+    public sealed record Create(IKubernetesObject<V1ObjectMeta> Object) : Step;
+
+    public sealed record Scale(int Size) : Step;
+
+    public sealed record SetTemplate(V1PodTemplateSpec Template) : Step;
+
+    public sealed record Drain(ObservedNode Node) : Step;
+
+    public sealed record Restart(ObservedNode Node) : Step;
+
+    public sealed record Expand(V1PersistentVolumeClaim Volume, ResourceQuantity Size) : Step;
+
+    public sealed record Mark(V1PersistentVolumeClaim Volume, DateTime? RetiredAt) : Step;
+}

@@ -1,0 +1,60 @@
+using Marekvs.Operator.Model;
+
+namespace Marekvs.Operator.Decisions;
+
+/// <summary>Whether every partition has its copies, by the word of every node.</summary>
+/// <remarks>A node's count of partitions that lack copies is not enough. Where all nodes keep everything it only counts
+/// members, connected or not; elsewhere it includes the copies of a node that is leaving.</remarks>
+internal static class Health
+{
+    /// <summary>Under load something is always on its way; this much is taken in well within a node's time to stop.</summary>
+    public const long LagBytesMax = 16 << 20;
+
+    /// <summary>The first thing that is wrong with the nodes from 1 to a number, or null.</summary>
+    public static string? Trouble(Observation seen, int through)
+    {
+        IEnumerable<int> ids = Enumerable.Range(1, through);
+        return ids.Select(id => OfNode(id, seen.Node(id)))
+            .Concat(ids.Select(id => OfLinks(seen.Node(id)!.Report!, through)))
+            .Concat(ids.Select(id => OfCopies(seen.Node(id)!.Report!, seen)))
+            .FirstOrDefault(trouble => trouble is not null);
+    }
+
+    /// <summary>What keeps a node from passing its writes to the nodes from 1 to a number, or null.</summary>
+    public static string? OfLinks(NodeReport report, int through)
+    {
+        int self = report.Node.Id;
+        return Enumerable.Range(1, through).Where(peer => peer != self)
+            .Select(peer => report.Cluster.Members.FirstOrDefault(member => member.Node == peer) switch
+            {
+                null or { Connected: 0 } => $"node {self} is not connected to node {peer}",
+                { State: not "active" } member => $"node {self} sees node {peer} as {member.State}",
+                { LagBytes: > LagBytesMax } => $"node {peer} is far behind node {self}",
+                _ => null,
+            })
+            .FirstOrDefault(trouble => trouble is not null);
+    }
+
+    public static string? OfNode(int id, ObservedNode? node) => node switch
+    {
+        null => $"node {id} has no pod",
+        { IsTerminating: true } => $"node {id} is stopping",
+        { Report: null } => $"node {id} does not answer ({node.Silence})",
+        { Report.Node.Refusal: string why } => $"node {id} refuses clients ({why})",
+        { Report.Node.WriteRefusal: string why } => $"node {id} refuses writes ({why})",
+        { Report.Node.State: not "serving" } => $"node {id} is {node.Report.Node.State}",
+        { Report.Journal.Writable: 0 } => $"node {id} cannot write its journal",
+        { IsReady: false } => $"the pod of node {id} is not ready",
+        _ => null,
+    };
+
+    private static string? OfCopies(NodeReport report, Observation seen)
+    {
+        if (report.Cluster.Members.FirstOrDefault(member => member.Node > seen.Size && member.Connected == 1) is { } removed)
+        {
+            return $"node {report.Node.Id} still counts on node {removed.Node}";
+        }
+
+        return report.Cluster.UnderreplicatedPartitions > 0 ? $"node {report.Node.Id} sees partitions that lack copies" : null;
+    }
+}

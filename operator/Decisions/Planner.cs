@@ -1,0 +1,142 @@
+using k8s.Models;
+using Marekvs.Operator.Model;
+using Marekvs.Operator.Objects;
+
+namespace Marekvs.Operator.Decisions;
+
+/// <summary>The next step for a cluster, as a function of what was observed. The first rule that applies decides.</summary>
+internal static class Planner
+{
+    public static Decision Decide(Observation seen) =>
+        Pause(seen) ??
+        CreateCompanion(seen) ??
+        CreateSet(seen) ??
+        Volumes.Reinstate(seen) ??
+        Volumes.Expand(seen) ??
+        UpdateTemplate(seen) ??
+        AwaitKubernetes(seen) ??
+        UndoForeignScaling(seen) ??
+        Recall(seen) ??
+        RestartIdle(seen) ??
+        FinishRemoval(seen) ??
+        Await(Health.Trouble(seen, seen.Size)) ??
+        Volumes.Retire(seen) ??
+        Roll(seen) ??
+        Scale(seen) ??
+        Volumes.AwaitExpansion(seen) ??
+        new Decision(Phase.Ready, "Every partition has its copies");
+
+    private static Decision? Pause(Observation seen) =>
+        Preconditions.Unmet(seen) is string why ? new(Phase.Paused, why) : null;
+
+    private static Decision? CreateCompanion(Observation seen) => ClusterObjects.Companions(seen.Cluster)
+        .Where(wanted => !seen.Companions.Any(found => found.GetType() == wanted.GetType() && found.Name() == wanted.Name()))
+        .Select(wanted => new Decision(Phase.Creating, $"Creating the {wanted.Kind} {wanted.Name()}", new Step.Create(wanted)))
+        .FirstOrDefault();
+
+    /// <summary>Volumes of an earlier cluster all get their nodes, whatever size is wanted: each may hold an only copy.</summary>
+    private static Decision? CreateSet(Observation seen)
+    {
+        if (seen.Set is not null)
+        {
+            return null;
+        }
+
+        int size = Volumes.LastInUse(seen) is > 0 and int earlier ? Math.Max(earlier, seen.Spec.Replicas) : seen.Spec.Size;
+        return Volumes.RefuseStale(seen, size) ??
+            new(Phase.Creating, $"Creating a StatefulSet of size {size}", new Step.Create(ClusterObjects.StatefulSet(seen.Cluster, size)));
+    }
+
+    private static Decision? UpdateTemplate(Observation seen)
+    {
+        V1PodTemplateSpec wanted = NodePod.Template(seen.Cluster);
+        return IsCurrent(seen, wanted.Metadata) ? null : new(Phase.Rolling, "Updating the template of pods", new Step.SetTemplate(wanted));
+    }
+
+    private static Decision? AwaitKubernetes(Observation seen) => Await(
+        seen.Set!.Status?.ObservedGeneration != seen.Set.Generation() ? "Kubernetes has not yet acted on the StatefulSet"
+        : seen.Nodes.FirstOrDefault(node => node.IsTerminating || node.Id > seen.Size) is { } node ? $"node {node.Id} is stopping"
+        : null);
+
+    /// <summary>Brings back nodes that somebody removed without a drain; their partitions could not heal without them.</summary>
+    private static Decision? UndoForeignScaling(Observation seen) =>
+        int.TryParse(seen.Set!.GetAnnotation(Names.Size), out int own) && own > seen.Size
+            ? new(Phase.ScalingUp, $"Somebody else scaled the StatefulSet down: back to {own} nodes", new Step.Scale(own))
+            : null;
+
+    /// <summary>Brings back the node that was just removed if some partition has no copy without it: its drain may have been
+    /// confirmed during a cut that no round saw, or those who took over may be lost.</summary>
+    private static Decision? Recall(Observation seen) =>
+        Volumes.LastInUse(seen) is int last && last > seen.Size && seen.Nodes.Any(node => node.Report?.Cluster.EffectiveReplicasMin == 0)
+            ? new(Phase.ScalingUp, $"Bringing node {last} back: it may have the only copy of a partition", new Step.Scale(last))
+            : null;
+
+    /// <summary>Restarts a node that takes no clients and would not get better by waiting: one that was drained and is to stay,
+    /// or one that does not run with an outdated template, as long as the current template has failed nowhere.</summary>
+    private static Decision? RestartIdle(Observation seen)
+    {
+        if (seen.Nodes.FirstOrDefault(node => node.IsDraining && !IsToGo(seen, node.Id)) is { } drained)
+        {
+            return new(Phase.Rolling, $"Restarting node {drained.Id}, which was drained and is to stay", new Step.Restart(drained));
+        }
+
+        ObservedNode[] silent = [.. seen.Nodes.Where(node => node is { Report: null, IsReady: false })];
+        return silent is [.., var broken] && seen.Nodes.Count == seen.Size && !silent.Any(node => IsCurrent(seen, node.Pod.Metadata))
+            ? new(Phase.Rolling, $"Replacing node {broken.Id}, which is outdated and does not run", new Step.Restart(broken))
+            : null;
+    }
+
+    private static Decision? FinishRemoval(Observation seen)
+    {
+        int last = seen.Size;
+        if (!IsToGo(seen, last))
+        {
+            return null;
+        }
+
+        ObservedNode? node = seen.Node(last);
+        if (node?.Report is null && !Volumes.WasBound(seen.Volumes.GetValueOrDefault(last)))
+        {
+            return new(Phase.ScalingDown, $"Removing node {last}, which has no volume", new Step.Scale(last - 1));
+        }
+
+        if (node is not { IsDraining: true, Report: { } report })
+        {
+            return null;
+        }
+
+        // A drain is confirmed by the peers that are connected, so all must be.
+        return Await(Health.Trouble(seen, last - 1) ?? Health.OfLinks(report, last - 1)) ?? report.Drain switch
+        {
+            { Checkpoint: "done", Confirmed: true } =>
+                new(Phase.ScalingDown, $"Removing node {last}: the others have taken over", new Step.Scale(last - 1)),
+            { Checkpoint: "running" } => Drain(node) with { Step = null },
+            _ => Drain(node),
+        };
+    }
+
+    private static Decision? Roll(Observation seen) =>
+        seen.Nodes.LastOrDefault(node => !IsCurrent(seen, node.Pod.Metadata)) is { } outdated
+            ? new(Phase.Rolling, $"Restarting node {outdated.Id} with the new template", new Step.Restart(outdated))
+            : null;
+
+    private static Decision? Scale(Observation seen)
+    {
+        int next = seen.Size + 1;
+        return (Autoscaler.WantedSize(seen.Cluster) - seen.Size) switch
+        {
+            > 0 => Volumes.RefuseStale(seen, next) ?? new(Phase.ScalingUp, $"Adding node {next}", new Step.Scale(next)),
+            < 0 => Drain(seen.Node(seen.Size)!),
+            _ => null,
+        };
+    }
+
+    private static Decision Drain(ObservedNode node) => new(Phase.ScalingDown, $"Draining node {node.Id}", new Step.Drain(node));
+
+    private static Decision? Await(string? trouble) => trouble is null ? null : new(Phase.Waiting, $"Waiting because {trouble}");
+
+    private static bool IsToGo(Observation seen, int id) => id == seen.Size && id > Autoscaler.WantedSize(seen.Cluster);
+
+    private static bool IsCurrent(Observation seen, V1ObjectMeta pod) =>
+        NodePod.RevisionOf(pod) == NodePod.RevisionOf(seen.Set!.Spec.Template.Metadata);
+}

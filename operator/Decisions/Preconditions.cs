@@ -1,0 +1,40 @@
+using k8s.Models;
+using Marekvs.Operator.Model;
+using Marekvs.Operator.Objects;
+
+namespace Marekvs.Operator.Decisions;
+
+/// <summary>What must be so before the operator touches a cluster at all.</summary>
+internal static class Preconditions
+{
+    /// <summary>The first that is not met, or null.</summary>
+    public static string? Unmet(Observation seen) =>
+        OfSpec(seen.Cluster) ??
+        OfSecret(seen.Spec.SecretName, seen.Secret, Names.PasswordKey, Names.ClusterSecretKey) ??
+        OfSecret(seen.Spec.TlsSecretName, seen.TlsSecret, "tls.crt", "tls.key", Names.AuthoritiesKey) ??
+        OfSet(seen);
+
+    private static string? OfSpec(MarekvsCluster cluster) => cluster.Spec switch
+    {
+        { Paused: true } => "spec.paused is set",
+        var spec when spec.Size < spec.Replicas => "spec.size is less than spec.replicas: each copy needs a node",
+        var spec when spec.Autoscaling?.MaxSize < spec.Size => "spec.autoscaling.maxSize is less than spec.size",
+        { Autoscaling: { MemoryPercent: null, DiskPercent: null, CommandsPerSecond: null } } =>
+            "spec.autoscaling needs memoryPercent, diskPercent or commandsPerSecond",
+        { Partial: false, Autoscaling: { MemoryPercent: not null } or { DiskPercent: not null } } =>
+            "Autoscaling by memory or disk needs spec.partial: without it every node keeps all data",
+        var spec when NodeVariables.Reserved(cluster).Find(own => spec.Settings.ContainsKey(own.Name)) is { } variable =>
+            $"spec.settings may not have {variable.Name}: the operator sets it",
+        _ => null,
+    };
+
+    private static string? OfSecret(string? name, V1Secret? secret, params string[] keys) =>
+        name is null ? null
+        : secret is null ? $"The Secret {name} does not exist"
+        : keys.Where(key => secret.Data?.Any(entry => entry.Key == key && entry.Value is { Length: > 0 }) != true)
+            .Select(key => $"The Secret {name} has no {key}").FirstOrDefault();
+
+    private static string? OfSet(Observation seen) =>
+        seen.Set is null || seen.Set.GetController()?.Uid == seen.Cluster.Uid() ? null
+        : $"The StatefulSet {seen.Set.Name()} belongs to somebody else";
+}

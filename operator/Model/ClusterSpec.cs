@@ -1,0 +1,46 @@
+using k8s.Models;
+
+namespace Marekvs.Operator.Model;
+
+/// <summary>What the user asks for.</summary>
+internal sealed record ClusterSpec
+{
+    public int Size { get; init; } = 3;
+
+    public int Replicas { get; init; } = 3;
+
+    public bool Partial { get; init; }
+
+    public string Image { get; init; } = "marekvs";
+
+    public required string Version { get; init; }
+
+    public required StorageSpec Storage { get; init; }
+
+    public required string SecretName { get; init; }
+
+    public string? TlsSecretName { get; init; }
+
+    public AutoscalingSpec? Autoscaling { get; init; }
+
+    public bool Paused { get; init; }
+
+    public Dictionary<string, string> Settings { get; init; } = [];
+
+    public V1ResourceRequirements? Resources { get; init; }
+
+    public Dictionary<string, string> PodAnnotations { get; init; } = [];
+
+    public Dictionary<string, string>? NodeSelector { get; init; }
+
+    public List<V1Toleration>? Tolerations { get; init; }
+
+    public List<V1LocalObjectReference>? ImagePullSecrets { get; init; }
+}
+
+/// <summary>The volume of each node.</summary>
+internal sealed record StorageSpec(ResourceQuantity Size, string? ClassName = null);
+
+/// <summary>How far the cluster may grow by itself, and what the average node should bear at most.</summary>
+internal sealed record AutoscalingSpec(
+    int MaxSize, int? MemoryPercent = null, int? DiskPercent = null, int? CommandsPerSecond = null, int PeriodSeconds = 300);

@@ -1,0 +1,22 @@
+namespace Marekvs.Operator.Model;
+
+/// <summary>What the operator needs of a node's <c>GET /status</c>.</summary>
+internal sealed record NodeReport(
+    NodeFacts Node, ClusterFacts Cluster, DrainFacts Drain, JournalFacts Journal, MemoryFacts Memory, StoreFacts Store,
+    ClientFacts Clients);
+
+internal sealed record NodeFacts(int Id, string State, long UptimeSeconds, string? Refusal = null, string? WriteRefusal = null);
+
+internal sealed record ClusterFacts(int UnderreplicatedPartitions, int EffectiveReplicasMin, IReadOnlyList<MemberFacts> Members);
+
+internal sealed record MemberFacts(int Node, string State, int Connected = 0, long LagBytes = 0);
+
+internal sealed record DrainFacts(string Checkpoint, bool Confirmed);
+
+internal sealed record JournalFacts(int Writable);
+
+internal sealed record MemoryFacts(long ResidentBytes, long MaxBytes);
+
+internal sealed record StoreFacts(long Bytes);
+
+internal sealed record ClientFacts(long Commands);

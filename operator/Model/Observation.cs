@@ -1,0 +1,35 @@
+using k8s.Models;
+
+namespace Marekvs.Operator.Model;
+
+/// <summary>All that a decision depends on.</summary>
+/// <param name="Cluster">The resource.</param>
+/// <param name="Now">The time.</param>
+/// <param name="Secret">The Secret that the resource names, if it exists.</param>
+/// <param name="TlsSecret">The same for TLS.</param>
+/// <param name="Set">The StatefulSet, if it exists.</param>
+/// <param name="Companions">The Services and the disruption budget that exist.</param>
+/// <param name="Nodes">Those that have a pod, by number.</param>
+/// <param name="Volumes">By the number of their node.</param>
+internal sealed record Observation(
+    MarekvsCluster Cluster, DateTime Now, V1Secret? Secret, V1Secret? TlsSecret, V1StatefulSet? Set,
+    IReadOnlyList<k8s.IKubernetesObject<V1ObjectMeta>> Companions, IReadOnlyList<ObservedNode> Nodes,
+    IReadOnlyDictionary<int, V1PersistentVolumeClaim> Volumes)
+{
+    public ClusterSpec Spec => Cluster.Spec;
+
+    /// <summary>The StatefulSet runs the nodes from 1 to this.</summary>
+    public int Size => Set?.Spec.Replicas ?? 0;
+
+    public ObservedNode? Node(int id) => Nodes.FirstOrDefault(node => node.Id == id);
+}
+
+/// <summary>A pod, with what its node reports or else why there is no report.</summary>
+internal sealed record ObservedNode(int Id, V1Pod Pod, NodeReport? Report, string? Silence = null)
+{
+    public bool IsTerminating => Pod.Metadata.DeletionTimestamp is not null;
+
+    public bool IsReady => Pod.Status?.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
+
+    public bool IsDraining => Report?.Node.State == "draining";
+}

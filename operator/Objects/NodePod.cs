@@ -1,0 +1,107 @@
+using System.Security.Cryptography;
+using System.Text;
+using k8s;
+using k8s.Models;
+using Marekvs.Operator.Model;
+
+namespace Marekvs.Operator.Objects;
+
+/// <summary>The pod of a node: the same as that of <c>deploy/chart</c>, where the reasons stand.</summary>
+/// <remarks>Nothing in it depends on the size of the cluster, so scaling restarts nobody.</remarks>
+internal static class NodePod
+{
+    private const int User = 65532;
+    private const string Machine = "kubernetes.io/hostname";
+
+    public static V1ContainerPort Resp => new() { Name = "resp", ContainerPort = 6379 };
+
+    public static V1ContainerPort[] Ports =>
+    [
+        Resp,
+        new() { Name = Names.HttpPort, ContainerPort = 9121 },
+        new() { Name = "mesh", ContainerPort = 7373 },
+        new() { Name = "gossip", ContainerPort = 7946, Protocol = "UDP" },
+    ];
+
+    /// <summary>The template, marked with its hash: the API server adds defaults, so templates cannot be compared.</summary>
+    public static V1PodTemplateSpec Template(MarekvsCluster cluster)
+    {
+        var template = new V1PodTemplateSpec
+        {
+            Metadata = new() { Labels = Names.Labels(cluster), Annotations = cluster.Spec.PodAnnotations.ToDictionary() },
+            Spec = Pod(cluster),
+        };
+        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes(KubernetesJson.Serialize(template)));
+        template.Metadata.Annotations[Names.Revision] = Convert.ToHexStringLower(hash, 0, 8);
+        return template;
+    }
+
+    public static string? RevisionOf(V1ObjectMeta metadata) =>
+        metadata.Annotations?.TryGetValue(Names.Revision, out string? revision) == true ? revision : null;
+
+    private static V1PodSpec Pod(MarekvsCluster cluster)
+    {
+        var peers = new V1LabelSelector { MatchLabels = Names.Labels(cluster) };
+        var pod = new V1PodSpec
+        {
+            EnableServiceLinks = false,
+            AutomountServiceAccountToken = false,
+            TerminationGracePeriodSeconds = 60,
+            SecurityContext = new()
+            {
+                RunAsNonRoot = true,
+                RunAsUser = User,
+                RunAsGroup = User,
+                FsGroup = User,
+                FsGroupChangePolicy = "OnRootMismatch",
+                SeccompProfile = new() { Type = "RuntimeDefault" },
+            },
+            ImagePullSecrets = cluster.Spec.ImagePullSecrets,
+            NodeSelector = cluster.Spec.NodeSelector,
+            Tolerations = cluster.Spec.Tolerations,
+            TopologySpreadConstraints = [Spread(peers, "topology.kubernetes.io/zone"), Spread(peers, Machine)],
+            Affinity = new() { PodAntiAffinity = Apart(peers) },
+            Containers = [Container(cluster)],
+            Volumes = [new() { Name = "tmp", EmptyDir = new() }],
+        };
+        if (cluster.Spec.TlsSecretName is string secret)
+        {
+            pod.Volumes.Add(new() { Name = "tls", Secret = new() { SecretName = secret } });
+            pod.Containers[0].VolumeMounts.Add(new() { Name = "tls", MountPath = "/tls", ReadOnlyProperty = true });
+        }
+
+        return pod;
+    }
+
+    private static V1Container Container(MarekvsCluster cluster) => new()
+    {
+        Name = Names.Container,
+        Image = $"{cluster.Spec.Image}:{cluster.Spec.Version}",
+        Env = NodeVariables.All(cluster),
+        Ports = Ports,
+        StartupProbe = Probe(cluster.Spec, "/alive", everySeconds: 1, failures: 120),
+        LivenessProbe = Probe(cluster.Spec, "/alive", everySeconds: 10, failures: 6),
+        ReadinessProbe = Probe(cluster.Spec, "/ready", everySeconds: 2, failures: 2),
+        Lifecycle = new() { PreStop = new() { Sleep = new() { Seconds = 5 } } },
+        Resources = cluster.Spec.Resources,
+        SecurityContext = new() { ReadOnlyRootFilesystem = true, AllowPrivilegeEscalation = false, Capabilities = new() { Drop = ["ALL"] } },
+        VolumeMounts = [new() { Name = Names.DataVolume, MountPath = "/data" }, new() { Name = "tmp", MountPath = "/tmp" }],
+    };
+
+    private static V1Probe Probe(ClusterSpec spec, string path, int everySeconds, int failures) => new()
+    {
+        HttpGet = new() { Path = path, Port = Names.HttpPort, Scheme = spec.TlsSecretName is null ? "HTTP" : "HTTPS" },
+        PeriodSeconds = everySeconds,
+        TimeoutSeconds = 5,
+        FailureThreshold = failures,
+    };
+
+    private static V1TopologySpreadConstraint Spread(V1LabelSelector peers, string over) =>
+        new() { TopologyKey = over, MaxSkew = 1, WhenUnsatisfiable = "ScheduleAnyway", LabelSelector = peers };
+
+    private static V1PodAntiAffinity Apart(V1LabelSelector peers) => new()
+    {
+        PreferredDuringSchedulingIgnoredDuringExecution =
+            [new() { Weight = 100, PodAffinityTerm = new() { TopologyKey = Machine, LabelSelector = peers } }],
+    };
+}

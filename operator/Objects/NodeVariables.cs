@@ -1,0 +1,62 @@
+using System.Globalization;
+using k8s.Models;
+using Marekvs.Operator.Model;
+
+namespace Marekvs.Operator.Objects;
+
+/// <summary>The environment of a node.</summary>
+internal static class NodeVariables
+{
+    public static List<V1EnvVar> All(MarekvsCluster cluster) =>
+    [
+        .. Reserved(cluster),
+        .. cluster.Spec.Settings.OrderBy(setting => setting.Key, StringComparer.Ordinal)
+            .Select(setting => Value(setting.Key, setting.Value)),
+    ];
+
+    /// <summary>Those that make a pod a member, and that the user therefore may not set.</summary>
+    public static List<V1EnvVar> Reserved(MarekvsCluster cluster)
+    {
+        ClusterSpec spec = cluster.Spec;
+        string domain = $"{Names.HeadlessService(cluster)}.$(POD_NAMESPACE).svc";
+        return
+        [
+            Field("POD_NAME", "metadata.name"),
+            Field("POD_NAMESPACE", "metadata.namespace"),
+            Field("MAREKVS_NODE_ID", "metadata.labels['apps.kubernetes.io/pod-index']"),
+            Field("MAREKVS_ZONE", "metadata.labels['topology.kubernetes.io/zone']"),
+            new() { Name = "DOTNET_PROCESSOR_COUNT", ValueFrom = new() { ResourceFieldRef = new() { Resource = "requests.cpu" } } },
+            Secret("MAREKVS_REQUIREPASS", spec, Names.PasswordKey),
+            Secret("MAREKVS_CLUSTER_SECRET", spec, Names.ClusterSecretKey),
+            Secret("MAREKVS_USERS", spec, "users", isOptional: true),
+            Value("MAREKVS_CLUSTER", "gossip"),
+            Value("MAREKVS_CLUSTER_NAME", cluster.Name()),
+            Value("MAREKVS_REPLICAS", spec.Replicas.ToString(CultureInfo.InvariantCulture)),
+            Value("MAREKVS_PARTIAL", spec.Partial ? "true" : "false"),
+            Value("MAREKVS_SEEDS", domain),
+            Value("MAREKVS_ADVERTISE", $"$(POD_NAME).{domain}"),
+            Value("MAREKVS_DATA_DIR", "/data"),
+            .. NodePod.Ports.Select(port => Value($"MAREKVS_{port.Name.ToUpperInvariant()}_ADDR", $"*:{port.ContainerPort}")),
+            .. spec.TlsSecretName is null ? [] : Tls(),
+        ];
+    }
+
+    private static V1EnvVar[] Tls() =>
+    [
+        Value("MAREKVS_PLAIN", "false"),
+        Value("MAREKVS_PORT_TLS", $"{NodePod.Resp.ContainerPort}"),
+        Value("MAREKVS_TLS_CLUSTER", "yes"),
+        Value("MAREKVS_TLS_HTTP", "true"),
+        Value("MAREKVS_TLS_CERT_FILE", "/tls/tls.crt"),
+        Value("MAREKVS_TLS_KEY_FILE", "/tls/tls.key"),
+        Value("MAREKVS_TLS_CA_CERT_FILE", $"/tls/{Names.AuthoritiesKey}"),
+    ];
+
+    private static V1EnvVar Value(string name, string value) => new() { Name = name, Value = value };
+
+    private static V1EnvVar Field(string name, string path) =>
+        new() { Name = name, ValueFrom = new() { FieldRef = new() { FieldPath = path } } };
+
+    private static V1EnvVar Secret(string name, ClusterSpec spec, string key, bool? isOptional = null) =>
+        new() { Name = name, ValueFrom = new() { SecretKeyRef = new() { Name = spec.SecretName, Key = key, Optional = isOptional } } };
+}

@@ -1,0 +1,3 @@
+using Marekvs.Operator;
+
+return await OperatorCommand.Create(TimeProvider.System).Parse(args).InvokeAsync();

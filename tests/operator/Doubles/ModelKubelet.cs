@@ -1,0 +1,105 @@
+using System.Net;
+using System.Net.Http.Json;
+using k8s.Models;
+using Marekvs.Operator.Model;
+
+namespace Marekvs.Operator.Tests.Doubles;
+
+/// <summary>Nodes as a model without sockets, which fails the test when one is stopped at a time that could cost data.</summary>
+/// <remarks>After each start or stop partitions lack copies for some rounds. A hand-over takes longer than one drain waits.</remarks>
+internal sealed class ModelKubelet : IKubelet
+{
+    public const string BrokenVersion = "broken";
+
+    private const int RoundsToCopy = 2;
+
+    private readonly Dictionary<int, Node> _nodes = [];
+
+    /// <summary>Nodes whose machine is gone.</summary>
+    public HashSet<int> Lost { get; } = [];
+
+    /// <summary>What was done to nodes, such as "start 4" or "remove 4".</summary>
+    public List<string> History { get; } = [];
+
+    /// <summary>Changes what nodes report.</summary>
+    public Func<NodeReport, NodeReport> Distort { get; set; } = report => report;
+
+    /// <summary>Whether somebody else stops nodes, of whom no care is expected.</summary>
+    public bool IsCareless { get; set; }
+
+    public Task StartAsync(int id, V1Pod pod, ObjectStore store)
+    {
+        V1Container container = pod.Spec.Containers[0];
+        container.Ports.Single(port => port.Name == "http").ContainerPort = id;
+        _nodes[id] = new Node { IsBroken = container.Image.EndsWith(BrokenVersion, StringComparison.Ordinal) };
+        return Changed($"start {id}");
+    }
+
+    public Task StopAsync(int id, bool isForGood)
+    {
+        bool wasServing = IsServing(id);
+        _nodes.Remove(id, out Node? node);
+        if (!IsCareless)
+        {
+            Assert.IsTrue(!isForGood || node!.IsHandedOver, $"node {id} was removed before the others had taken over");
+            Assert.IsTrue(
+                !(isForGood || wasServing) || _nodes.All(other => IsServing(other.Key) && other.Value.Copying == 0),
+                $"node {id} was stopped while copies were missing");
+        }
+
+        return Changed($"{(isForGood ? "remove" : "stop")} {id}");
+    }
+
+    public Task<bool> ProbeAsync(int id)
+    {
+        _nodes[id].Copying = Lost.Count > 0 ? RoundsToCopy : Math.Max(0, _nodes[id].Copying - 1);
+        return Task.FromResult(IsServing(id));
+    }
+
+    public HttpMessageHandler Connect(V1Secret? tls) => new Handler(this);
+
+    private bool IsUp(int id) => _nodes.GetValueOrDefault(id) is { IsBroken: false } && !Lost.Contains(id);
+
+    private bool IsServing(int id) => IsUp(id) && _nodes[id].Drains == 0;
+
+    private Task Changed(string what)
+    {
+        History.Add(what);
+        foreach (Node node in _nodes.Values)
+        {
+            node.Copying = RoundsToCopy;
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private NodeReport Answer(int id, bool isDrain)
+    {
+        Node node = IsUp(id) ? _nodes[id] : throw new HttpRequestException("Connection refused");
+        node.Drains += isDrain ? 1 : 0;
+        MemberFacts[] members = [.. _nodes.Keys.Select(peer => new MemberFacts(peer, IsServing(peer) ? "active" : "leaving", IsUp(peer) ? 1 : 0))];
+        return Distort(new NodeReport(
+            new(id, IsServing(id) ? "serving" : "draining", UptimeSeconds: 100_000), new(node.Copying, 2, members),
+            new(IsServing(id) ? "none" : "done", node.IsHandedOver), new(Writable: 1), new(0, MaxBytes: 100), new(0), new(0)));
+    }
+
+    private sealed class Node
+    {
+        public bool IsBroken { get; init; }
+
+        public int Copying { get; set; }
+
+        public int Drains { get; set; }
+
+        public bool IsHandedOver => Drains > 1;
+    }
+
+    private sealed class Handler(ModelKubelet nodes) : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK)
+            {
+                Content = JsonContent.Create(nodes.Answer(request.RequestUri!.Port, request.Method == HttpMethod.Post)),
+            });
+    }
+}

@@ -1,0 +1,99 @@
+using System.Text;
+using k8s.Models;
+using Marekvs.Operator.Control;
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.Operator.Tests.Doubles;
+
+/// <summary>Runs pods as real nodes with the variables of their template, but with directories for volumes and ports of
+/// loopback for addresses and names.</summary>
+internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
+{
+    private readonly TemporaryDirectory _volumes = new();
+    private readonly ReservedPorts _ports = new();
+    private readonly Dictionary<string, string> _addresses = [];
+    private readonly HttpClient _probes = new(NodeClient.Sockets(tls));
+
+    public Dictionary<int, NodeProcess> Nodes { get; } = [];
+
+    public async Task StartAsync(int id, V1Pod pod, ObjectStore store)
+    {
+        V1Container container = pod.Spec.Containers[0];
+        Dictionary<string, string> variables = container.Env.Select(variable => (variable.Name, Value: Resolve(variable, pod, store)))
+            .Where(variable => variable.Value is not null).ToDictionary(variable => variable.Name, variable => variable.Value!);
+        foreach (string name in variables.Keys.Where(name => name.EndsWith("_ADDR", StringComparison.Ordinal)).ToArray())
+        {
+            variables[name] = Address(name, id);
+        }
+
+        variables["MAREKVS_SEEDS"] = $"{Address("MAREKVS_GOSSIP_ADDR", 1)},{Address("MAREKVS_GOSSIP_ADDR", 2)}";
+        variables["MAREKVS_ADVERTISE"] = "127.0.0.1";
+        variables["MAREKVS_PORT_TLS"] = "auto";
+        variables["MAREKVS_PLAIN"] = "true";
+        Mount(pod);
+
+        Nodes[id] = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = pod.Name(), Environment = variables });
+        container.Ports.Single(port => port.Name == "http").ContainerPort = Nodes[id].Http.Port;
+    }
+
+    public async Task StopAsync(int id, bool isForGood)
+    {
+        using NodeProcess node = Nodes[id];
+        Nodes.Remove(id);
+        if (isForGood)
+        {
+            // SIGTERM would hand over too, and hide an operator that had not waited.
+            node.Kill();
+        }
+        else
+        {
+            await node.StopAsync();
+        }
+    }
+
+    public async Task<bool> ProbeAsync(int id)
+    {
+        try
+        {
+            using HttpResponseMessage answer = await _probes.GetAsync($"https://{Nodes[id].Http}/ready");
+            return answer.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+
+    public HttpMessageHandler Connect(V1Secret? tls) => NodeClient.Sockets(tls);
+
+    public void Dispose()
+    {
+        Nodes.Values.ToList().ForEach(node => node.Dispose());
+        _probes.Dispose();
+        _ports.Dispose();
+        _volumes.Dispose();
+    }
+
+    private string Address(string name, int id) =>
+        _addresses.GetValueOrDefault(name + id) ?? (_addresses[name + id] = $"127.0.0.1:{_ports.Next()}");
+
+    private void Mount(V1Pod pod)
+    {
+        Directory.CreateDirectory(_volumes.Combine($"{pod.Name()}/data/lost+found"));
+        string secret = Directory.CreateDirectory(_volumes.Combine($"{pod.Name()}/tls")).FullName;
+        foreach ((string name, byte[] content) in tls.Data)
+        {
+            File.WriteAllBytes(Path.Combine(secret, name), content);
+        }
+    }
+
+    private string? Resolve(V1EnvVar variable, V1Pod pod, ObjectStore store) => variable switch
+    {
+        { Value: ['/', ..] } => _volumes.Combine(pod.Name() + variable.Value),
+        { ValueFrom.FieldRef: { } field } when field.FieldPath.Split('\'') is [_, string label, _] => pod.GetLabel(label) ?? "",
+        { ValueFrom.SecretKeyRef: { } key } => store.All<V1Secret>().Single(secret => secret.Name() == key.Name).Data
+            .TryGetValue(key.Key, out byte[]? value) ? Encoding.UTF8.GetString(value) : null,
+        _ => variable.Value,
+    };
+}

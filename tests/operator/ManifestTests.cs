@@ -1,0 +1,123 @@
+using System.Diagnostics;
+using System.Text.Json;
+using k8s;
+using k8s.Models;
+using Marekvs.Operator.Model;
+using Marekvs.Operator.Objects;
+using Marekvs.Operator.Tests.Doubles;
+using Marekvs.Testing;
+using YamlDotNet.Core;
+using YamlDotNet.Serialization;
+
+namespace Marekvs.Operator.Tests;
+
+[TestClass]
+public sealed class ManifestTests
+{
+    private const string Manifests = "manifests/marekvs.yaml";
+
+    private static MarekvsCluster Example => KubernetesJson.Deserialize<MarekvsCluster>(JsonSerializer.Serialize(
+        new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build().Deserialize(Deploy.Read("example-cluster.yaml"))));
+
+    [TestMethod]
+    [DataRow(Manifests, 5, "readinessProbe")]
+    [DataRow("operator/operator.yaml", 4, "runAsUser")]
+    [DataRow("operator/crd.yaml", 1, "minimum")]
+    public void File_FitsTheSchemasOfKubernetes_AndWouldNotWithATypo(string file, int objects, string field)
+    {
+        Assert.HasCount(objects, Deploy.Load(file));
+        Assert.Throws<YamlException>(() => Deploy.Parse(Deploy.Read(file).Replace(field, field + "s", StringComparison.Ordinal)));
+    }
+
+    [TestMethod]
+    public void Manifests_HaveThePodsAndServicesOfTheOperator() => AssertSame(Example, Deploy.Load(Manifests));
+
+    /// <summary>The API server drops what the schema lacks, and the operator ignores what its types lack.</summary>
+    [TestMethod]
+    public void Definition_HasTheFieldsOfTheOperator()
+    {
+        AssertFields(typeof(ClusterSpec), Deploy.Schema.Properties["spec"]);
+        AssertFields(typeof(ClusterStatus), Deploy.Schema.Properties["status"]);
+    }
+
+    [TestMethod]
+    public void Role_CannotDeleteVolumes() =>
+        Assert.AreEqual("pods", Deploy.Role.Rules.Where(rule => rule.Verbs.Contains("delete")).SelectMany(rule => rule.Resources).Single());
+
+    [TestMethod]
+    public async Task Chart_WithItsDefaults_IsCleanAndMakesTheManifests()
+    {
+        Assert.Contains("0 chart(s) failed", await HelmAsync("lint --strict"));
+        Assert.AreEqual(
+            KubernetesJson.Serialize(Deploy.Load(Manifests)), KubernetesJson.Serialize(Deploy.Parse(await HelmAsync("template marekvs"))),
+            $"helm template marekvs deploy/chart > deploy/{Manifests}");
+    }
+
+    [TestMethod]
+    public async Task Chart_WithOptions_HasThePodsOfTheOperator()
+    {
+        ClusterSpec spec = Example.Spec with
+        {
+            TlsSecretName = "tls",
+            Settings = new() { ["MAREKVS_SYNC"] = "always" },
+            NodeSelector = new() { ["disk"] = "fast" },
+            Tolerations = [new() { Key = "db" }],
+            ImagePullSecrets = [new() { Name = "pull" }],
+        };
+        string yaml = await HelmAsync(
+            "template marekvs --set tlsSecretName=tls,settings.MAREKVS_SYNC=always,nodeSelector.disk=fast,tolerations[0].key=db," +
+            "image.pullSecrets[0].name=pull,storage.className=fast,podAnnotations.team=shop");
+        AssertSame(Example with { Spec = spec }, Deploy.Parse(yaml));
+    }
+
+    [TestMethod]
+    [DataRow("size=2", "size is less than replicas")]
+    [DataRow("sise=5", "sise")]
+    [DataRow("settings.MAREKVS_DATA_DIR=/tmp", "the chart sets it")]
+    [DataRow("serviceMonitor.enabled=true,serviceMonitor.labels.team=shop,tlsSecretName=tls", "scheme: https")]
+    public async Task Chart_AnswersValues(string values, string answer) =>
+        Assert.Contains(answer, await HelmAsync($"template marekvs --set {values}"));
+
+    private static void AssertSame(MarekvsCluster cluster, List<object> objects)
+    {
+        Assert.AreEqual(
+            KubernetesYaml.Serialize(NodePod.Template(cluster).Spec),
+            KubernetesYaml.Serialize(objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec));
+        string[] specs = [.. objects.Select(found => ObjectStore.Json(found)["spec"]!.ToJsonString())];
+        Array.ForEach(ClusterObjects.Companions(cluster), own => Assert.Contains(ObjectStore.Json(own)["spec"]!.ToJsonString(), specs));
+    }
+
+    private static void AssertFields(Type type, V1JSONSchemaProps schema)
+    {
+        Dictionary<string, Type> fields =
+            type.GetProperties().ToDictionary(field => JsonNamingPolicy.CamelCase.ConvertName(field.Name), field => field.PropertyType);
+        Assert.AreEqual(string.Join(' ', fields.Keys.Order()), string.Join(' ', schema.Properties.Keys.Order()));
+        foreach ((string name, Type nested) in fields.Where(field => field.Value.Assembly == type.Assembly))
+        {
+            AssertFields(nested, schema.Properties[name]);
+        }
+    }
+
+    /// <summary>Runs a command that needs no cluster, in an environment that names none.</summary>
+    private static async Task<string> HelmAsync(string arguments)
+    {
+        string? helm = Environment.GetEnvironmentVariable("MAREKVS_TEST_HELM");
+        if (string.IsNullOrEmpty(helm))
+        {
+            Assert.Inconclusive("MAREKVS_TEST_HELM does not name a helm");
+        }
+
+        using var home = new TemporaryDirectory();
+        var start = new ProcessStartInfo(helm, [.. arguments.Split(' '), "--kube-version=1.31.0", Deploy.PathOf("chart")])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        start.Environment.Clear();
+        start.Environment["HOME"] = home.Path;
+        using Process process = Process.Start(start)!;
+        string[] output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        return process.ExitCode == 0 ? output[0] : output[1];
+    }
+}
