@@ -111,7 +111,7 @@ internal static class ConnectionAccess
         writer.Bulk("mode"u8);
         writer.Bulk(session.Clients.Mode);
         writer.Bulk("role"u8);
-        writer.Bulk("master"u8);
+        writer.Bulk(session.Clients.Role);
         writer.Bulk("modules"u8);
         writer.Array(0);
         if (zone.Length > 0)

@@ -98,6 +98,9 @@ internal sealed class ClientRegistry : IDisposable
     /// <summary>What HELLO and INFO call the kind of node this is: <c>standalone</c> or <c>cluster</c>.</summary>
     public string Mode { get; set; } = "standalone";
 
+    /// <summary>What HELLO calls its part: <c>master</c>, or <c>replica</c> while it follows one.</summary>
+    public string Role { get; set; } = "master";
+
     /// <summary>The zone that HELLO tells; empty for none.</summary>
     public string Zone { get; set; } = "";
 

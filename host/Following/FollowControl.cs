@@ -135,6 +135,7 @@ internal sealed class FollowControl
                 _job ??= Start(order, former);
             }
 
+            _server.Clients.Role = order is null ? "master" : "replica";
             _server.Replica.Status = order is null
                 ? null
                 : new ReplicaStatus(order.Master, order.Node, _orders.IsLoading, _job is null ? null : _job.Monitor.Read);

@@ -19,7 +19,7 @@ internal sealed class RdbInput(Stream file)
     private const byte Number8 = 0xC0;
     private const byte Packed = 0xC3;
 
-    private byte[] _window = new byte[WindowBytes];
+    private byte[] _window = [];
     private long _from;
     private long _to;
 
@@ -126,7 +126,7 @@ internal sealed class RdbInput(Stream file)
 
     private void MoveWindow(long from, int count)
     {
-        int size = Math.Max(count, WindowBytes);
+        int size = Math.Max(count, (int)Math.Min(Length, WindowBytes));
         if (size != _window.Length)
         {
             _window = HeapRoom.OfProcess.Allocate(size);

@@ -39,8 +39,15 @@ internal static class Dataset
     public static async Task CatchUpAsync(this RedisConnection replica, RedisConnection master, string key = "mark")
     {
         master.Do($"INCR {key}");
-        await Eventually.HoldsAsync(
-            "the replica has caught up", () => replica.Run($"GET {key}") == master.Run($"GET {key}") && replica.Info("master_link_status") == "up");
+        try
+        {
+            await Eventually.HoldsAsync(
+                "the replica has caught up", () => replica.Run($"GET {key}") == master.Run($"GET {key}") && replica.Info("master_link_status") == "up");
+        }
+        catch (TimeoutException e)
+        {
+            Assert.Fail($"{e.Message}\n{replica.Run("INFO replication keyspace")}");
+        }
     }
 
     public static void WriteSome(this RedisConnection client, Random random, int count)

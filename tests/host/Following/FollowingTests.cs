@@ -49,6 +49,7 @@ public sealed class FollowingTests : IDisposable
         Assert.AreEqual(ReadOnly, client.Run("FUNCTION FLUSH"));
         Assert.StartsWith("-READONLY", client.Run("EVAL \"redis.call('del','n')\" 0"));
         Assert.EndsWith($"connected\r\n:{_master.Offset}\r\n", client.Run("ROLE"));
+        Assert.Contains("replica", client.Run("HELLO"));
         JsonNode status = JsonNode.Parse(await node.Http.GetStringAsync(new Uri("/status", UriKind.Relative)))!;
         Assert.AreEqual(_master.Offset, (long)status["following"]!["link"]!["offset"]!);
 
@@ -197,17 +198,36 @@ public sealed class FollowingTests : IDisposable
         await Eventually.HoldsAsync("the nodes have met", () => linked.Run("EXISTS old") == ":1\r\n");
         linked.Do($"REPLICAOF {_master.Address}");
         await other.AwaitInfoAsync("master_link_node", "1");
-        Assert.AreEqual(ReadOnly, other.Run("INCR n"));
+        Assert.AreEqual(ReadOnly, other.Run("SET n 0"));
 
         await _master.SynchronizeAsync(Counter);
         await _master.RunAsync([.. Doomed, "INCR n"]);
         await Eventually.HoldsAsync("the other node has it", () => other.Run("GET n") == "$1\r\n2\r\n");
         Assert.AreEqual(":0\r\n", other.Run("EXISTS old h gone"));
         await _master.RunAsync(Saved);
+        await Eventually.HoldsAsync("the other node has that too", () => other.Run("EXISTS h") == ":1\r\n");
         linked.Do("REPLICAOF NO ONE");
         await AssertSavedAsync(other);
         await AssertSavedAsync(linked);
-        Assert.AreEqual(":3\r\n", other.Run("INCR n"));
+        other.Do("SET n 0");
+    }
+
+    [TestMethod]
+    public async Task ReplicaOf_AnotherNode_CopiesIt_AndItself_Nothing()
+    {
+        await using TestNode source = await AclNode.StartAsync(), node = await AclNode.StartAsync();
+        using RedisConnection master = source.Connect(), client = node.Connect();
+        client.Do("SET old v", $"REPLICAOF 127.0.0.1 {node.Server.RespEndPoint!.Port}");
+        await client.AwaitInfoAsync("master_link_trouble", "this node itself");
+        Assert.AreEqual(":1\r\n", client.Run("EXISTS old"));
+
+        master.Fill(isNewest: true);
+        client.Do($"REPLICAOF 127.0.0.1 {source.Server.RespEndPoint!.Port}");
+        await client.CatchUpAsync(master);
+        master.WriteSome(new Random(3), 300);
+        await client.CatchUpAsync(master);
+        Dataset.AssertSame(master, client);
+        Assert.AreEqual("0", client.Info("master_left_out"));
     }
 
     private static async Task AssertSavedAsync(RedisConnection client)

@@ -17,7 +17,7 @@ internal sealed class RealMaster : IDisposable
         }
 
         (Port, BusPort) = (_ports.Next(), _ports.Next());
-        string[] cluster = isInCluster ? ["--cluster-enabled", "yes", "--cluster-port", $"{BusPort}"] : [];
+        string[] cluster = isInCluster ? ["--cluster-enabled", "yes", "--cluster-port", $"{BusPort}", "--cluster-node-timeout", "300000"] : [];
         Server = new RedisServer(program, Port, options: ["--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb", .. cluster]);
     }
 
