@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Following;
 
@@ -61,7 +62,7 @@ internal sealed class MasterLink(ServerConnection connection, TimeProvider time)
     {
         // A master that does not know an option does without it.
         connection.Ask(port is null ? ["REPLCONF", "rdb-only", "1"] : ["REPLCONF", "listening-port", $"{port}"]);
-        connection.Ask("REPLCONF", "capa", "eof", "capa", "psync2");
+        connection.Ask("REPLCONF", "capa", "eof", "capa", "psync2", "capa", ReplicaWishes.ReadsRedis);
         connection.Ask("REPLCONF", "version", ValkeyVersion);
         string reply = connection.Require("PSYNC", known?.History ?? "?", $"{known?.Offset + 1 ?? -1}");
         (Start, SendsFile) = reply.Split(' ') switch

@@ -6,8 +6,14 @@ namespace Marekvs.Host.Replicas;
 /// <summary>What a connection says with REPLCONF before it asks for the data.</summary>
 internal sealed class ReplicaWishes
 {
+    /// <summary>The capability of a node: it names a version for the sake of Valkey, and reads what Redis does too.</summary>
+    public const string ReadsRedis = "redis-rdb";
+
     private const int AddressBytesMax = 255;
     private const string NoInteger = "value is not an integer or out of range";
+
+    private bool _hasValkeyVersion;
+    private bool _readsRedis;
 
     /// <summary>Where it takes clients; null for the address that it comes from.</summary>
     public string? Address { get; private set; }
@@ -21,7 +27,7 @@ internal sealed class ReplicaWishes
     public bool KnowsPsync2 { get; private set; }
 
     /// <summary>Whether it is a Valkey from 9.0 on; no Redis tells its version.</summary>
-    public bool IsValkey { get; private set; }
+    public bool IsValkey => _hasValkeyVersion && !_readsRedis;
 
     public bool WantsChanges { get; private set; } = true;
 
@@ -67,9 +73,10 @@ internal sealed class ReplicaWishes
             case "capa":
                 KnowsEndMark |= Ascii.EqualsIgnoreCase(value, "eof"u8);
                 KnowsPsync2 |= Ascii.EqualsIgnoreCase(value, "psync2"u8);
+                _readsRedis |= text == ReadsRedis;
                 return null;
             case "version":
-                IsValkey = Version.TryParse(text, out Version? version) && version.Major >= 9;
+                _hasValkeyVersion = Version.TryParse(text, out Version? version) && version.Major >= 9;
                 return version is null ? $"Unrecognized version format: {text}" : null;
             case "rdb-filter-only" when value.IsEmpty || Ascii.EqualsIgnoreCase(value, "functions"u8):
                 (WantsKeys, WantsFunctions) = (false, !value.IsEmpty);
