@@ -2,6 +2,7 @@ using Marekvs.Benchmarks;
 using Marekvs.Benchmarks.Cluster;
 using Marekvs.Benchmarks.Cold;
 using Marekvs.Benchmarks.Compare;
+using Marekvs.Benchmarks.Export;
 using Marekvs.Benchmarks.Import;
 using Marekvs.Benchmarks.Large;
 using Marekvs.Benchmarks.Micro;
@@ -36,6 +37,9 @@ const string Usage = """
                   --memory 1024          the node's limit, in megabytes
                   --rate 50000           writes a second at the master
                   --seconds 10           for how long
+      export    a snapshot for redis-cli --rdb, and what a Redis replica adds to each write
+                  --keys 1000000         strings in the snapshot
+                  --memory 128           the node's limit, in megabytes
       large     one collection far larger than memory: large [hash] [set] [zset] [list], all four without one
                   --elements 10000000    how many elements it gets
                   --memory 128           the limit, in megabytes
@@ -87,6 +91,9 @@ try
             return 0;
         case "import":
             await new ImportRun(ImportOptions.From(options)).RunAsync();
+            return 0;
+        case "export":
+            await ExportRun.RunAsync(options);
             return 0;
         case "large":
             await LargeRun.RunAsync(LargeOptions.From(words, options));
