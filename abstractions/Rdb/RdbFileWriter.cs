@@ -1,5 +1,4 @@
 using System.Text;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Abstractions.Rdb;
@@ -66,13 +65,7 @@ public sealed class RdbFileWriter
             Select(database);
         }
 
-        if (key.Deadline != Cell.NoDeadline)
-        {
-            _writer.WriteBytes([RdbOpcode.Deadline]);
-            _writer.WriteInt64(key.Deadline);
-        }
-
-        _writer.NextName = key.Name.ToArray();
+        _writer.NextKey = (key.Name.ToArray(), key.Deadline);
         key.Type!.Rdb!.Write(key, _writer);
     }
 

@@ -25,7 +25,8 @@ public sealed class RdbWriter
 
     private readonly RecordWriter _bytes = new();
 
-    /// <summary>Whether the value goes into a file as it is written: it may be larger than memory.</summary>
+    /// <summary>Whether the value goes into a file as it is written: it may be larger than memory, and a key whose value
+    /// is not begun is left out.</summary>
     public bool IsStreamed => Sink is not null;
 
     /// <summary>Whether Valkey from 9.0 on reads it, which has its own encodings for what came after Redis 7.2.</summary>
@@ -34,8 +35,8 @@ public sealed class RdbWriter
     /// <summary>Takes the parts of a file.</summary>
     internal Action<ReadOnlySpan<byte>>? Sink { get; init; }
 
-    /// <summary>The name of the next key of a file, which stands between the type of its value and the value.</summary>
-    internal byte[]? NextName { get; set; }
+    /// <summary>The next key of a file: its deadline stands before the type of its value, and its name behind.</summary>
+    internal (byte[] Name, long Deadline)? NextKey { get; set; }
 
     /// <summary>The version of the format that reading takes.</summary>
     public ushort Version { get; private set; } = VersionAtLeast;
@@ -50,14 +51,20 @@ public sealed class RdbWriter
     {
         if (IsForValkey && version > SharedVersion)
         {
-            throw new NotSupportedException($"Valkey has no encoding for what '{Encoding.UTF8.GetString(NextName!)}' holds");
+            throw new NotSupportedException($"Valkey has no encoding for what '{Encoding.UTF8.GetString(NextKey!.Value.Name)}' holds");
         }
 
         Version = Math.Max(Version, version);
-        _bytes.WriteByte(valueType);
-        if (NextName is { } name)
+        if (NextKey is (_, not Cell.NoDeadline and long deadline))
         {
-            NextName = null;
+            _bytes.WriteByte(RdbOpcode.Deadline);
+            _bytes.WriteInt64(deadline);
+        }
+
+        _bytes.WriteByte(valueType);
+        if (NextKey is (byte[] name, _))
+        {
+            NextKey = null;
             WriteString(name);
         }
     }

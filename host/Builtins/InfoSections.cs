@@ -270,7 +270,7 @@ internal sealed class InfoSections
     private void WriteReplication(InfoText text)
     {
         ReplicaReport.WriteInfo(_server.Replica, text);
-        MasterReport.WriteInfo(_server.Replicas, _server.Live.BacklogBytes, text);
+        MasterReport.WriteInfo(_server, text);
         ClusterInfo.WriteReplication(ClusterStatus.Of(_server.Cluster), text);
     }
 

@@ -64,12 +64,14 @@ internal sealed class MasterModule(ServerContext server) : IModule
             return Reply.Error("ERR a replica needs a connection that is sent nothing else"u8);
         }
 
+        // With this code a Redis tries again in a second; with any other at once, and without end.
+        string later = known is null ? "ERR" : "NOMASTERLINK";
         ReplicaWishes wishes = ReplicaWishes.Of(session);
         return session.IsReplica ? Reply.None
             : wishes is { WantsKeys: false, WantsChanges: true } ? Reply.Error("ERR rdb-filter-only needs rdb-only"u8)
-            : wishes.WantsKeys && !server.Keyspace.Export.HasAllData ? Reply.Error($"ERR {RdbExport.HasPartOnly}")
+            : wishes.WantsKeys && !server.Keyspace.Export.HasAllData ? Reply.Error($"{later} {RdbExport.HasPartOnly}")
             : server.Replicas.TryAdd(session, server.Keyspace.Export, known) ? Reply.None
-            : Reply.Error($"ERR a node serves at most {Limits.ReplicasMax} replicas");
+            : Reply.Error($"{later} a node serves at most {Limits.ReplicasMax} replicas");
     }
 
     private Reply Configure(in CommandCall call)

@@ -11,8 +11,9 @@ internal static class MasterReport
     public static long BacklogBytesOf(ReplicaRegistry replicas) =>
         replicas.History.Backlog is { } backlog ? Math.Max(0, backlog.Offset - backlog.First) : 0;
 
-    public static void WriteInfo(ReplicaRegistry replicas, long backlogBytesMax, InfoText text)
+    public static void WriteInfo(ServerContext server, InfoText text)
     {
+        ReplicaRegistry replicas = server.Replicas;
         IReadOnlyList<ReplicaLink> links = replicas.Links;
         text.Add("connected_slaves", links.Count);
         foreach ((int index, ReplicaLink link) in links.Index())
@@ -27,10 +28,13 @@ internal static class MasterReport
         text.Add("master_failover_state", "no-failover");
         text.Add("master_replid", replicas.History.Id);
         text.Add("master_replid2", new string('0', 40));
-        text.Add("master_repl_offset", replicas.History.Offset);
+
+        // Monitoring compares this with the offsets of the node's replicas, and where it has none with that of its master.
+        long? followed = backlog is null ? server.Replica.Status?.ReadLink?.Invoke().Offset : null;
+        text.Add("master_repl_offset", followed ?? replicas.History.Offset);
         text.Add("second_repl_offset", -1);
         text.Add("repl_backlog_active", backlog is not null);
-        text.Add("repl_backlog_size", backlogBytesMax);
+        text.Add("repl_backlog_size", server.Live.BacklogBytes);
         text.Add("repl_backlog_first_byte_offset", backlog?.First + 1 ?? 0);
         text.Add("repl_backlog_histlen", BacklogBytesOf(replicas));
     }

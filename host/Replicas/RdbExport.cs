@@ -16,8 +16,8 @@ namespace Marekvs.Host.Replicas;
 internal sealed class RdbExport(string directory, ScriptStatus scripts, BackgroundJobs jobs, TimeProvider time, ILogger logger)
 {
     public const string HasPartOnly =
-        "this node keeps only a part of the data, and hands out all or nothing: start the nodes with MAREKVS_PARTIAL=false, " +
-        "or copy key by key with SCAN and MIGRATE";
+        "this node keeps only a part of the data, and hands out all or nothing: add a node with MAREKVS_PARTIAL=false " +
+        "and an empty directory, and ask that one";
 
     private long _scratchFiles;
 

@@ -30,6 +30,12 @@ internal static class ArrayDump
     internal static void Write(Key key, RdbWriter writer)
     {
         var array = new SparseArray(key);
+        if (array.Count == 0 && writer.IsStreamed)
+        {
+            // Concurrent removals have left the cursor alone; Redis would take the whole file for damaged.
+            return;
+        }
+
         ulong cursor = array.Cursor;
         writer.BeginValue(RdbValueType.Array, Version);
         writer.WriteLength((ulong)array.Count);

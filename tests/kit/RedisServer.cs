@@ -40,6 +40,9 @@ public sealed class RedisServer : IDisposable
         Array.ForEach(options ?? [], start.ArgumentList.Add);
         _process = Process.Start(start)!;
         WaitUntilReadyAsync().WaitAsync(Patience).GetAwaiter().GetResult();
+
+        // A server whose log is not read stands still.
+        _ = _process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
         Connection = Connect();
     }
 

@@ -80,7 +80,6 @@ public sealed class ReplicationBacklog(long offset, ReadOnlyMemory<byte> placeho
     {
         lock (_lock)
         {
-            Write(isTransaction ? "*1\r\n$5\r\nMULTI\r\n"u8 : []);
             if (databases is (int first, _) && first != _database)
             {
                 _select.Clear();
@@ -88,6 +87,7 @@ public sealed class ReplicationBacklog(long offset, ReadOnlyMemory<byte> placeho
             }
 
             _database = databases?.Last ?? _database;
+            Write(isTransaction ? "*1\r\n$5\r\nMULTI\r\n"u8 : []);
             Write(commands);
             Write(isTransaction ? "*1\r\n$4\r\nEXEC\r\n"u8 : []);
             Wake();

@@ -46,6 +46,25 @@ public sealed class RedisReplicaTests
         Assert.AreEqual("+OK\r\n", redis.Run("DEBUG RELOAD"), "what the commands have built is sound");
     }
 
+    [TestMethod]
+    public void Snapshot_OfWhatOnlyConcurrentWritesLeave_IsLoaded()
+    {
+        using var cluster = new ScenarioCluster(Delivery.Stream);
+        cluster.Run(cluster.A, "ARINSERT a x y", "EXPIRE a 900", "XGROUP CREATE s g 0 MKSTREAM");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.A, "ARDEL a 0", "XADD s 1-1 f a", "XREADGROUP GROUP g one STREAMS s >");
+        cluster.Run(cluster.B, "ARDEL a 1", "XADD s 1-1 f b", "XREADGROUP GROUP g other STREAMS s >");
+        cluster.Meet();
+        cluster.Agree();
+        using var directory = new TemporaryDirectory();
+
+        Save(cluster.A, new ReplicationBacklog(0, default, static () => default), directory.Combine("dump.rdb"));
+
+        using var redis = new RedisServer(options: ["--dir", directory.Path, "--sanitize-dump-payload", "yes"]);
+        Assert.AreEqual(":1\r\n:1\r\n", redis.Run("DBSIZE") + redis.Run("XACK s g 1-1"));
+    }
+
     /// <summary>Clients write everywhere; a link or a node is cut for the first half.</summary>
     private static void Write(ScenarioCluster cluster, RandomWrites writes, Random random)
     {
