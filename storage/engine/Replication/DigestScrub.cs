@@ -33,6 +33,10 @@ internal sealed class DigestScrub(
     /// <summary>Keys that are summed up at once, under the lock, when a partition changes all the time.</summary>
     private const int AtOnceMax = 1024;
 
+    /// <summary>One look into the store may take long, as beside a large value. The rest of the upkeep waits meanwhile,
+    /// and with it calls whose partitions are to be swept.</summary>
+    private const int TurnMilliseconds = 100;
+
     /// <summary>Lines of the log in one round.</summary>
     private const int LoggedMax = 10;
 
@@ -80,6 +84,10 @@ internal sealed class DigestScrub(
             {
                 _credit -= _round.Current;
                 Interlocked.Add(ref _records, _round.Current);
+                if (times.ElapsedMilliseconds - now >= TurnMilliseconds)
+                {
+                    return;
+                }
             }
 
             // It could have gone on, but there was no more.

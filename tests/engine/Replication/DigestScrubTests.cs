@@ -37,6 +37,21 @@ public sealed class DigestScrubTests
     }
 
     [TestMethod]
+    public async Task Store_ThatIsSlow_DoesNotHoldUpTheUpkeep()
+    {
+        await using KeyspaceRunner runner = Make();
+        runner.Run("MSET " + string.Join(' ', Enumerable.Range(0, 400)));
+        await runner.ReopenAsync();
+        var store = (SortedStore)runner.Store;
+        runner.Advance(1000);
+        long began = runner.Now;
+        store.AfterScanOpened = () => runner.Advance(50);
+        await runner.Keyspace.TickAsync();
+        store.AfterScanOpened = null;
+        Assert.IsInRange(100, 1000, runner.Now - began);
+    }
+
+    [TestMethod]
     [DataRow(10)]
     [DataRow(10 * ResidentElements)]
     public async Task Collection_WithAWrongDigest_IsPutRight(int elements)
