@@ -27,16 +27,46 @@ internal sealed class LeaseSources(IReplica replica, ReadOptions options, LeaseT
     /// until just now. Who holds what may not be known yet; then the owners must know.</summary>
     public Queue<ushort> ToAsk(ushort partition)
     {
+        var asked = new Queue<ushort>(4);
         if (_view is null)
         {
-            return new Queue<ushort>();
+            return asked;
         }
 
-        ushort[] owners = [.. _view.Owners.Of(partition), .. _view.Sources.Of(partition)];
-        ushort[] connected = [.. owners.Concat(_sources.Keys).Distinct().Where(
-            node => node != replica.Origin.Node && Of(node).IsConnected)];
-        ushort[] holders = [.. connected.Where(node => partitions.IsHeldBy(node, partition))];
-        return new Queue<ushort>(holders.Length > 0 ? holders : connected.Where(owners.Contains));
+        AddOwners(mustHold: true);
+        foreach (ushort node in _sources.Keys)
+        {
+            Add(node, mustHold: true);
+        }
+
+        if (asked.Count == 0)
+        {
+            AddOwners(mustHold: false);
+        }
+
+        return asked;
+
+        void AddOwners(bool mustHold)
+        {
+            foreach (ushort node in _view.Owners.Of(partition))
+            {
+                Add(node, mustHold);
+            }
+
+            foreach (ushort node in _view.Sources.Of(partition))
+            {
+                Add(node, mustHold);
+            }
+        }
+
+        void Add(ushort node, bool mustHold)
+        {
+            if (node != replica.Origin.Node && !asked.Contains(node) && Of(node).IsConnected &&
+                (!mustHold || partitions.IsHeldBy(node, partition)))
+            {
+                asked.Enqueue(node);
+            }
+        }
     }
 
     /// <summary>Up to when it makes sense to look for owners of a partition: not where all are long gone.</summary>

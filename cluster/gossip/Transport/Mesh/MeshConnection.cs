@@ -18,6 +18,8 @@ internal sealed class MeshConnection : IDisposable
     /// <summary>Time from one <see cref="Watch"/> to the next.</summary>
     public static readonly TimeSpan WatchEvery = TimeSpan.FromSeconds(1);
 
+    private const int ReadBufferBytes = 16 * 1024;
+
     private static readonly TimeSpan DeadAfter = TimeSpan.FromSeconds(3);
 
     private readonly MeshStream _stream;
@@ -43,7 +45,9 @@ internal sealed class MeshConnection : IDisposable
     {
         (_stream, Node, Lane, IsOutgoing, _traffic, _time) = (stream, peer.Node, peer.Lane, isOutgoing, traffic, time);
         Version = peer.Version;
-        _reader = new FrameReader(stream.Stream, peer.Compresses)
+
+        // Small frames come by the hundred, and each would cost two calls of the system.
+        _reader = new FrameReader(new BufferedStream(stream.Stream, ReadBufferBytes), peer.Compresses)
         {
             OnFrame = () => Volatile.Write(ref _heardAt, _time.GetTimestamp()),
         };
