@@ -7,9 +7,6 @@ namespace Marekvs.Cluster.Tests.Faults;
 [TestClass]
 public sealed class CrashTests
 {
-    private const int Stop = 19;
-    private const int Continue = 18;
-
     [TestMethod]
     [Timeout(180_000)]
     public Task Kill9_InMidWrite_Converges() => FaultRun.OnLoopbackAsync(async cluster =>
@@ -29,9 +26,9 @@ public sealed class CrashTests
     [Timeout(180_000)]
     public Task Standstill_Converges() => FaultRun.OnLoopbackAsync(async cluster =>
     {
-        Signal.Send(cluster.Nodes[2].ProcessId, Stop);
+        Signal.Send(cluster.Nodes[2].ProcessId, Signal.Stop);
         await FaultRun.PassAsync(FaultRun.UntilDown);
-        Signal.Send(cluster.Nodes[2].ProcessId, Continue);
+        Signal.Send(cluster.Nodes[2].ProcessId, Signal.Continue);
     });
 
     [TestMethod]

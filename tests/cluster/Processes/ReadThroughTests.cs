@@ -35,6 +35,8 @@ public sealed class ReadThroughTests
         await WaitForKeysElsewhereAsync(cluster, clients);
         await WatchKeysElsewhereAsync(clients);
         await ListOwnKeysAsync(clients);
+        await FetchAheadAsync(cluster.Nodes[0]);
+        WorkOnJobs(clients);
         await FlushEverywhereAsync(clients);
         Array.ForEach(clients, client => client.Dispose());
     }
@@ -101,6 +103,33 @@ public sealed class ReadThroughTests
         away.Call("SET", "watched", "4");
         Assert.IsFalse(away.Call("EXEC").IsNull);
         await EventuallyAsync("all see it", () => clients.All(c => TextOf(c.Call("GET", "watched")) == "4"), () => "");
+    }
+
+    /// <summary>The reliable queue, whose two lists mostly have different owners.</summary>
+    private static void WorkOnJobs(RespClient[] clients)
+    {
+        for (int i = 0; i < 20; i++)
+        {
+            (RespClient client, string jobs, string work) = (clients[i % Nodes], $"jobs{i}", $"work{i}");
+            client.Call("RPUSH", jobs, "x");
+            Assert.AreEqual("x", client.Call("BLMOVE", jobs, work, "LEFT", "RIGHT", "0").Text);
+            Assert.AreEqual(1, client.Call("LLEN", work).Integer);
+            Assert.AreEqual(1, client.Call("LREM", work, "1", "x").Integer);
+            Assert.AreEqual(0, client.Call("EXISTS", jobs, work).Integer);
+        }
+    }
+
+    /// <summary>The keys of a pipeline are fetched with its first, though their commands never get to run.</summary>
+    private static async Task FetchAheadAsync(NodeProcess first)
+    {
+        string[] keys = [.. Enumerable.Range(0, 1000).Select(i => $"p{i}").Where(key => NodeWithout(key) == 0).Take(50)];
+        CommandBuffer pipeline = new CommandBuffer().Add("GET", keys[0]).Add("BLPOP", "never", "0");
+        Array.ForEach(keys, key => pipeline.Add("GET", key));
+        long fetches() => Figure(ProcessCluster.Ask(first, "INFO", "cluster"), "cluster_fetches_total");
+        long before = fetches();
+        using RespClient client = first.Connect();
+        client.Send(pipeline.Written);
+        await Eventually.HoldsAsync("all are asked for", () => fetches() >= before + keys.Length);
     }
 
     /// <summary>Every node has copies of keys of others by now; what it lists and counts are the keys it owns.</summary>
