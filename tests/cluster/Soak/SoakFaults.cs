@@ -1,3 +1,4 @@
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Soak;
@@ -37,7 +38,7 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
             "kill-two" => KillAsync(nodes[..2]),
             "kill-all" => KillAsync(nodes),
             "restart" => RestartAsync(nodes[0]),
-            "wipe" => nodes[0].RestartAsync(),
+            "wipe" => StartAsync(nodes[0]),
             "pause" => PauseAsync(nodes[0]),
             "isolate" => DisturbAsync(() => network.Isolate(numbers[0])),
             "split" => DisturbAsync(() => Split(numbers[..2], numbers[2..])),
@@ -57,14 +58,22 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
     {
         Array.ForEach(nodes, node => node.Kill());
         await LastAsync();
-        await Task.WhenAll(nodes.Select(node => node.RestartAsync()));
+        await Task.WhenAll(nodes.Select(StartAsync));
     }
 
     private static async Task RestartAsync(NodeProcess node)
     {
         node.Terminate();
         await node.WaitForExitAsync(ClusterWatch.Patience);
-        await node.RestartAsync();
+        await StartAsync(node);
+    }
+
+    /// <summary>Clients go on until the node has joined, which may take longer than a test would wait.</summary>
+    private static Task StartAsync(NodeProcess node)
+    {
+        node.BeginRestart();
+        return Eventually.HoldsAsync("a node has joined", ClusterWatch.Patience, () =>
+            node.HasExited || node.Log.Contains("Joined the cluster", StringComparison.Ordinal));
     }
 
     private async Task PauseAsync(NodeProcess node)

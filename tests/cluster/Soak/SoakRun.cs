@@ -89,7 +89,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         {
             await _faults.InflictAsync(fault, () => running = Task.WhenAll(clients.Select(c => c.RunAsync(stop.Token))));
         }
-        catch (Exception e) when (e is NodeStartException or TimeoutException)
+        catch (TimeoutException e)
         {
             _violations.Add($"a node did not start or stop: {e.Message}");
         }
