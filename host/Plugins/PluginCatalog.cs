@@ -21,22 +21,22 @@ internal sealed class PluginCatalog
     // Nothing loaded is ever given back: a node that starts again in its process would add all of it once more.
     private static readonly ConcurrentDictionary<string, Assembly> s_loaded = new();
 
-    private readonly string _root;
+    private readonly IReadOnlyList<string> _roots;
     private readonly List<string> _mistakes;
     private readonly List<Type> _exported = [];
 
-    private PluginCatalog(string root, List<string> mistakes) => (_root, _mistakes) = (root, mistakes);
+    private PluginCatalog(IReadOnlyList<string> roots, List<string> mistakes) => (_roots, _mistakes) = (roots, mistakes);
 
     /// <summary>Loads what a selection names.</summary>
-    /// <param name="root">The plugins directory.</param>
+    /// <param name="roots">The directories of plugins; the first that has a name counts.</param>
     /// <param name="selection">The names from configuration.</param>
     /// <param name="services">What plugins may ask for; receives the plugins.</param>
     /// <param name="mistakes">Receives what is wrong.</param>
     /// <returns>What was loaded; incomplete when there were mistakes.</returns>
     public static LoadedPlugins Load(
-        string root, PluginSelection selection, IServiceCollection services, List<string> mistakes)
+        IReadOnlyList<string> roots, PluginSelection selection, IServiceCollection services, List<string> mistakes)
     {
-        var catalog = new PluginCatalog(root, mistakes);
+        var catalog = new PluginCatalog(roots, mistakes);
         foreach (string module in selection.Modules)
         {
             catalog.LoadFolder("modules", module);
@@ -49,7 +49,7 @@ internal sealed class PluginCatalog
 
     private void LoadFolder(string kind, string name)
     {
-        string? file = PluginFolder.FindAssembly(_root, kind, name, _mistakes);
+        string? file = PluginFolder.FindAssembly(RootOf(kind, name), kind, name, _mistakes);
         if (file is null)
         {
             return;
@@ -64,6 +64,9 @@ internal sealed class PluginCatalog
             _mistakes.Add($"{file} does not load: {e.Message}");
         }
     }
+
+    private string RootOf(string kind, string name) => _roots.FirstOrDefault(
+        root => PluginFolder.Names(root, kind).Contains(name, StringComparer.OrdinalIgnoreCase), _roots[0]);
 
     private static Assembly LoadAssembly(string file)
     {
@@ -164,7 +167,8 @@ internal sealed class PluginCatalog
             return found[0];
         }
 
-        IReadOnlyList<string> folders = PluginFolder.Names(_root, kind);
+        string[] folders = [.. _roots.SelectMany(root => PluginFolder.Names(root, kind))];
+        string folder = Path.Combine(RootOf(kind, name), kind, name);
         if (found.Count > 1)
         {
             _mistakes.Add($"the {word} \"{name}\" is exported {found.Count} times; keep one");
@@ -173,9 +177,9 @@ internal sealed class PluginCatalog
         {
             _mistakes.Add(PluginFolder.Unknown(word, name, folders.Concat(made.Select(nameOf))));
         }
-        else if (!_mistakes.Any(m => m.Contains(Path.Combine(_root, kind, name), StringComparison.OrdinalIgnoreCase)))
+        else if (!_mistakes.Any(m => m.Contains(folder, StringComparison.OrdinalIgnoreCase)))
         {
-            _mistakes.Add($"{Path.Combine(_root, kind, name)} brings no {word} named \"{name}\"");
+            _mistakes.Add($"{folder} brings no {word} named \"{name}\"");
         }
 
         return null;

@@ -3,7 +3,7 @@ using Marekvs.Host.Settings;
 namespace Marekvs.Host.Plugins;
 
 /// <summary>
-/// The layout of plugins on disk: <c>plugins/&lt;kind&gt;/&lt;name&gt;/Marekvs.*.dll</c>, beside it everything the
+/// The layout of plugins on disk: <c>plugins/&lt;kind&gt;/&lt;name&gt;/*.dll</c>, beside it everything the
 /// plugin needs except the abstractions, which the host shares.
 /// </summary>
 internal static class PluginFolder
@@ -46,16 +46,17 @@ internal static class PluginFolder
             return null;
         }
 
-        string[] files = Directory.GetFiles(folder, "Marekvs.*.dll");
-        string[] described = [.. files.Where(f => File.Exists(Path.ChangeExtension(f, ".deps.json")))];
-        string[] candidates = described.Length > 0 ? described : files;
+        // The build describes the plugin and none of its libraries; without that, the name may tell.
+        string[] candidates = Directory.GetFiles(folder, "*.dll");
+        candidates = Prefer(candidates, file => File.Exists(Path.ChangeExtension(file, ".deps.json")));
+        candidates = Prefer(candidates, file => Path.GetFileName(file).StartsWith("Marekvs.", StringComparison.Ordinal));
         if (candidates.Length == 1)
         {
             return candidates[0];
         }
 
         mistakes.Add(candidates.Length == 0
-            ? $"{folder} holds no Marekvs.*.dll; build or copy the plugin into it"
+            ? $"{folder} holds no assembly; build or copy the plugin into it"
             : $"{folder} holds several plugins ({string.Join(", ", candidates.Select(Path.GetFileName))}); " +
                 "give each a folder of its own");
         return null;
@@ -68,4 +69,7 @@ internal static class PluginFolder
         string there = names.Length == 0 ? "there are none" : "there are " + string.Join(", ", names);
         return $"unknown {kind} \"{name}\"{NearestName.Suggest(name, names)}; {there}";
     }
+
+    private static string[] Prefer(string[] files, Predicate<string> isBetter) =>
+        Array.FindAll(files, isBetter) is { Length: > 0 } better ? better : files;
 }

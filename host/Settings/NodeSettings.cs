@@ -81,6 +81,11 @@ internal sealed class NodeSettings
 
     public string PluginsDirectory => Path.Combine(AppContext.BaseDirectory, Get(SettingTable.PluginsDirectory));
 
+    /// <summary>Where plugins are looked for, in order.</summary>
+    public IReadOnlyList<string> PluginRoots => Get(SettingTable.MorePlugins) is { Length: > 0 } more
+        ? [Path.Combine(AppContext.BaseDirectory, more), PluginsDirectory]
+        : [PluginsDirectory];
+
     /// <summary>The file of users, empty for none.</summary>
     public string AclFile => PathOf(Get(SettingTable.AclFile));
 

@@ -41,6 +41,10 @@ internal static class SettingTable
         "node.plugins", "MAREKVS_PLUGINS", "plugins", Text,
         "Where plugins lie; a relative path is relative to the program.");
 
+    public static readonly Setting<string> MorePlugins = new(
+        "node.morePlugins", "MAREKVS_MORE_PLUGINS", "", Text,
+        "A directory like node.plugins that is looked at first, for plugins of your own beside an installed program.");
+
     public static readonly Setting<int> Shards = new(
         "node.shards", "MAREKVS_SHARDS", "auto", NumberOrAuto(1, 64),
         "Parts of the keyspace that can be written at the same time; auto: one per processor.");
@@ -454,7 +458,8 @@ internal static class SettingTable
     /// <summary>All rows, in the order of <c>--help</c>.</summary>
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, RdbFile, PluginsDirectory, Shards, Databases, LogFrom,
+        Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, RdbFile, PluginsDirectory, MorePlugins,
+        Shards, Databases, LogFrom,
         RespAddress, HttpAddress, HttpNames, ConsoleAudience, Password, ProtectedMode, ShowsCluster, Backlog,
         KeepAliveSeconds, SocketThreads, FurtherAddresses, HasPlainPort, TlsPort, SentinelPort, UnixSocket, UnixSocketMode,
         TlsCertificate, TlsKey, TlsKeyPassword, TlsClientCertificate, TlsClientKey, TlsClientKeyPassword,

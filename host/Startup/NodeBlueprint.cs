@@ -111,7 +111,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         services.AddSingleton(new StorageMeters(Prometheus.Metrics.WithCustomRegistry(metrics), time));
         var selection = new PluginSelection(
             settings.Get(SettingTable.Modules), settings.Storage.Name, settings.Cluster.Name);
-        LoadedPlugins plugins = PluginCatalog.Load(settings.PluginsDirectory, selection, services, mistakes);
+        LoadedPlugins plugins = PluginCatalog.Load(settings.PluginRoots, selection, services, mistakes);
 
         var live = new LiveSettings
         {

@@ -9,6 +9,7 @@ namespace Marekvs.Host.Tests.Plugins;
 public sealed class PluginCatalogTests
 {
     private readonly List<string> _mistakes = [];
+    private readonly List<string> _furtherRoots = [];
 
     [TestMethod]
     public async Task Load_SoundModule_IsMadeWithServicesOfTheHost()
@@ -118,13 +119,38 @@ public sealed class PluginCatalogTests
     }
 
     [TestMethod]
+    public async Task Load_TwoDirectories_TakesFromBoth()
+    {
+        using var root = new PluginRoot("tally");
+        _furtherRoots.Add(PluginRoot.OfNodes.Path);
+        await using LoadedPlugins plugins = Load(root, ["tally", "sets"]);
+
+        AssertNoMistakes();
+        Assert.StartsWith(root.Path, plugins.Modules[0].GetType().Assembly.Location);
+        Assert.AreEqual("sets", plugins.Modules[1].Name);
+    }
+
+    [TestMethod]
+    [DataRow("Shop.dll")]
+    [DataRow("Shop.dll", "Shop.deps.json", "Marekvs.Lua.dll")]
+    [DataRow("Marekvs.Shop.dll", "Library.dll")]
+    public void FindAssembly_AmongItsLibraries_IsTheFirstNamed(params string[] files)
+    {
+        using var root = new PluginRoot();
+        string folder = Directory.CreateDirectory(Path.Combine(root.Path, "modules", "shop")).FullName;
+        Array.ForEach(files, file => File.WriteAllText(Path.Combine(folder, file), ""));
+
+        Assert.AreEqual(files[0], Path.GetFileName(PluginFolder.FindAssembly(root.Path, "modules", "shop", _mistakes)));
+    }
+
+    [TestMethod]
     public async Task Load_EmptyFolder_SaysWhatIsMissing()
     {
         using var root = new PluginRoot();
         Directory.CreateDirectory(Path.Combine(root.Path, "modules", "sets"));
         await using LoadedPlugins plugins = Load(root, ["sets"]);
 
-        Assert.Contains("holds no Marekvs.*.dll", _mistakes.Single());
+        Assert.Contains("holds no assembly", _mistakes.Single());
     }
 
     [TestMethod]
@@ -144,7 +170,7 @@ public sealed class PluginCatalogTests
         services.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         services.AddSingleton(new StorageMeters(
             Prometheus.Metrics.WithCustomRegistry(Prometheus.Metrics.NewCustomRegistry()), TimeProvider.System));
-        return PluginCatalog.Load(root.Path, new PluginSelection(modules, storage, cluster), services, _mistakes);
+        return PluginCatalog.Load([root.Path, .. _furtherRoots], new PluginSelection(modules, storage, cluster), services, _mistakes);
     }
 
     private void AssertNoMistakes() => Assert.IsEmpty(_mistakes, string.Join('\n', _mistakes));
