@@ -17,6 +17,7 @@ usage: ./dev.sh COMMAND [ARGUMENT...]
   sim [SEED [KEY]] simulate whole clusters: many seeds, those from FIRST-LAST, or one with its trace, and that of a key
   soak MINUTES     five real nodes under load and faults, with a checker (as root); without MINUTES it says more
   docs             write the pages of docs/ that a node tells: its commands and its settings
+  pack             make packages, archives and the image; lists what there is
   bench            compare speed with redis-server, measure a cluster (bench cluster) and more; lists what there is
 TEXT
 }
@@ -110,6 +111,7 @@ case "$command" in
     ;;
   soak) dotnet run -c Release --project tests/cluster -- soak "$@" ;;
   docs) dotnet run -c Release --project tests/compat -- docs ;;
+  pack) packaging/pack.sh "$@" ;;
   bench) dotnet run -c Release --project tests/benchmarks -- "$@" ;;
   *)
     usage

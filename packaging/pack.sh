@@ -1,0 +1,103 @@
+#!/usr/bin/env bash
+# Makes what people install, in artifacts/dist.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+umask 022
+
+usage() {
+  cat <<'TEXT'
+usage: ./dev.sh pack WHAT
+
+  nuget              the tool, the abstractions and the template for modules
+  archive [SYSTEM]   the program with .NET, for this machine or for linux-x64, linux-arm64, linux-musl-x64, win-x64, osx-arm64
+  deb                a Debian package for this machine
+  image              an image from scratch for this machine, with buildah, podman or docker
+  test [WHAT...]     installs what was made in temporary folders, and asks its node; as root
+TEXT
+}
+
+version=$(sed -n 's|.*<Version>\(.*\)</Version>|\1|p' Directory.Build.props)
+this_system=$(dotnet msbuild host -getProperty:NETCoreSdkPortableRuntimeIdentifier)
+dist=$PWD/artifacts/dist
+stage=$PWD/artifacts/stage
+mkdir -p "$dist"
+rm -rf "$stage"
+
+# publish SYSTEM FOLDER
+publish() {
+  local suffix=
+  [[ $1 != win-* ]] || suffix=.exe
+  dotnet publish host -c Release --nologo -v q -r "$1" --self-contained -o "$2"
+  mv "$2/Marekvs.Host$suffix" "$2/marekvs$suffix"
+  chmod -R u=rwX,go=rX "$2"
+}
+
+make_archive() {
+  local name=marekvs-$version-$1
+  publish "$1" "$stage/$name"
+  cp -r README.md docs "$stage/$name"
+  if [[ $1 == win-* ]]; then
+    (cd "$stage" && zip -qr - "$name") >"$dist/$name.zip"
+  else
+    tar -czf "$dist/$name.tar.gz" -C "$stage" --owner 0 --group 0 "$name"
+  fi
+}
+
+make_deb() {
+  local program=$stage/usr/lib/marekvs share=$stage/usr/share
+  publish "$this_system" "$program"
+  install -D -m 640 modules.json "$stage/etc/marekvs/modules.json"
+  install -D -m 644 -t "$stage/usr/lib/systemd/system" packaging/debian/marekvs.service
+  install -D -t "$stage/DEBIAN" packaging/debian/{postinst,prerm}
+  mkdir -p "$stage/usr/bin" "$share"/{doc/marekvs,man/man1,bash-completion/completions}
+  ln -s ../lib/marekvs/marekvs "$stage/usr/bin/marekvs"
+  cp -r README.md docs "$share/doc/marekvs"
+  "$program/marekvs" --man | gzip -9n >"$share/man/man1/marekvs.1.gz"
+  "$program/marekvs" --completion bash >"$share/bash-completion/completions/marekvs"
+  echo /etc/marekvs/modules.json >"$stage/DEBIAN/conffiles"
+  {
+    cat packaging/debian/control
+    echo "Version: $version"
+    echo "Architecture: $(dpkg --print-architecture)"
+    echo "Installed-Size: $(du -sk "$stage" | cut -f 1)"
+    echo "Maintainer: $(git log -1 --format='%cn <%ce>')"
+  } >"$stage/DEBIAN/control"
+  dpkg-deb --root-owner-group -Zgzip --build "$stage" "$dist"
+}
+
+make_image() {
+  local builder
+  builder=$(command -v buildah || command -v podman || command -v docker) || {
+    echo "an image takes buildah, podman or docker" >&2
+    exit 1
+  }
+  publish "$this_system" "$stage/root/app"
+  packaging/image/furnish.sh "$stage/root"
+  mkdir "$stage/data"
+  "$builder" build -q -f packaging/image/Dockerfile -t "marekvs:$version" "$stage"
+  local archive=$dist/marekvs-$version-image.tar
+  rm -f "$archive"
+  if [[ $builder == */buildah ]]; then
+    buildah push -q "marekvs:$version" "docker-archive:$archive:marekvs:$version"
+  else
+    "$builder" save -o "$archive" "marekvs:$version"
+  fi
+  gzip -f "$archive"
+}
+
+case "${1:-}" in
+  nuget)
+    for project in host abstractions packaging/template; do
+      dotnet pack "$project" -c Release --nologo -v q -o "$dist"
+    done
+    ;;
+  archive) make_archive "${2:-$this_system}" ;;
+  deb) make_deb ;;
+  image) make_image ;;
+  test) exec packaging/test.sh "$dist" "$version" "$this_system" "${@:2}" ;;
+  *)
+    usage
+    exit 2
+    ;;
+esac
+ls -sh1 "$dist"
