@@ -1,4 +1,4 @@
-apiVersion: marekvs.io/v1alpha1
+apiVersion: marekvs.internal/v1alpha1
 kind: MarekvsCluster
 metadata:
   name: marekvs

@@ -1,9 +1,9 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
-  name: marekvsclusters.marekvs.io
+  name: marekvsclusters.marekvs.internal
 spec:
-  group: marekvs.io
+  group: marekvs.internal
   scope: Namespaced
   names: {kind: MarekvsCluster, plural: marekvsclusters, singular: marekvscluster, shortNames: [mkv]}
   versions:

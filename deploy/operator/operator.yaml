@@ -8,8 +8,8 @@ kind: Role
 metadata:
   name: marekvs-operator
 rules:
-  - {apiGroups: [marekvs.io], resources: [marekvsclusters], verbs: [list]}
-  - {apiGroups: [marekvs.io], resources: [marekvsclusters/status], verbs: [update]}
+  - {apiGroups: [marekvs.internal], resources: [marekvsclusters], verbs: [list]}
+  - {apiGroups: [marekvs.internal], resources: [marekvsclusters/status], verbs: [update]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, create, patch]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}

@@ -6,7 +6,7 @@ namespace Marekvs.Operator.Model;
 /// <summary>The custom resource. Its schema, with the meaning of each field, is <c>deploy/operator/crd.yaml</c>.</summary>
 internal sealed record MarekvsCluster : IKubernetesObject<V1ObjectMeta>
 {
-    public const string Group = "marekvs.io";
+    public const string Group = "marekvs.internal";
     public const string Version = "v1alpha1";
     public const string Plural = "marekvsclusters";
 
