@@ -103,10 +103,16 @@ internal sealed class Node : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _listeners.Sentinel?.View.Follow();
-        await Server.LeaveClusterAsync();
+        bool arePeersInStep = await Server.LeaveClusterAsync();
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
         await _listeners.DisposeAsync();
         await Server.Jobs.EndAsync();
+        if (arePeersInStep)
+        {
+            // What clients wrote until now: this node may never come back.
+            await Server.LeaveClusterAsync();
+        }
+
         _blueprint.Sampler.Dispose();
         _blueprint.Shared.Dispose();
         await _cluster.DisposeAsync();
