@@ -63,8 +63,21 @@ internal sealed class ReplicaRegistry(
     /// <summary>A replica says how far it is.</summary>
     public void Acknowledge(ISession session, long offset)
     {
-        _links.Find(link => link.Session == session)?.Acknowledge(offset);
+        if (_links.Find(link => link.Session == session) is not { } replica)
+        {
+            return;
+        }
+
+        bool isFirst = replica.Acknowledged < 0;
+        replica.Acknowledge(offset);
         Interlocked.Exchange(ref _acknowledged, null)?.SetResult();
+
+        // Who began to wait while there was no backlog does not listen for acknowledgements yet.
+        IEnumerable<Session> clients = isFirst ? replica.Session.Clients.Sessions : [];
+        foreach (Session client in clients.Where(static client => client.LastCommand?.Spec.Name == "WAIT"))
+        {
+            client.Ticket.RunAgain();
+        }
     }
 
     /// <summary>Completes when a replica has next said how far it is.</summary>

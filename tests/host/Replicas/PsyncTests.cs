@@ -82,8 +82,11 @@ public sealed class PsyncTests
         await using TestNode node = await TestNode.StartAsync(Families);
         using RedisConnection client = node.Connect();
         client.RunAll(NoPings);
+        client.Send("WAIT 1 0");
+        await Eventually.HoldsAsync("a wait before there is a replica", () => node.Server.Clients.BlockedCount == 1);
         using var replica = new Replica(node, "?", -1);
         replica.Acknowledge("0");
+        Assert.AreEqual(":1\r\n", client.ReadReply());
         client.RunAll("SET a 1");
         string offset = client.Info("master_repl_offset");
         Assert.AreEqual(":0\r\n", client.Run("WAIT 1 10"));
