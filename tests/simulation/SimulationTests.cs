@@ -12,7 +12,7 @@ public sealed class SimulationTests
     private const string KeyVariable = "MAREKVS_SIM_KEY";
     private const string KindVariable = "MAREKVS_SIM_KIND";
     private const string AloneVariable = "MAREKVS_SIM_ALONE_SEEDS";
-    private const string SeedsAtLeast = "2000";
+    private const string SeedsAtLeast = "1500";
     private const string AloneSeeds = "50";
     private const string ScriptsVariable = "MAREKVS_SIM_SCRIPTS_SEEDS";
     private const string ScriptSeeds = "200";

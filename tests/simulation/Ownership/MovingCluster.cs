@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
@@ -156,9 +157,9 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     /// <summary>Runs a command at a node, while time passes if it has to wait.</summary>
     public ReplyText Run(SimulatedNode node, params string[] command)
     {
-        var call = new PendingCall(node, command);
-        Await(() => call.GoOn() is not null, () => $"{node} does not answer {string.Join(' ', command)}");
-        return ReplyText.Read(call.GoOn()!);
+        SteppedClient client = new SteppedClient(node).SendWords(command);
+        Await(client.GoOn, () => $"{node} does not answer {string.Join(' ', command)}");
+        return client.Reply!;
     }
 
     public void Run(long milliseconds) => RunUntil(static () => false, milliseconds);

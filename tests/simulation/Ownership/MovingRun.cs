@@ -63,7 +63,7 @@ internal static class MovingRun
             session => $"n{session.Node} lags {session.Sender.Lag} and differs in {session.Comparison.Differing}")) +
         $"; {node.Keeper.Missing}; {node.Keeper.LeftOver}";
 
-    public static void Watch(MovingCluster cluster, string key)
+    private static void Watch(MovingCluster cluster, string key)
     {
         var last = new Dictionary<SimulatedNode, string>();
         ushort partition = MovingCluster.PartitionOf(key);

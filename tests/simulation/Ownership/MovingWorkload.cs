@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
@@ -159,7 +160,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
 
     private void Send(SimulatedNode node, string[] command, Action<ReplyText> answered, bool mayFail = true)
     {
-        var call = new Call(node, command, new PendingCall(node, command), answered, mayFail);
+        var call = new Call(node, node.Life, command, new SteppedClient(node).SendWords(command), answered, mayFail);
         if (!TryEnd(call))
         {
             _calls.Add(call);
@@ -169,7 +170,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     /// <returns>How many calls still wait.</returns>
     private int GoOn()
     {
-        foreach (Call call in _calls.ToArray().Where(call => call.Pending.IsLost || TryEnd(call)))
+        foreach (Call call in _calls.ToArray().Where(call => !call.Node.IsUp || call.Node.Life != call.Life || TryEnd(call)))
         {
             _calls.Remove(call);
         }
@@ -179,16 +180,17 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
 
     private bool TryEnd(Call call)
     {
-        if (call.Pending.GoOn() is not { } text)
+        if (!call.Client.GoOn())
         {
             return false;
         }
 
-        string line = $"{call.Node} {string.Join(' ', call.Command.Select(word => word.Trim()))} -> {text.ReplaceLineEndings(" ")}";
+        ReplyText reply = call.Client.Reply!;
+        string text = reply.Text ?? $"[{string.Join(' ', reply.Texts)}]";
+        string line = $"{call.Node} {string.Join(' ', call.Command.Select(word => word.Trim()))} -> {text}";
         cluster.Trace(line);
-        if (!call.MayFail || !text.StartsWith("-CLUSTERDOWN", StringComparison.Ordinal))
+        if (!call.MayFail || text.Split(' ')[0] is not ("-CLUSTERDOWN" or "-TRYAGAIN"))
         {
-            ReplyText reply = ReplyText.Read(text);
             Assert.IsFalse(reply.IsError, line);
             call.Answered(reply);
         }
@@ -196,7 +198,8 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         return true;
     }
 
-    private sealed record Call(SimulatedNode Node, string[] Command, PendingCall Pending, Action<ReplyText> Answered, bool MayFail);
+    private sealed record Call(
+        SimulatedNode Node, int Life, string[] Command, SteppedClient Client, Action<ReplyText> Answered, bool MayFail);
 
     /// <summary>A type of collection.</summary>
     private sealed record Kind(

@@ -1,5 +1,6 @@
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
@@ -54,7 +55,7 @@ public sealed class OverloadTests
 
         for (int second = 0; second < 40; second++)
         {
-            Assert.IsGreaterThan(0, Write(cluster, steps: 100).Min());
+            Assert.IsGreaterThan(1, Write(cluster, steps: 100).Min());
         }
 
         Assert.IsLessThan(2 * BacklogBytes, LagOf(cluster));
@@ -119,19 +120,20 @@ public sealed class OverloadTests
     }
 
     /// <summary>Each client of the first node writes once in a step, unless it waits.</summary>
-    /// <returns>How often each has.</returns>
+    /// <returns>How many writes each has begun.</returns>
     private static int[] Write(MovingCluster cluster, int steps)
     {
         string[] keys = [.. cluster.Keys("key").Take(Clients)];
-        var calls = new PendingCall?[Clients];
+        SteppedClient[] clients = [.. keys.Select(_ => new SteppedClient(cluster.Nodes[0]))];
         int[] written = new int[Clients];
         for (int step = 0; step < steps; step++, cluster.Step())
         {
             for (int i = 0; i < Clients; i++)
             {
-                if ((calls[i] ??= new PendingCall(cluster.Nodes[0], ["SET", keys[i], $"{step,ValueBytes}"])).GoOn() == "+OK\r\n")
+                if (clients[i].GoOn())
                 {
-                    (calls[i], written[i]) = (null, written[i] + 1);
+                    written[i] += clients[i].Reply is { IsError: true } ? 0 : 1;
+                    clients[i].SendWords(["SET", keys[i], $"{step,ValueBytes}"]);
                 }
             }
         }

@@ -20,16 +20,19 @@ internal sealed class SteppedClient(SimulatedNode node)
     public ReplyText? Reply { get; private set; }
 
     /// <summary>Begins a command, or several as a transaction.</summary>
-    public SteppedClient Send(params string[] lines)
+    public SteppedClient Send(params string[] lines) => SendWords([.. lines.Select(CommandLine.Split)]);
+
+    /// <summary>The same, of commands that are split already.</summary>
+    public SteppedClient SendWords(params IReadOnlyList<string>[] commands)
     {
         var transaction = new Transaction();
-        foreach (IReadOnlyList<string> words in lines.Select(CommandLine.Split))
+        foreach (IReadOnlyList<string> words in commands)
         {
             transaction.Add(SimulatedModules.Table.Find(words)!, CommandLine.ToArgs(CommandLine.ToBytes(words)));
         }
 
         Reply = null;
-        _execute = () => lines.Length > 1
+        _execute = () => commands.Length > 1
             ? node.Keyspace.Execute(transaction, _session, _writer, Ticket)
             : node.Keyspace.Execute(transaction.CommandAt(0), transaction.ArgsAt(0), _session, _writer, Ticket);
         Execute();
