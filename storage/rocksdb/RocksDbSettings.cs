@@ -13,6 +13,8 @@ internal static class RocksDbSettings
 {
     public const int WriteBuffersMax = 3;
 
+    private const int CacheShardBytes = 16 * 1024 * 1024;
+    private const int CacheShardsMax = 64;
     private const int BloomBitsPerKey = 10;
 
     /// <summary>New files that are merged as one. Together they are as large as the level they are merged into, so that each
@@ -40,11 +42,11 @@ internal static class RocksDbSettings
         BlockBasedTableOptions table = new BlockBasedTableOptions()
             .SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsPerKey, false))
             .SetWholeKeyFiltering(true)
-            .SetBlockCache(Cache.CreateLru((ulong)settings.Bytes("blockCache")))
             .SetCacheIndexAndFilterBlocks(true)
             .SetPinL0FilterAndIndexBlocksInCache(true)
             .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex)
             .SetBlockSize(BlockBytes);
+        SetCache(table, settings.Bytes("blockCache"));
 
         // Indexes and filters in parts of a block's size: whole ones of a file with a million keys exceed a shard of the
         // cache, and would be read from disk for every single lookup.
@@ -73,6 +75,23 @@ internal static class RocksDbSettings
         // Closing flushes by itself but keeps a failure to itself; the store flushes and reports instead.
         Native.Instance.rocksdb_options_set_avoid_flush_during_shutdown(options.Handle, 1);
         return WithInsertHints(options);
+    }
+
+    /// <summary>A cache of few, large shards. A block with a value of megabytes would fit none of the usual ones, and be
+    /// read and decompressed by every scan that begins before it.</summary>
+    private static void SetCache(BlockBasedTableOptions table, long bytes)
+    {
+        Native native = Native.Instance;
+        IntPtr options = native.rocksdb_lru_cache_options_create();
+        native.rocksdb_lru_cache_options_set_capacity(options, (UIntPtr)bytes);
+        native.rocksdb_lru_cache_options_set_num_shard_bits(
+            options, (int)long.Log2(Math.Clamp(bytes / CacheShardBytes, 1, CacheShardsMax)));
+        IntPtr cache = native.rocksdb_cache_create_lru_opts(options);
+        native.rocksdb_block_based_options_set_block_cache(table.Handle, cache);
+
+        // The table's options share it from now on.
+        native.rocksdb_cache_destroy(cache);
+        native.rocksdb_lru_cache_options_destroy(options);
     }
 
     /// <summary>New rows look for their place from where the last one with the same beginning went: those of a key, and of
