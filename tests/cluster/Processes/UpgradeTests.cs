@@ -26,7 +26,7 @@ public sealed class UpgradeTests
         run.StartRoaming(cluster.Nodes);
         foreach (NodeProcess node in cluster.Nodes)
         {
-            Assert.AreEqual(0, await node.StopAsync());
+            await StopEarlierAsync(node);
             await node.UpgradeAsync();
             await cluster.WaitForMembersAsync(3);
             if (node == cluster.Nodes[0])
@@ -42,6 +42,20 @@ public sealed class UpgradeTests
         await run.CheckAsync(cluster.Nodes, TimeProvider.System.GetTimestamp());
         await cluster.WaitAsync("receipts may be written", node => char.IsDigit(Call(node, AddOnce).Text[0]));
         Assert.HasCount(1, Call(cluster.Nodes[2], "XCLAIM jobs g b 999999 1").Items);
+    }
+
+    /// <summary>The first version may wait for its own thread once it has handed over and closed its connections. It is
+    /// killed then, as service managers do, and nothing may be lost by that either.</summary>
+    private static async Task StopEarlierAsync(NodeProcess node)
+    {
+        try
+        {
+            Assert.AreEqual(0, await node.StopAsync());
+        }
+        catch (TimeoutException) when (node.Log.Contains("Stopping: no new commands", StringComparison.Ordinal))
+        {
+            node.Kill();
+        }
     }
 
     private static async Task UseStreamsBesideEarlierNodesAsync(ProcessCluster cluster, NodeProcess upgraded)
