@@ -358,6 +358,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         ClusterView? view = Volatile.Read(ref _nextView);
         if (view is not null && view.Number != _view?.Number)
         {
+            // Figures of partitions need a view, and are to be there before the node serves.
+            _figuresAt = _view is null ? now : _figuresAt;
             _view = view;
             _conversations.Follow(view, now);
         }
@@ -378,6 +380,16 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         _batches.SendTo(_mesh);
+        if (now >= _figuresAt)
+        {
+            _figuresAt = now + FiguresEvery;
+            Volatile.Write(ref _figures, ReadFigures(now));
+            if (_settings.IsPartial && _view is not null)
+            {
+                Volatile.Write(ref _copies, OwnershipFigures.Count(_keeper, _view));
+            }
+        }
+
         if (_view is not null && Volatile.Read(ref _isSettled))
         {
             if (_catchUp.Look(_view, _replicator.Sessions))
@@ -392,16 +404,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _replicator.IsTakenIn)
         {
             drained.TrySetResult();
-        }
-
-        if (now >= _figuresAt)
-        {
-            _figuresAt = now + FiguresEvery;
-            Volatile.Write(ref _figures, ReadFigures(now));
-            if (_settings.IsPartial && _view is not null)
-            {
-                Volatile.Write(ref _copies, OwnershipFigures.Count(_keeper, _view));
-            }
         }
     }
 
