@@ -27,6 +27,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     private readonly List<Outgoing> _held = [];
     private readonly SortedDictionary<ushort, Step> _steps = [];
     private OwnerTable _ownersByView = OwnerTable.Empty;
+    private ushort[] _active = [];
     private bool _isAllInStep;
 
     /// <param name="self">This node's number.</param>
@@ -51,11 +52,15 @@ internal sealed class RoutingProtocol : IPeerProtocol
 
     public SoftOwners Owners { get; private set; } = SoftOwners.None;
 
+    /// <summary>Active members that are connected and in step both ways, this node among them.</summary>
+    public int MembersInStep { get; private set; }
+
     public bool Takes(MessageKind kind) => kind is >= MessageKind.RoutedRequest and <= MessageKind.RoutedStop;
 
     public void Follow(ClusterView view, long now)
     {
         _ownersByView = view.Owners;
+        _active = [.. view.Members.Where(m => m.State == MemberState.Active).Select(m => m.Origin.Node)];
         UpdateOwners();
     }
 
@@ -150,6 +155,9 @@ internal sealed class RoutingProtocol : IPeerProtocol
 
     private void UpdateOwners()
     {
+        MembersInStep = _active.Count(node =>
+            node == _self || _steps.GetValueOrDefault(node) is { IsPeerReady: true, IsSelfReady: true });
+
         // Whoever lacks what most others have written is the one that was away, and leaves it to them.
         bool isSelfReady = 2 * _steps.Values.Count(step => step.IsSelfReady) >= _steps.Count;
         HashSet<ushort> ready = [.. _steps.Where(step => step.Value.IsPeerReady).Select(step => step.Key)];

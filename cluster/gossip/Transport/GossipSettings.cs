@@ -133,6 +133,10 @@ internal sealed record GossipSettings
 
     public required TimeSpan DownAfter { get; init; }
 
+    /// <summary>How long a connection may be silent: it ends before its node counts as down, but outlasts two signs of life.
+    /// </summary>
+    public TimeSpan DisconnectAfter => TimeSpan.FromSeconds(Math.Max(3, DownAfter.TotalSeconds - 2));
+
     public required TimeSpan ForgetAfter { get; init; }
 
     /// <summary>Reads checked settings.</summary>

@@ -7,6 +7,12 @@ namespace Marekvs.Cluster.Gossip.Transport;
 internal sealed class OutgoingBatches
 {
     private readonly Dictionary<(ushort Node, Lane Lane), List<byte[]>> _batches = [];
+    private readonly Dictionary<ushort, MeshLink> _links = [];
+
+    /// <summary>What is sent to a node from now on takes this link.</summary>
+    public void Connect(MeshLink link) => _links[link.Node] = link;
+
+    public void Disconnect(ushort node) => _links.Remove(node);
 
     public void Add(in Outgoing message)
     {
@@ -18,13 +24,13 @@ internal sealed class OutgoingBatches
         batch.Add(message.Bytes);
     }
 
-    public void SendTo(MeshTransport mesh)
+    public void Send()
     {
         foreach (((ushort node, Lane lane), List<byte[]> batch) in _batches)
         {
             if (batch.Count > 0)
             {
-                mesh.SendTogether(node, (byte)lane, [.. batch]);
+                _links.GetValueOrDefault(node)?.Send((byte)lane, [.. batch]);
                 batch.Clear();
             }
         }

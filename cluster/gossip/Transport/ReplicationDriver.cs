@@ -58,6 +58,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private bool _isSettled;
     private long _inboxBytes;
     private long _figuresAt;
+    private int _membersInStep;
     private long _progressAt = ProgressEvery;
     private long _busyAt;
     private long _seenEnd;
@@ -99,6 +100,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _complaints, context.Time, context.Logger)
         {
             Tls = context.Tls,
+            DeadAfter = settings.DisconnectAfter,
         };
         _thread = new Thread(Run) { IsBackground = true, Name = "replication" };
     }
@@ -193,24 +195,24 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _ => null,
     };
 
-    void IMeshSink.Up(ushort node, byte version) => Add(new MeshEvent(node, MeshEventKind.Up, [version]));
+    void IMeshSink.Up(MeshLink link) => Add(new MeshEvent(link.Node, MeshEventKind.Up, [], link));
 
     void IMeshSink.Down(ushort node) => Add(new MeshEvent(node, MeshEventKind.Down, []));
 
     void IMeshSink.Expect(ushort node) => Add(new MeshEvent(node, MeshEventKind.Part, []));
 
-    void IMeshSink.Receive(ushort node, byte[] message)
+    bool IMeshSink.TryReceive(ushort node, byte[] message)
     {
         // Who sends more than can be taken in is cut off, and goes on from where it is.
         int weight = MeshFrames.WeightOf(message);
         if (Interlocked.Add(ref _inboxBytes, weight) > InboxBytesMax)
         {
             Interlocked.Add(ref _inboxBytes, -weight);
-            _mesh.Drop(node);
-            return;
+            return false;
         }
 
         Add(new MeshEvent(node, MeshEventKind.Message, message));
+        return true;
     }
 
     public async ValueTask DisposeAsync()
@@ -331,13 +333,17 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 _busyAt = Now;
                 break;
             case MeshEventKind.Up:
-                _conversations.Connect(happened.Node, Now, happened.Message[0]);
+                // What was said for the link before must not take this one: the peer may be another process by now.
+                Send(Now);
+                _batches.Connect(happened.Link!);
+                _conversations.Connect(happened.Node, Now, happened.Link!.Version);
                 _catchUp.Forget(happened.Node);
                 break;
             case MeshEventKind.Part:
                 _conversations.Expect(happened.Node, Now);
                 break;
             case MeshEventKind.Down:
+                _batches.Disconnect(happened.Node);
                 _conversations.Disconnect(happened.Node);
                 break;
             default:
@@ -358,8 +364,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         ClusterView? view = Volatile.Read(ref _nextView);
         if (view is not null && view.Number != _view?.Number)
         {
-            // Figures of partitions need a view, and are to be there before the node serves.
-            _figuresAt = _view is null ? now : _figuresAt;
+            // Figures of partitions tell of this view, and are there before the node serves.
+            _figuresAt = now;
             _view = view;
             _conversations.Follow(view, now);
         }
@@ -373,21 +379,16 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
         _conversations.Tick(now);
         _acknowledgements.Look(_replicator.Sessions);
-        while (_conversations.TryTake(out Outgoing outgoing))
+        Send(now);
+        if (now >= _figuresAt || _membersInStep != _routed.Protocol.MembersInStep)
         {
-            _busyAt = outgoing.Bytes.Length > 512 ? now : _busyAt;
-            _batches.Add(outgoing);
-        }
-
-        _batches.SendTo(_mesh);
-        if (now >= _figuresAt)
-        {
-            _figuresAt = now + FiguresEvery;
-            Volatile.Write(ref _figures, ReadFigures(now));
+            (_figuresAt, _membersInStep) = (now + FiguresEvery, _routed.Protocol.MembersInStep);
             if (_settings.IsPartial && _view is not null)
             {
                 Volatile.Write(ref _copies, OwnershipFigures.Count(_keeper, _view));
             }
+
+            Volatile.Write(ref _figures, ReadFigures(now));
         }
 
         if (_view is not null && Volatile.Read(ref _isSettled))
@@ -405,6 +406,17 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         {
             drained.TrySetResult();
         }
+    }
+
+    private void Send(long now)
+    {
+        while (_conversations.TryTake(out Outgoing outgoing))
+        {
+            _busyAt = outgoing.Bytes.Length > 512 ? now : _busyAt;
+            _batches.Add(outgoing);
+        }
+
+        _batches.Send();
     }
 
     private void TellProgress(long now)
@@ -506,5 +518,5 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         Wake,
     }
 
-    private readonly record struct MeshEvent(ushort Node, MeshEventKind Kind, byte[] Message);
+    private readonly record struct MeshEvent(ushort Node, MeshEventKind Kind, byte[] Message, MeshLink? Link = null);
 }

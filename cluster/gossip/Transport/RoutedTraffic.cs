@@ -34,6 +34,8 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
 
     public IEnumerable<ClusterFigure> Figures =>
     [
+        new("members_in_step", "Active members, this node included, that are connected and have caught up with it and it with them.",
+            Protocol.MembersInStep),
         new("routed_calls_total", "Commands of clients that other nodes were asked to run.", Protocol.Calls.Sent),
         new("routed_calls_not_run_total", "Commands that those did not run.", Protocol.Calls.NotRun),
         new("routed_calls_in_doubt_total", "Commands whose node was lost before it answered.", Protocol.Calls.InDoubt),

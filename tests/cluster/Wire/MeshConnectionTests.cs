@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Marekvs.Cluster.Tests.Wire;
@@ -10,7 +11,8 @@ namespace Marekvs.Cluster.Tests.Wire;
 [TestClass]
 public sealed class MeshConnectionTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = Eventually.Patience;
+    private static readonly TimeSpan DeadAfter = TimeSpan.FromSeconds(3);
 
     [TestMethod]
     public async Task Peer_WhoseMessagesWaitToBeRead_IsNotSilent()
@@ -30,7 +32,7 @@ public sealed class MeshConnectionTests
                 received.TrySetResult();
                 slow.Wait();
             },
-            () => { });
+            () => { }, Task.CompletedTask);
         NetworkStream stream = peer.GetStream();
         await stream.WriteAsync(MeshFrames.Wrap([1]));
         await received.Task.WaitAsync(Patience);
@@ -39,7 +41,7 @@ public sealed class MeshConnectionTests
         for (int i = 0; i < 10; i++)
         {
             time.Advance(MeshConnection.WatchEvery);
-            connection.Watch(tls: null);
+            connection.Watch(tls: null, DeadAfter);
             await stream.ReadExactlyAsync(new byte[MeshFrames.HeaderBytes]).AsTask().WaitAsync(Patience);
         }
 
@@ -47,7 +49,7 @@ public sealed class MeshConnectionTests
         while (!end.IsCompleted)
         {
             time.Advance(MeshConnection.WatchEvery);
-            connection.Watch(tls: null);
+            connection.Watch(tls: null, DeadAfter);
             await Task.Yield();
         }
 
@@ -95,7 +97,7 @@ public sealed class MeshConnectionTests
             var last = new TaskCompletionSource<Thread>(TaskCreationOptions.RunContinuationsAsynchronously);
             Task end = Task.CompletedTask;
             var first = new Thread(() => end = connection.RunAsync(
-                message => _ = message.Length == 1 && last.TrySetResult(Thread.CurrentThread), () => { }));
+                message => _ = message.Length == 1 && last.TrySetResult(Thread.CurrentThread), () => { }, Task.CompletedTask));
             first.Start();
             first.Join();
             Assert.AreNotSame(first, await last.Task.WaitAsync(Patience), $"round {i}");
@@ -106,7 +108,7 @@ public sealed class MeshConnectionTests
 
     private static async Task<Thread> FollowAsync(MeshConnection connection)
     {
-        await connection.RunAsync(_ => { }, () => { });
+        await connection.RunAsync(_ => { }, () => { }, Task.CompletedTask);
         return Thread.CurrentThread;
     }
 

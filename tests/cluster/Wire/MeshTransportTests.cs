@@ -5,7 +5,9 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Transport;
 using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Marekvs.Cluster.Tests.Wire;
 
@@ -13,7 +15,7 @@ namespace Marekvs.Cluster.Tests.Wire;
 [TestClass]
 public sealed class MeshTransportTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = Eventually.Patience;
 
     [TestMethod]
     [DataRow("")]
@@ -28,7 +30,7 @@ public sealed class MeshTransportTests
 
         for (byte i = 0; i < 100; i++)
         {
-            one.Mesh.Send(2, 0, [i]);
+            one.Link.Send(0, [i]);
         }
 
         for (int i = 0; i < 100; i++)
@@ -36,7 +38,7 @@ public sealed class MeshTransportTests
             Assert.AreEqual($"from 1: {i:X2}", await two.NextAsync());
         }
 
-        two.Mesh.Send(1, 1, new byte[3_000_000]);
+        two.Link.Send(1, new byte[3_000_000]);
         Assert.AreEqual(3_000_000, (await one.NextAsync()).Length - "from 2: ".Length >> 1);
         Assert.HasCount(2, one.Mesh.Links);
     }
@@ -52,10 +54,10 @@ public sealed class MeshTransportTests
         one.Dial(two);
         await one.NextAsync();
         await two.NextAsync();
-        one.Mesh.Send(2, 1, new byte[20_000_000]);
+        one.Link.Send(1, new byte[20_000_000]);
         await two.NextAsync();
 
-        Assert.IsGreaterThanOrEqualTo(20_000_000, one.Mesh.Traffic[1].Plain);
+        await Eventually.HoldsAsync("all is counted", () => one.Mesh.Traffic[1].Plain >= 20_000_000);
         Assert.AreEqual(mine && theirs, one.Mesh.Traffic[1].Sent < 1_000_000);
     }
 
@@ -75,18 +77,61 @@ public sealed class MeshTransportTests
         Assert.AreEqual("up 1", await two.NextAsync());
     }
 
+    /// <summary>One end has all lanes before the other, and says at once what it says only once.</summary>
+    [TestMethod]
+    public async Task Message_ThatComesBeforeTheLastLane_IsToldAfterIt()
+    {
+        await using var two = new Site(2, "");
+        using TcpClient first = await OpenLaneAsync(two, 0);
+        await first.GetStream().WriteAsync(MeshFrames.Wrap([7]));
+
+        // A sign of life: the lane is served.
+        await first.GetStream().ReadExactlyAsync(new byte[MeshFrames.HeaderBytes]).AsTask().WaitAsync(Patience);
+        using TcpClient last = await OpenLaneAsync(two, 1);
+
+        Assert.AreEqual("up 1", await two.NextAsync());
+        Assert.AreEqual("from 1: 07", await two.NextAsync());
+    }
+
+    [TestMethod]
+    public async Task Message_ThatFindsNoRoom_EndsItsLink_OfWhichNothingComesAnyMore()
+    {
+        await using var one = new Site(1, "");
+        await using var two = new Site(2, "") { Refuses = 1 };
+        one.Dial(two);
+        await one.NextAsync();
+        await two.NextAsync();
+        MeshLink old = one.Link;
+        old.Send(0, [1], [2]);
+        Assert.AreEqual("from 1: 01", await two.NextAsync());
+        Assert.AreEqual("down 1", await two.NextAsync());
+        Assert.AreEqual("up 1", await two.NextAsync());
+        Assert.AreEqual("down 2", await one.NextAsync());
+        Assert.AreEqual("up 2", await one.NextAsync());
+
+        old.Send(0, [3]);
+        one.Link.Send(0, [4]);
+        Assert.AreEqual("from 1: 04", await two.NextAsync());
+    }
+
     [TestMethod]
     public async Task HigherNumber_ConnectsWhenTheLowerDoesNot_AndLeavesItToItLater()
     {
         await using var one = new Site(1, "hush");
-        await using var two = new Site(2, "hush");
+        var time = new FakeTimeProvider();
+        await using var two = new Site(2, "hush", time: time);
         two.Dial(one);
+        await Eventually.HoldsAsync("it has waited long enough", () =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return !two.Events.IsEmpty;
+        });
         Assert.AreEqual("up 2", await one.NextAsync());
         Assert.AreEqual("up 1", await two.NextAsync());
         Assert.IsTrue(two.Mesh.Links.All(link => link.IsOutgoing));
 
         one.Dial(two);
-        one.Mesh.Send(2, 0, [1]);
+        one.Link.Send(0, [1]);
         Assert.AreEqual("from 1: 01", await two.NextAsync(), "what is connected stays so");
         one.Mesh.Drop(2);
         Assert.AreEqual("down 2", await one.NextAsync());
@@ -108,12 +153,7 @@ public sealed class MeshTransportTests
         await using var one = new Site(1, mine, myCluster);
         await using var two = new Site(2, theirs, theirCluster, theirKinds);
         one.Dial(two);
-        using var patience = new CancellationTokenSource(Patience);
-        using var ticks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        while (one.Mesh.Refused + two.Mesh.Refused < 4)
-        {
-            await ticks.WaitForNextTickAsync(patience.Token);
-        }
+        await Eventually.HoldsAsync("both lanes are refused", () => one.Mesh.Refused + two.Mesh.Refused >= 4);
 
         Assert.IsEmpty(one.Events);
         Assert.IsEmpty(two.Events);
@@ -186,25 +226,47 @@ public sealed class MeshTransportTests
         Assert.AreNotEqual(1, hello.Encode()[6], "the first version takes 1 for: it compresses");
     }
 
+    private static async Task<TcpClient> OpenLaneAsync(Site site, byte lane)
+    {
+        var client = new TcpClient { NoDelay = true };
+        await client.ConnectAsync(IPAddress.Loopback, site.Mesh.Port);
+        var hello = new MeshHello(lane, false, 1, Guid.Empty, 5, SecretProof.NewNonce(), "c");
+        await new MeshHandshake(new SecretProof(ClusterSecret.Derive("", "c", "mesh")))
+            .CallAsync(client.GetStream(), hello, site.Number, CancellationToken.None);
+        return client;
+    }
+
     private sealed class Site : IMeshSink, IAsyncDisposable
     {
         private readonly SemaphoreSlim _happened = new(0);
         private readonly ulong _kinds;
 
-        public Site(ushort number, string secret, string cluster = "c", ulong kinds = 5, bool compresses = true)
+        public Site(
+            ushort number, string secret, string cluster = "c", ulong kinds = 5, bool compresses = true,
+            TimeProvider? time = null)
         {
             (Number, _kinds) = (number, kinds);
             Mesh = new MeshTransport(
                 new PeerAddress("127.0.0.1", 0),
                 lane => new MeshHello(lane, compresses, number, Guid.Empty, kinds, SecretProof.NewNonce(), cluster),
                 ClusterSecret.Derive(secret, cluster, "mesh"), this,
-                new Complaints(TimeProvider.System, NullLogger.Instance), TimeProvider.System, NullLogger.Instance);
+                new Complaints(TimeProvider.System, NullLogger.Instance), time ?? TimeProvider.System, NullLogger.Instance)
+            {
+                IntroducedWithin = Patience,
+                DeadAfter = TimeSpan.MaxValue,
+            };
             Mesh.Start();
         }
 
         public ushort Number { get; }
 
         public MeshTransport Mesh { get; }
+
+        /// <summary>The link that came up last.</summary>
+        public MeshLink Link { get; private set; } = null!;
+
+        /// <summary>The first byte of messages that it has no room for.</summary>
+        public byte? Refuses { get; init; }
 
         public ConcurrentQueue<string> Events { get; } = new();
 
@@ -219,7 +281,11 @@ public sealed class MeshTransportTests
 
         public string? WhyNot(MeshHello hello) => hello.Fingerprint == _kinds ? null : "it uses other record kinds";
 
-        public void Up(ushort node, byte version) => Add($"up {node}");
+        public void Up(MeshLink link)
+        {
+            Link = link;
+            Add($"up {link.Node}");
+        }
 
         public void Down(ushort node) => Add($"down {node}");
 
@@ -227,7 +293,11 @@ public sealed class MeshTransportTests
         {
         }
 
-        public void Receive(ushort node, byte[] message) => Add($"from {node}: {Convert.ToHexString(message)}");
+        public bool TryReceive(ushort node, byte[] message)
+        {
+            Add($"from {node}: {Convert.ToHexString(message)}");
+            return message[0] != Refuses;
+        }
 
         public async ValueTask DisposeAsync()
         {

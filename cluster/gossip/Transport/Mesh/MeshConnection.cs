@@ -8,7 +8,7 @@ namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 
 /// <summary>
 /// One connection to another node: frames in order, signs of life where there was nothing to say for a second, and an end
-/// when the other one is silent for three. What waits to be sent is bounded; a peer for which it is not enough is cut off
+/// when the other one is silent too long. What waits to be sent is bounded; a peer for which it is not enough is cut off
 /// and starts anew from where it is.
 /// </summary>
 internal sealed class MeshConnection : IDisposable
@@ -19,8 +19,6 @@ internal sealed class MeshConnection : IDisposable
     public static readonly TimeSpan WatchEvery = TimeSpan.FromSeconds(1);
 
     private const int ReadBufferBytes = 16 * 1024;
-
-    private static readonly TimeSpan DeadAfter = TimeSpan.FromSeconds(3);
 
     private readonly MeshStream _stream;
     private readonly MeshTraffic _traffic;
@@ -103,10 +101,11 @@ internal sealed class MeshConnection : IDisposable
     /// <summary>Exchanges frames until one end closes.</summary>
     /// <param name="receive">Receives what is no sign of life.</param>
     /// <param name="expect">Called while a message comes in parts.</param>
+    /// <param name="ready">Nothing is received before it completes.</param>
     /// <returns>Why it ended.</returns>
-    public async Task<string> RunAsync(Action<byte[]> receive, Action expect)
+    public async Task<string> RunAsync(Action<byte[]> receive, Action expect, Task ready)
     {
-        Task<string>[] parts = [ReadAsync(receive, expect), WriteAsync()];
+        Task<string>[] parts = [ReadAsync(receive, expect, ready), WriteAsync()];
 
         string reason = await await Task.WhenAny(parts);
         Close();
@@ -120,7 +119,8 @@ internal sealed class MeshConnection : IDisposable
     /// <summary>Gives a sign of life where there was nothing to say, and ends the connection when the other end gives none.
     /// One timer sees to all connections: to wake up is most of what an idle node does.</summary>
     /// <param name="tls">What this node asks for now.</param>
-    public void Watch(PeerTls? tls)
+    /// <param name="deadAfter">How long the other end may be silent.</param>
+    public void Watch(PeerTls? tls, TimeSpan deadAfter)
     {
         if (_stream.IsOutdatedBy(tls))
         {
@@ -129,9 +129,9 @@ internal sealed class MeshConnection : IDisposable
         }
 
         // Whoever has sent what is yet to be read is not silent: this end is slow.
-        if (_time.GetElapsedTime(Volatile.Read(ref _heardAt)) > DeadAfter && !IsDataWaiting())
+        if (_time.GetElapsedTime(Volatile.Read(ref _heardAt)) > deadAfter && !IsDataWaiting())
         {
-            _silence = $"silent for {DeadAfter.TotalSeconds} s";
+            _silence = $"silent for {deadAfter.TotalSeconds} s";
             Close();
             return;
         }
@@ -166,7 +166,7 @@ internal sealed class MeshConnection : IDisposable
         _end.Dispose();
     }
 
-    private async Task<string> ReadAsync(Action<byte[]> receive, Action expect)
+    private async Task<string> ReadAsync(Action<byte[]> receive, Action expect, Task ready)
     {
         try
         {
@@ -175,6 +175,7 @@ internal sealed class MeshConnection : IDisposable
                 byte[] message = await _reader.ReadAsync(expect, _end.Token);
                 if (message.Length > 0)
                 {
+                    await ready.WaitAsync(_end.Token);
                     receive(message);
                 }
 

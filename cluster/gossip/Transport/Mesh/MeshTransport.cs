@@ -16,9 +16,7 @@ internal interface IMeshSink
     string? WhyNot(MeshHello hello);
 
     /// <summary>All lanes to a node are open.</summary>
-    /// <param name="node">The node.</param>
-    /// <param name="version">Which version of the messages it speaks.</param>
-    void Up(ushort node, byte version);
+    void Up(MeshLink link);
 
     /// <summary>No longer.</summary>
     void Down(ushort node);
@@ -27,7 +25,8 @@ internal interface IMeshSink
     void Expect(ushort node);
 
     /// <summary>A message came.</summary>
-    void Receive(ushort node, byte[] message);
+    /// <returns>False when there is no room for it, which ends the link.</returns>
+    bool TryReceive(ushort node, byte[] message);
 }
 
 /// <summary>
@@ -40,7 +39,6 @@ internal sealed class MeshTransport : IAsyncDisposable
     /// <summary>How many lanes there are.</summary>
     public const int Lanes = 2;
 
-    private static readonly TimeSpan IntroducedWithin = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan TroubleAfter = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AcceptAgainAfter = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan BackOffMin = TimeSpan.FromMilliseconds(100);
@@ -61,7 +59,7 @@ internal sealed class MeshTransport : IAsyncDisposable
     private readonly IMeshSink _sink;
     private readonly Socket _listener;
     private readonly Lock _lock = new();
-    private readonly Dictionary<ushort, MeshConnection?[]> _open = [];
+    private readonly Dictionary<ushort, MeshLink> _open = [];
     private readonly Dictionary<ushort, Dialer> _dialers = [];
     private readonly MeshTraffic[] _traffic = [.. Enumerable.Range(0, Lanes).Select(_ => new MeshTraffic())];
     private readonly List<Task> _tasks = [];
@@ -104,6 +102,12 @@ internal sealed class MeshTransport : IAsyncDisposable
     /// <summary>How connections are to be encrypted now; gives null while they are not.</summary>
     public Func<PeerTls?> Tls { get; init; } = static () => null;
 
+    /// <summary>How long a handshake may take.</summary>
+    public TimeSpan IntroducedWithin { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long the other end of a connection may be silent.</summary>
+    public required TimeSpan DeadAfter { get; init; }
+
     /// <summary>Where it listens.</summary>
     public ushort Port { get; }
 
@@ -128,7 +132,7 @@ internal sealed class MeshTransport : IAsyncDisposable
         }
     }
 
-    private IEnumerable<MeshConnection> Connections => _open.Values.SelectMany(lanes => lanes).OfType<MeshConnection>();
+    private IEnumerable<MeshConnection> Connections => _open.Values.SelectMany(link => link.Connections);
 
     /// <summary>Begins to listen.</summary>
     public void Start() => Watch(AcceptAsync());
@@ -162,21 +166,6 @@ internal sealed class MeshTransport : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a message, or drops it when the node is not connected.</summary>
-    public void Send(ushort node, byte lane, byte[] message) => SendTogether(node, lane, [message]);
-
-    /// <summary>The same for several, which then cost one call of the system.</summary>
-    public void SendTogether(ushort node, byte lane, byte[][] messages)
-    {
-        MeshConnection? connection;
-        lock (_lock)
-        {
-            connection = _open.GetValueOrDefault(node)?[lane];
-        }
-
-        connection?.SendTogether(messages);
-    }
-
     /// <summary>Bytes that wait to be sent to a node.</summary>
     public long QueuedBytes(ushort node, byte lane)
     {
@@ -191,9 +180,9 @@ internal sealed class MeshTransport : IAsyncDisposable
     {
         lock (_lock)
         {
-            foreach (MeshConnection? connection in _open.GetValueOrDefault(node) ?? [])
+            foreach (MeshConnection connection in _open.GetValueOrDefault(node)?.Connections ?? [])
             {
-                connection?.Close();
+                connection.Close();
             }
         }
     }
@@ -230,7 +219,7 @@ internal sealed class MeshTransport : IAsyncDisposable
         }
 
         PeerTls? tls = Tls();
-        Array.ForEach(connections, connection => connection.Watch(tls));
+        Array.ForEach(connections, connection => connection.Watch(tls, DeadAfter));
     }
 
     private void Watch(Task task)
@@ -419,15 +408,14 @@ internal sealed class MeshTransport : IAsyncDisposable
 
     private async Task ServeAsync(MeshConnection connection)
     {
-        if (!TryOpen(connection))
+        if (TryOpen(connection) is not { } link)
         {
             connection.Dispose();
             return;
         }
 
-        string reason = await connection.RunAsync(
-            message => _sink.Receive(connection.Node, message), () => _sink.Expect(connection.Node));
-        Shut(connection);
+        string reason = await link.RunAsync(connection);
+        Shut(link);
         _logger.LogDebug("The connection to node {Node} has ended: {Reason}", connection.Node, reason);
         connection.Dispose();
         if (connection.IsDamaged)
@@ -437,71 +425,59 @@ internal sealed class MeshTransport : IAsyncDisposable
         }
     }
 
-    /// <returns>False when another one stays in its place.</returns>
-    private bool TryOpen(MeshConnection connection)
+    /// <returns>Null when another one stays in its place.</returns>
+    private MeshLink? TryOpen(MeshConnection connection)
     {
         lock (_lock)
         {
-            if (!_open.TryGetValue(connection.Node, out MeshConnection?[]? lanes))
-            {
-                _open[connection.Node] = lanes = new MeshConnection?[Lanes];
-            }
-
             // A newer connection in a lane means that the other end has given up the older one. When both nodes connect at
             // a time, both keep the connection that the lower number made.
-            if (lanes[connection.Lane] is MeshConnection older)
+            if (_open.GetValueOrDefault(connection.Node)?[connection.Lane] is MeshConnection older)
             {
                 if (older.IsOutgoing != connection.IsOutgoing && connection.IsOutgoing == _self > connection.Node)
                 {
-                    return false;
+                    return null;
                 }
 
-                CloseAll(connection.Node, lanes);
-                older.Close();
+                Shut(_open[connection.Node]);
             }
 
-            lanes[connection.Lane] = connection;
+            if (!_open.TryGetValue(connection.Node, out MeshLink? link))
+            {
+                _open[connection.Node] = link = new MeshLink(connection.Node, _sink);
+            }
+
+            link.Add(connection);
             if (_end.IsCancellationRequested)
             {
                 connection.Close();
             }
 
-            if (Array.TrueForAll(lanes, lane => lane is not null))
+            if (link.IsWhole)
             {
-                _logger.LogInformation("Connected with node {Node}", connection.Node);
-                _sink.Up(connection.Node, lanes.Max(lane => lane!.Version));
+                _logger.LogInformation("Connected with node {Node}", link.Node);
             }
 
-            return true;
+            return link;
         }
     }
 
-    private void Shut(MeshConnection connection)
+    private void Shut(MeshLink link)
     {
         lock (_lock)
         {
-            MeshConnection?[] lanes = _open[connection.Node];
-            if (lanes[connection.Lane] == connection)
+            if (_open.GetValueOrDefault(link.Node) != link)
             {
-                CloseAll(connection.Node, lanes);
+                return;
+            }
+
+            _open.Remove(link.Node);
+            link.Close();
+            if (link.IsWhole)
+            {
+                _logger.LogInformation("No longer connected with node {Node}", link.Node);
             }
         }
-    }
-
-    private void CloseAll(ushort node, MeshConnection?[] lanes)
-    {
-        if (Array.TrueForAll(lanes, lane => lane is not null))
-        {
-            _logger.LogInformation("No longer connected with node {Node}", node);
-            _sink.Down(node);
-        }
-
-        foreach (MeshConnection? lane in lanes)
-        {
-            lane?.Close();
-        }
-
-        Array.Clear(lanes);
     }
 
     /// <summary>Nodes that have just met may still refuse each other; that is not worth a warning, and that one is not
