@@ -4,6 +4,8 @@ using RocksDbSharp;
 namespace Marekvs.Storage.RocksDb;
 
 /// <summary>A native iterator between bounds; it pins the state of the moment it was made.</summary>
+/// <remarks>To find that a file has nothing between the bounds, RocksDB reads the block behind them, which may hold a value
+/// of megabytes. A scan within one prefix asks the file's filter first.</remarks>
 internal sealed class RocksDbScan : IStoreScan
 {
     private readonly string _path;
@@ -21,6 +23,7 @@ internal sealed class RocksDbScan : IStoreScan
             ReadOptions options = new ReadOptions()
                 .SetIterateLowerBound(from)
                 .SetIterateUpperBound(to)
+                .SetTotalOrderSeek(reverse || !RowKey.HaveOnePrefix(from, to))
                 .SetBackgroundPurgeOnIteratorCleanup(true);
             _iterator = db.NewIterator(readOptions: options);
         }

@@ -21,6 +21,10 @@ internal static class RocksDbSettings
     /// of its bytes is written again for one that is new.</summary>
     public const int NewFilesMerged = 8;
 
+    /// <summary>A block ends before a row that does not fit, however empty it is: small rows in one block with a value of
+    /// megabytes would each cost as much to read as that value.</summary>
+    private const int BlockFreePercentMax = 99;
+
     private const ulong BlockBytes = 16 * 1024;
     private const ulong MetadataBlockBytes = 4096;
     private const ulong SyncEveryBytes = 1024 * 1024;
@@ -45,7 +49,8 @@ internal static class RocksDbSettings
             .SetCacheIndexAndFilterBlocks(true)
             .SetPinL0FilterAndIndexBlocksInCache(true)
             .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex)
-            .SetBlockSize(BlockBytes);
+            .SetBlockSize(BlockBytes)
+            .SetBlockSizeDeviation(BlockFreePercentMax);
         SetCache(table, settings.Bytes("blockCache"));
 
         // Indexes and filters in parts of a block's size: whole ones of a file with a million keys exceed a shard of the
@@ -74,7 +79,7 @@ internal static class RocksDbSettings
 
         // Closing flushes by itself but keeps a failure to itself; the store flushes and reports instead.
         Native.Instance.rocksdb_options_set_avoid_flush_during_shutdown(options.Handle, 1);
-        return WithInsertHints(options);
+        return WithPrefixes(options);
     }
 
     /// <summary>A cache of few, large shards. A block with a value of megabytes would fit none of the usual ones, and be
@@ -95,11 +100,13 @@ internal static class RocksDbSettings
     }
 
     /// <summary>New rows look for their place from where the last one with the same beginning went: those of a key, and of
-    /// a partition, come together. From the top it takes twice as many steps, each a miss of the cache.</summary>
-    private static DbOptions WithInsertHints(DbOptions options)
+    /// a partition, come together. From the top it takes twice as many steps, each a miss of the cache. And filters know
+    /// the prefixes of their files: see <see cref="RocksDbScan"/>.</summary>
+    private static DbOptions WithPrefixes(DbOptions options)
     {
         var hinted = new DbOptions();
-        IntPtr hint = Marshal.StringToCoTaskMemUTF8("memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3");
+        IntPtr hint = Marshal.StringToCoTaskMemUTF8(
+            $"memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3;prefix_extractor=rocksdb.FixedPrefix.{RowKey.PrefixBytes}");
         try
         {
             Native.Instance.rocksdb_get_options_from_string(options.Handle, hint, hinted.Handle);

@@ -14,6 +14,10 @@ internal ref struct RowKey
 {
     public const int StackBytes = 256;
 
+    /// <summary>How much of a stored key the filters of files know by itself. The rows of a partition have it in common.
+    /// </summary>
+    public const int PrefixBytes = 4;
+
     private const byte RowPrefix = 1;
 
     /// <summary>A key in a buffer of the caller, or one of its own when it is too long for that.</summary>
@@ -38,4 +42,12 @@ internal ref struct RowKey
     public static byte[] ToArray(ReadOnlySpan<byte> key) => [RowPrefix, .. key];
 
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> stored) => stored[1..];
+
+    /// <summary>Whether all stored keys from one on and before another have the same prefix.</summary>
+    public static bool HaveOnePrefix(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        const int Last = PrefixBytes - 1;
+        int common = from.CommonPrefixLength(to);
+        return common > Last || (common == Last && from.Length > Last && to.Length == PrefixBytes && to[Last] == from[Last] + 1);
+    }
 }

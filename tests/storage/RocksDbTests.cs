@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.RocksDb;
 using Marekvs.Testing;
@@ -175,6 +176,72 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
 
         Assert.AreEqual(128 * 100, GC.GetAllocatedBytesForCurrentThread() - before, 1000);
     }
+
+    [TestMethod]
+    [OSCondition(OperatingSystems.Linux)]
+    [DataRow("32mb")]
+    [DataRow("1mb")]
+    public void LargeValue_IsNotReadForItsNeighbours(string writeBuffer)
+    {
+        const int Large = 2 * 1024 * 1024;
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path, ("compression", "none"), ("blockCache", "1mb"), ("writeBuffer", writeBuffer));
+        Commit(store, batch =>
+        {
+            for (byte partition = 0; partition < 100; partition++)
+            {
+                batch.Put([1, 0, partition, 7], "small"u8);
+            }
+
+            batch.Put([1, 0, 200, 7], new byte[Large]);
+            batch.Sort();
+        });
+        store.Flush();
+
+        long before = BytesReadByThread();
+        for (byte partition = 0; partition < 200; partition++)
+        {
+            Assert.HasCount(partition < 100 ? 1 : 0, Rows(store, [1, 0, partition], [1, 0, (byte)(partition + 1)]));
+            Assert.AreEqual(partition < 100, store.Get([1, 0, partition, 7]) is not null);
+        }
+
+        // Filters err now and then.
+        Assert.IsLessThan(10, (BytesReadByThread() - before) / Large);
+    }
+
+    [TestMethod]
+    public void Scan_BetweenShortKeysOfSeveralFiles_MissesNothing()
+    {
+        byte[] digits = [0, 1, 255];
+        List<byte[]> keys = [[]];
+        for (int i = 0; keys[i].Length < 4; i++)
+        {
+            keys.AddRange([.. digits.Select(digit => (byte[])[.. keys[i], digit])]);
+        }
+
+        keys.Sort(ByteOrder.Instance);
+        keys.RemoveAt(0);
+        foreach (IGrouping<int, (int Index, byte[] Item)> file in keys.Index().GroupBy(key => key.Index % 7))
+        {
+            Commit(Store, batch => file.ToList().ForEach(key => batch.Put(key.Item, [])));
+            Store.Flush();
+        }
+
+        Commit(Store, batch => batch.DeleteRange(keys[50], keys[70]));
+        Store.Flush();
+        for (int from = 0; from < keys.Count; from++)
+        {
+            for (int to = from; to < Math.Min(keys.Count, from + 15); to++)
+            {
+                int left = Enumerable.Range(from, to - from).Count(i => i is < 50 or >= 70);
+                Assert.HasCount(left, Rows(Store, keys[from], keys[to]));
+                Assert.HasCount(left, Rows(Store, keys[from], keys[to], reverse: true));
+            }
+        }
+    }
+
+    private static long BytesReadByThread() =>
+        long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], CultureInfo.InvariantCulture);
 
     private static void CommitBatch(IStore store, Random random, int number) => Commit(store, batch =>
     {
