@@ -34,6 +34,7 @@ internal sealed class Checkpointer
     private readonly List<Taken> _taken = [];
     private readonly List<KeyEntry> _large = [];
     private readonly byte[] _row = new byte[PartitionTable.RowBytes];
+    private long _firstDeadline = Cell.NoDeadline;
 
     public Checkpointer(KeyspaceData data, JournalLog journal, IStore store)
     {
@@ -70,6 +71,8 @@ internal sealed class Checkpointer
             _batch.Watermark = (ulong)watermark;
             Commit();
             _data.Tombstones.EndCheckpoint();
+            _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
+            _firstDeadline = Cell.NoDeadline;
         }
         catch
         {
@@ -242,6 +245,7 @@ internal sealed class Checkpointer
 
     private void Commit()
     {
+        _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
         _batch.Sort();
         _journal.Sync();
         _store.Commit(_batch);

@@ -31,10 +31,6 @@ internal sealed class Reaper(
     private readonly List<(Shard Shard, KeyEntry Entry)> _incomplete = [];
     private readonly List<(Shard Shard, KeyEntry Entry)> _kept = [];
 
-    /// <summary>Up to here the deadlines in the store were looked at, since a checkpoint last changed them.</summary>
-    private byte[] _reached = [];
-    private long _checkpoints;
-
     /// <summary>One round over everything due, in memory and in the store.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public async Task ReapDueAsync()
@@ -106,13 +102,7 @@ internal sealed class Reaper(
     /// <returns>Whether there may be more.</returns>
     private bool ReapCold(long now)
     {
-        if (_checkpoints != data.Checkpoints.Completed)
-        {
-            _checkpoints = data.Checkpoints.Completed;
-            _reached = [];
-        }
-
-        List<ColdKey> due = reader.ReadDue(now, BatchMax, ref _reached);
+        List<ColdKey> due = reader.ReadDue(now, BatchMax);
         foreach (ColdKey key in due)
         {
             var kept = new CallSupplies();

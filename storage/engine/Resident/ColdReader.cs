@@ -371,33 +371,9 @@ internal sealed class ColdReader : IDisposable
     /// <summary>Names of stored keys whose deadline has passed, oldest first.</summary>
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="atMost">How many.</param>
-    /// <param name="reached">Where to begin, empty for the beginning; then where the next call goes on.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> ReadDue(long now, int atMost, ref byte[] reached)
-    {
-        var due = new List<ColdKey>();
-        Span<byte> to = stackalloc byte[9];
-        to[0] = StorageKeys.DeadlineSpace;
-        BinaryPrimitives.WriteUInt64BigEndian(to[1..], (ulong)now + 1);
-        if (to.SequenceCompareTo(reached) <= 0)
-        {
-            return due;
-        }
-
-        using IStoreScan scan = _store.Scan(reached.Length > 0 ? reached : [StorageKeys.DeadlineSpace], to);
-        while (due.Count < atMost && scan.MoveNext())
-        {
-            // The next possible row.
-            reached = [.. scan.Key, 0];
-            ushort partition = BinaryPrimitives.ReadUInt16BigEndian(scan.Key[9..]);
-            byte[] name = scan.Key[11..].ToArray();
-            due.Add(new ColdKey(_data.HashOf(name), partition, name));
-        }
-
-        // Every deadline that was prolonged has left a deleted row, which the next call need not step over again.
-        reached = due.Count < atMost ? to.ToArray() : reached;
-        return due;
-    }
+    public List<ColdKey> ReadDue(long now, int atMost) => _data.StoredDeadlines.ReadDue(_store, now, atMost)
+        .ConvertAll(key => new ColdKey(_data.HashOf(key.Name), key.Partition, key.Name));
 
     /// <summary>Tells every shard, in the background, which keys the store has, so that it can tell which it has not:
     /// at the start, and again when most of those that it knows are gone.</summary>

@@ -71,6 +71,9 @@ internal sealed class KeyspaceData
     /// <summary>Stored keys that have a collection behind their value.</summary>
     public MaskingKeys Masking { get; } = new();
 
+    /// <summary>Where the store has deadlines to look at.</summary>
+    public StoredDeadlines StoredDeadlines { get; } = new();
+
     /// <summary>What FLUSHALL left to the next checkpoint.</summary>
     public StorePurge Purge { get; } = new();
 

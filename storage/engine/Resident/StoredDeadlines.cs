@@ -1,0 +1,93 @@
+using System.Buffers.Binary;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>Where to look in the store for deadlines that have passed.</summary>
+/// <remarks>Every deadline that has passed or was moved leaves a deleted row, and a scan steps over each until the store
+/// merges its files. So a search goes on where the last one ended, and goes back only after a checkpoint: to the earliest
+/// row that this wrote, or that was found since the one before and may still be there.</remarks>
+internal sealed class StoredDeadlines
+{
+    private const int PartitionAt = 1 + sizeof(long);
+    private const int NameAt = PartitionAt + sizeof(ushort);
+
+    private readonly Lock _lock = new();
+    private long? _firstWritten;
+    private long _firstFound = Cell.NoDeadline;
+    private byte[] _reached = RowAt(0);
+
+    /// <summary>The earliest deadline that a batch writes.</summary>
+    public static long FirstIn(WriteBatch batch)
+    {
+        long first = Cell.NoDeadline;
+        foreach (BatchRow row in batch)
+        {
+            if (row is { Operation: BatchOperation.Put, Key: [StorageKeys.DeadlineSpace, ..] })
+            {
+                first = Math.Min(first, DeadlineOf(row.Key));
+            }
+        }
+
+        return first;
+    }
+
+    /// <summary>The store has taken a checkpoint.</summary>
+    /// <param name="first">What <see cref="FirstIn"/> said of its batches.</param>
+    public void NoteCheckpoint(long first)
+    {
+        lock (_lock)
+        {
+            _firstWritten = Math.Min(first, _firstWritten ?? first);
+        }
+    }
+
+    /// <summary>The next keys whose deadline has passed, oldest first. One thread asks at a time.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="now">Unix milliseconds.</param>
+    /// <param name="atMost">How many.</param>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public List<(ushort Partition, byte[] Name)> ReadDue(IStore store, long now, int atMost)
+    {
+        GoBack();
+        List<(ushort Partition, byte[] Name)> due = [];
+        byte[] to = RowAt(now + 1);
+        if (to.AsSpan().SequenceCompareTo(_reached) <= 0)
+        {
+            return due;
+        }
+
+        using IStoreScan scan = store.Scan(_reached, to);
+        while (due.Count < atMost && scan.MoveNext())
+        {
+            _firstFound = Math.Min(_firstFound, DeadlineOf(scan.Key));
+            due.Add((BinaryPrimitives.ReadUInt16BigEndian(scan.Key[PartitionAt..]), scan.Key[NameAt..].ToArray()));
+        }
+
+        _reached = due.Count < atMost ? to : [.. scan.Key, 0];
+        return due;
+    }
+
+    private static long DeadlineOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadInt64BigEndian(row[1..]);
+
+    private static byte[] RowAt(long deadline)
+    {
+        byte[] row = new byte[PartitionAt];
+        row[0] = StorageKeys.DeadlineSpace;
+        BinaryPrimitives.WriteInt64BigEndian(row.AsSpan(1), Math.Max(deadline, 0));
+        return row;
+    }
+
+    private void GoBack()
+    {
+        lock (_lock)
+        {
+            if (_firstWritten is { } written)
+            {
+                _reached = RowAt(Math.Min(DeadlineOf(_reached), Math.Min(written, _firstFound)));
+                (_firstWritten, _firstFound) = (null, Cell.NoDeadline);
+            }
+        }
+    }
+}

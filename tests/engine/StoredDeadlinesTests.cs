@@ -1,0 +1,77 @@
+using System.Text;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>The search for deadlines in the store misses none, and goes back no further than it must.</summary>
+[TestClass]
+public sealed class StoredDeadlinesTests : IDisposable
+{
+    private readonly SortedStore _store = new();
+    private readonly StoredDeadlines _deadlines = new();
+
+    public void Dispose() => _store.Dispose();
+
+    [TestMethod]
+    public void ReadDue_InParts_TellsEachOnce()
+    {
+        Checkpoint((10, "a"), (10, "b"), (10, "c"), (20, "d"));
+
+        Assert.AreEqual("a b", Due(10));
+        Assert.AreEqual("c", Due(19));
+        Assert.AreEqual("d", Due(20));
+        Assert.AreEqual("", Due(30));
+    }
+
+    [TestMethod]
+    public void ReadDue_AfterACheckpoint_TellsWhatCameLateAndWhatStayed()
+    {
+        Checkpoint((20, "stays"));
+        Assert.AreEqual("stays", Due(30));
+
+        Checkpoint();
+        Assert.AreEqual("stays", Due(30));
+
+        Checkpoint((10, "late"));
+        Checkpoint((40, "later"));
+        Assert.AreEqual("late stays", Due(30));
+    }
+
+    [TestMethod]
+    public void ReadDue_WhereNothingWasOrCame_DoesNotLookAgain()
+    {
+        Assert.AreEqual("", Due(30));
+
+        // In the place of the deleted rows that a store would step over.
+        _store.Commit(Rows((10, "behind")));
+        Checkpoint((40, "new"));
+
+        Assert.AreEqual("new", Due(50));
+    }
+
+    private static WriteBatch Rows(params (long Deadline, string Name)[] keys)
+    {
+        var batch = new WriteBatch();
+        var row = new RecordWriter();
+        foreach ((long deadline, string name) in keys)
+        {
+            StorageKeys.WriteDeadline(row, deadline, partition: 7, Encoding.ASCII.GetBytes(name));
+            batch.Put(row.Written, default);
+        }
+
+        return batch;
+    }
+
+    private void Checkpoint(params (long Deadline, string Name)[] keys)
+    {
+        WriteBatch batch = Rows(keys);
+        _store.Commit(batch);
+        _deadlines.NoteCheckpoint(StoredDeadlines.FirstIn(batch));
+    }
+
+    private string Due(long now) =>
+        string.Join(' ', _deadlines.ReadDue(_store, now, atMost: 2).Select(key => Encoding.ASCII.GetString(key.Name)));
+}
