@@ -124,6 +124,10 @@ internal sealed class NodeSettings
 
     public long MemoryMax => GivenMemoryMax is > 0 and long given ? given : MachineMemory.Bytes / 4;
 
+    public (TimeSpan Usual, TimeSpan UnderLoad) CheckpointIntervals => Get(SettingTable.CheckpointSeconds) is > 0 and int given
+        ? (TimeSpan.FromSeconds(given), TimeSpan.FromSeconds(given))
+        : (TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(30));
+
     public EvictionOptions Eviction => new()
     {
         Policy = Get(SettingTable.Policy),

@@ -325,8 +325,8 @@ internal static class SettingTable
         "Bytes of one journal file, 1mb to 1gb.");
 
     public static readonly Setting<int> CheckpointSeconds = new(
-        "journal.checkpointSeconds", "MAREKVS_CHECKPOINT_SECONDS", "5", Number(1, 86_400),
-        "The longest time until a change is in the store.");
+        "journal.checkpointSeconds", "MAREKVS_CHECKPOINT_SECONDS", "0", Number(0, 86_400),
+        "The longest time until a change is in the store. 0: 5 seconds, and 30 while much is written.");
 
     public static readonly Setting<long> CheckpointBytes = new(
         "journal.checkpoint", "MAREKVS_CHECKPOINT_BYTES", "256mb", Bytes,

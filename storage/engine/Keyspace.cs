@@ -144,7 +144,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // The store.
         _state = new NodeState(_data, _context, journal, _remembered, hashSeed, peerLock);
         var pace = new CheckpointPace(
-            options.CheckpointInterval, options.CheckpointBytes, options.SegmentBytes, options.RunsInline);
+            options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes,
+            options.RunsInline);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks);
         var feed = new ChangeFeed(_data, _context, _changes, _reader, () =>

@@ -50,6 +50,9 @@ public sealed class KeyspaceOptions
     /// <summary>A checkpoint begins at least this often while there is something to write.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Takes the place of <see cref="CheckpointInterval"/> while much is written, if it is longer.</summary>
+    public TimeSpan CheckpointIntervalUnderLoad { get; init; }
+
     /// <summary>How long closing may take for a last checkpoint; what it does not write is replayed at the next start.
     /// </summary>
     public TimeSpan CloseWithin { get; init; } = TimeSpan.FromSeconds(20);

@@ -163,6 +163,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             MemoryMax = _settings.MemoryMax,
             ResidentElementsMax = _settings.ResidentElementsMax,
             CheckpointInterval = TimeSpan.FromSeconds(1),
+            CheckpointIntervalUnderLoad = _settings.CheckpointIntervalUnderLoad,
             BackgroundWork = _settings.HasTimers,
             StagesEagerly = _settings.StagesEagerly,
             EventSink = Record,
@@ -227,6 +228,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
 /// <param name="ScrubRecordsPerSecond">Records whose digests are checked in a second.</param>
 /// <param name="HasTimers">Whether background work goes by the clock, not by <see cref="Keyspace.TickAsync"/>.</param>
 /// <param name="StagesEagerly">Whether each write stages the small keys of those before it.</param>
+/// <param name="CheckpointIntervalUnderLoad">How long checkpoints wait while much is written; else a second.</param>
 public sealed record RunnerSettings(
     int Shards = 2,
     long MemoryMax = 1L << 30,
@@ -237,4 +239,5 @@ public sealed record RunnerSettings(
     long RetainBytes = 1L << 30,
     int ScrubRecordsPerSecond = 0,
     bool HasTimers = false,
-    bool StagesEagerly = false);
+    bool StagesEagerly = false,
+    TimeSpan CheckpointIntervalUnderLoad = default);

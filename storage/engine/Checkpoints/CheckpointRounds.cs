@@ -43,6 +43,9 @@ internal sealed class CheckpointRounds(
     /// of what it holds in memory, and the next start has little to replay.</summary>
     private const long AheadMaxWhenQuiet = 8L * 1024 * 1024;
 
+    /// <summary>A node that has journaled so much since the last round is under load.</summary>
+    private const long AheadUnderLoad = 2L * 1024 * 1024;
+
     /// <summary>For so long nothing has been written then: a load that pauses for a moment should not pay for
     /// it.</summary>
     private static readonly TimeSpan QuietFor = TimeSpan.FromSeconds(1);
@@ -79,6 +82,8 @@ internal sealed class CheckpointRounds(
 
     public bool IsRunning => _gate.CurrentCount == 0;
 
+    private bool HasMuchToReplay => journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
+
     /// <summary>Bounds the rounds, since the node closes: what is not written then stays with the journal.</summary>
     /// <param name="length">How long they may take from now on.</param>
     /// <returns>Takes the bound back.</returns>
@@ -109,7 +114,8 @@ internal sealed class CheckpointRounds(
         (_end, _endAt) = isQuiet ? (_end, _endAt) : (journal.End, time.GetTimestamp());
         long newKeys = data.Keys - Volatile.Read(ref _keys);
         bool areMany = isQuiet ? newKeys > NewKeysMaxWhenQuiet : newKeys - data.StagedKeys > NewKeysMax;
-        bool isTime = elapsed >= pace.Interval || (elapsed >= GrowthInterval && areMany) || data.StagedBytes >= StagedBytesMax;
+        bool isTime = (elapsed >= pace.Interval && !MayWait(elapsed, ahead)) || (elapsed >= GrowthInterval && areMany) ||
+            data.StagedBytes >= StagedBytesMax;
         bool isTight = journal.IsTight && journal.End != _flushedTo;
         bool isRequested = data.Checkpoints.Take() || (isTight && !_wasTight);
         _wasTight = isTight;
@@ -121,8 +127,7 @@ internal sealed class CheckpointRounds(
         if (isRequested || (isBehind && isTime) || ahead >= pace.Bytes || isFlushDue)
         {
             _quietFlushAt = isFlushDue ? _end : _quietFlushAt;
-            bool flush = isTight || isFlushDue || journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
-            await RunAsync(flush, CancellationToken.None).ConfigureAwait(false);
+            await RunAsync(flush: isTight || isFlushDue || HasMuchToReplay, CancellationToken.None).ConfigureAwait(false);
             if (!journal.IsWritable)
             {
                 Reclaim();
@@ -221,6 +226,12 @@ internal sealed class CheckpointRounds(
         _giveUp.Dispose();
     }
 
+    /// <summary>Under load a round waits beyond its time: what is written again meanwhile goes to the store once. A start
+    /// has no more to replay for it, and no key expires later.</summary>
+    private bool MayWait(TimeSpan elapsed, long ahead) =>
+        elapsed < pace.IntervalUnderLoad && ahead >= AheadUnderLoad && time.GetElapsedTime(_endAt) < QuietFor && !HasMuchToReplay &&
+        data.FirstStagedDeadline - time.GetUtcNow().ToUnixTimeMilliseconds() > KeyStaging.LifeMillisecondsMin;
+
     /// <summary>The disk is full: nothing is written that would have the store tidy up by itself.</summary>
     private void Reclaim()
     {
@@ -259,7 +270,8 @@ internal sealed class CheckpointRounds(
 
 /// <summary>How often checkpoints are made.</summary>
 /// <param name="Interval">At least so often while there is something to write.</param>
+/// <param name="IntervalUnderLoad">The same while much is written, if it is longer.</param>
 /// <param name="Bytes">Whenever this much journal was written since the last.</param>
 /// <param name="SegmentBytes">Bytes of a segment of the journal.</param>
 /// <param name="RunsInline">On the thread that asks for them, so that a simulation can be repeated.</param>
-internal sealed record CheckpointPace(TimeSpan Interval, long Bytes, int SegmentBytes, bool RunsInline);
+internal sealed record CheckpointPace(TimeSpan Interval, TimeSpan IntervalUnderLoad, long Bytes, int SegmentBytes, bool RunsInline);

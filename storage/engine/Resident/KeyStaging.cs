@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -18,11 +19,15 @@ internal sealed class KeyStaging(KeyTypeCatalog types)
     public const int Delay = 64;
 
     /// <summary>A key that ends sooner stays awake, for the deadline of one at rest is found in the store.</summary>
-    private const long LifeMillisecondsMin = 10_000;
+    public const long LifeMillisecondsMin = 10_000;
 
     private readonly Queue<KeyEntry> _written = new();
     private WriteBatch? _batch;
     private KeyRows? _rows;
+    private long _firstDeadline = Cell.NoDeadline;
+
+    /// <summary>The earliest deadline of a key staged since the last checkpoint began; may be asked without the lock.</summary>
+    public long FirstDeadline => Volatile.Read(ref _firstDeadline);
 
     /// <summary>Whether every key is staged that can be, before the next write; for tests.</summary>
     public bool IsEager { get; set; }
@@ -55,6 +60,7 @@ internal sealed class KeyStaging(KeyTypeCatalog types)
             KeyEntry entry = _written.Dequeue();
             if (CanStage(entry) && entry.Attention - now >= LifeMillisecondsMin)
             {
+                _firstDeadline = Math.Min(_firstDeadline, entry.Attention);
                 WriteRows(_rows, entry);
                 shard.TryStage(entry, _batch);
                 _batch.Clear();
@@ -63,7 +69,11 @@ internal sealed class KeyStaging(KeyTypeCatalog types)
     }
 
     /// <summary>A checkpoint sees to the keys that wait here.</summary>
-    public void Clear() => _written.Clear();
+    public void Clear()
+    {
+        _written.Clear();
+        _firstDeadline = Cell.NoDeadline;
+    }
 
     /// <summary>What has lost elements cannot be: woken and grown beyond memory, it would find them in the store.</summary>
     private static bool CanStage(KeyEntry entry) =>

@@ -108,6 +108,9 @@ internal sealed class KeyspaceData
     /// <summary>What the rows of these take.</summary>
     public long StagedBytes => Shards.Sum(static shard => shard.Staged.Bytes);
 
+    /// <summary>The earliest deadline among them, which nobody looks after until the store has it.</summary>
+    public long FirstStagedDeadline => Shards.Min(static shard => shard.Staging.FirstDeadline);
+
     public bool HasColdKeys => Array.Exists(Shards, shard => shard.HasColdKeys);
 
     /// <summary>Whether keys may have deadlines that only the store lists.</summary>
