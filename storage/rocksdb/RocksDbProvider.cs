@@ -22,10 +22,9 @@ public sealed class RocksDbProvider : IStorageProvider
         {
             return new RocksDbStore(context);
         }
-        catch (TypeInitializationException e)
+        catch (DllNotFoundException e)
         {
-            // Its functions are looked up once, when the first of them is needed.
-            string reason = e.GetBaseException().Message.Split('\n')[0];
+            string reason = e.Message.Trim().ReplaceLineEndings(" ");
             throw new StorageException(
                 $"the library of rocksdb does not run on this system ({reason}); on Linux it needs x64 or arm64 with glibc " +
                 "2.34 or musl. Choose the storage provider litedb instead, which needs no library",

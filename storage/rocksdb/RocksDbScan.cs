@@ -1,58 +1,33 @@
 using Marekvs.Abstractions.Storage;
-using RocksDbSharp;
+using Marekvs.Storage.RocksDb.Native;
 
 namespace Marekvs.Storage.RocksDb;
 
 /// <summary>A native iterator between bounds; it pins the state of the moment it was made.</summary>
 /// <remarks>To find that a file has nothing between the bounds, RocksDB reads the block behind them, which may hold a value
 /// of megabytes. A scan within one prefix asks the file's filter first.</remarks>
-internal sealed class RocksDbScan : IStoreScan
+internal sealed class RocksDbScan(Database db, string path, byte[] from, byte[] to, bool reverse) : IStoreScan
 {
-    private readonly string _path;
-    private readonly bool _reverse;
-    private Iterator? _iterator;
-    private bool _started;
+    private Iterator? _iterator = from.AsSpan().SequenceCompareTo(to) < 0
+        ? db.Iterate(from, to, reverse, byPrefix: !reverse && RowKey.HaveOnePrefix(from, to))
+        : null;
 
-    public RocksDbScan(RocksDbSharp.RocksDb db, string path, byte[] from, byte[] to, bool reverse)
-    {
-        _path = path;
-        _reverse = reverse;
-        if (from.AsSpan().SequenceCompareTo(to) < 0)
-        {
-            // Files that only this scan still needed are deleted in the background, not on the reader's time.
-            ReadOptions options = new ReadOptions()
-                .SetIterateLowerBound(from)
-                .SetIterateUpperBound(to)
-                .SetTotalOrderSeek(reverse || !RowKey.HaveOnePrefix(from, to))
-                .SetBackgroundPurgeOnIteratorCleanup(true);
-            _iterator = db.NewIterator(readOptions: options);
-        }
-    }
+    public ReadOnlySpan<byte> Key => RowKey.KeyOf(_iterator!.Key);
 
-    public ReadOnlySpan<byte> Key => RowKey.KeyOf(_iterator!.GetKeySpan());
-
-    public ReadOnlySpan<byte> Value => _iterator!.GetValueSpan();
+    public ReadOnlySpan<byte> Value => _iterator!.Value;
 
     public bool MoveNext()
     {
-        if (_iterator is null)
-        {
-            return false;
-        }
-
-        Step(_iterator);
-        if (_iterator.Valid())
-        {
-            return true;
-        }
-
         try
         {
-            Native.Instance.rocksdb_iter_get_error(_iterator.Handle);
+            if (_iterator?.MoveNext() == true)
+            {
+                return true;
+            }
         }
-        catch (RocksDbSharpException e)
+        catch (RocksDbException e)
         {
-            throw RocksDbFailure.At("cannot be scanned", _path, e);
+            throw RocksDbFailure.At("cannot be scanned", path, e);
         }
 
         Dispose();
@@ -63,17 +38,5 @@ internal sealed class RocksDbScan : IStoreScan
     {
         _iterator?.Dispose();
         _iterator = null;
-    }
-
-    private void Step(Iterator iterator)
-    {
-        if (_started)
-        {
-            _ = _reverse ? iterator.Prev() : iterator.Next();
-            return;
-        }
-
-        _started = true;
-        _ = _reverse ? iterator.SeekToLast() : iterator.SeekToFirst();
     }
 }

@@ -1,7 +1,5 @@
-using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
-using RocksDbSharp;
 
 namespace Marekvs.Storage.RocksDb;
 
@@ -39,90 +37,66 @@ internal static class RocksDbSettings
         new("compactionThreads", SettingKind.Number, "1", "Threads that merge files in the background, at least 1."),
     ];
 
-    public static DbOptions Build(ProviderSettings settings)
-    {
+    public static string Build(ProviderSettings settings) => Join(
+        "create_if_missing=true",
+        $"block_based_table_factory={{{Table(settings.Bytes("blockCache"))}}}",
+        $"compression={ReadCompression(settings.Text("compression"))}",
+        $"write_buffer_size={settings.Bytes("writeBuffer")}",
+        $"max_write_buffer_number={WriteBuffersMax}",
+        $"max_background_compactions={Math.Clamp(settings.Number("compactionThreads"), 1, 64)}",
+        "max_background_flushes=1",
+        $"level0_file_num_compaction_trigger={NewFilesMerged}",
+        $"max_open_files={OpenFiles.ShareOfStore(OpenFiles.Max)}",
+        $"bytes_per_sync={SyncEveryBytes}",
+        "info_log_level=WARN_LEVEL",
+        $"max_log_file_size={InfoLogBytesMax}",
+        $"keep_log_file_num={InfoLogsKept}",
+        "stats_dump_period_sec=0",
+
+        // Until the first flush, which brings what the journal had: on a full disk files can only be merged with its deletes.
+        "disable_auto_compactions=true",
+
+        // Closing flushes by itself but keeps a failure to itself; the store flushes and reports instead.
+        "avoid_flush_during_shutdown=true",
+
+        // Filters know the prefixes of their files: see RocksDbScan.
+        $"prefix_extractor=rocksdb.FixedPrefix.{RowKey.PrefixBytes}",
+
+        // New rows look for their place from where the last one with the same beginning went: those of a key, and of a
+        // partition, come together. From the top it takes twice as many steps, each a miss of the cache.
+        "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3");
+
+    private static string Table(long cacheBytes) => Join(
+        $"block_size={BlockBytes}",
+        $"block_size_deviation={BlockFreePercentMax}",
+        $"block_cache={{{Cache(cacheBytes)}}}",
+        $"filter_policy=bloomfilter:{BloomBitsPerKey}",
+        "whole_key_filtering=true",
+
         // Indexes and filters are charged to the cache, so that one figure bounds what reads keep in memory; those of
         // the newest level stay, since every lookup needs them.
-        BlockBasedTableOptions table = new BlockBasedTableOptions()
-            .SetFilterPolicy(BloomFilterPolicy.Create(BloomBitsPerKey, false))
-            .SetWholeKeyFiltering(true)
-            .SetCacheIndexAndFilterBlocks(true)
-            .SetPinL0FilterAndIndexBlocksInCache(true)
-            .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex)
-            .SetBlockSize(BlockBytes)
-            .SetBlockSizeDeviation(BlockFreePercentMax);
-        SetCache(table, settings.Bytes("blockCache"));
+        "cache_index_and_filter_blocks=true",
+        "pin_l0_filter_and_index_blocks_in_cache=true",
 
         // Indexes and filters in parts of a block's size: whole ones of a file with a million keys exceed a shard of the
         // cache, and would be read from disk for every single lookup.
-        Native.Instance.rocksdb_block_based_options_set_partition_filters(table.Handle, 1);
-        Native.Instance.rocksdb_block_based_options_set_metadata_block_size(table.Handle, MetadataBlockBytes);
-        Native.Instance.rocksdb_block_based_options_set_pin_top_level_index_and_filter(table.Handle, 1);
-        DbOptions options = new DbOptions()
-            .SetCreateIfMissing(true)
-            .SetBlockBasedTableFactory(table)
-            .SetCompression(ReadCompression(settings.Text("compression")))
-            .SetWriteBufferSize((ulong)settings.Bytes("writeBuffer"))
-            .SetMaxWriteBufferNumber(WriteBuffersMax)
-            .SetMaxBackgroundCompactions(checked((int)Math.Clamp(settings.Number("compactionThreads"), 1, 64)))
-            .SetMaxBackgroundFlushes(1)
-            .SetLevel0FileNumCompactionTrigger(NewFilesMerged)
-            .SetMaxOpenFiles(OpenFiles.ShareOfStore(OpenFiles.Max))
-            .SetBytesPerSync(SyncEveryBytes)
-            .SetInfoLogLevel(InfoLogLevel.Warn)
-            .SetMaxLogFileSize(InfoLogBytesMax)
-            .SetKeepLogFileNum(InfoLogsKept)
-            .SetStatsDumpPeriodSec(0);
-
-        // Until the first flush, which brings what the journal had: on a full disk files can only be merged with its deletes.
-        options.SetDisableAutoCompactions(1);
-
-        // Closing flushes by itself but keeps a failure to itself; the store flushes and reports instead.
-        Native.Instance.rocksdb_options_set_avoid_flush_during_shutdown(options.Handle, 1);
-        return WithPrefixes(options);
-    }
+        "index_type=kTwoLevelIndexSearch",
+        "partition_filters=true",
+        $"metadata_block_size={MetadataBlockBytes}",
+        "pin_top_level_index_and_filter=true");
 
     /// <summary>A cache of few, large shards. A block with a value of megabytes would fit none of the usual ones, and be
     /// read and decompressed by every scan that begins before it.</summary>
-    private static void SetCache(BlockBasedTableOptions table, long bytes)
-    {
-        Native native = Native.Instance;
-        IntPtr options = native.rocksdb_lru_cache_options_create();
-        native.rocksdb_lru_cache_options_set_capacity(options, (UIntPtr)bytes);
-        native.rocksdb_lru_cache_options_set_num_shard_bits(
-            options, (int)long.Log2(Math.Clamp(bytes / CacheShardBytes, 1, CacheShardsMax)));
-        IntPtr cache = native.rocksdb_cache_create_lru_opts(options);
-        native.rocksdb_block_based_options_set_block_cache(table.Handle, cache);
+    private static string Cache(long bytes) =>
+        Join($"capacity={bytes}", $"num_shard_bits={long.Log2(Math.Clamp(bytes / CacheShardBytes, 1, CacheShardsMax))}");
 
-        // The table's options share it from now on.
-        native.rocksdb_cache_destroy(cache);
-        native.rocksdb_lru_cache_options_destroy(options);
-    }
+    private static string Join(params string[] options) => string.Join(';', options);
 
-    /// <summary>New rows look for their place from where the last one with the same beginning went: those of a key, and of
-    /// a partition, come together. From the top it takes twice as many steps, each a miss of the cache. And filters know
-    /// the prefixes of their files: see <see cref="RocksDbScan"/>.</summary>
-    private static DbOptions WithPrefixes(DbOptions options)
+    private static string ReadCompression(string name) => name.ToLowerInvariant() switch
     {
-        var hinted = new DbOptions();
-        IntPtr hint = Marshal.StringToCoTaskMemUTF8(
-            $"memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3;prefix_extractor=rocksdb.FixedPrefix.{RowKey.PrefixBytes}");
-        try
-        {
-            Native.Instance.rocksdb_get_options_from_string(options.Handle, hint, hinted.Handle);
-            return hinted;
-        }
-        finally
-        {
-            Marshal.FreeCoTaskMem(hint);
-        }
-    }
-
-    private static Compression ReadCompression(string name) => name.ToLowerInvariant() switch
-    {
-        "none" => Compression.No,
-        "lz4" => Compression.Lz4,
-        "zstd" => Compression.Zstd,
+        "none" => "kNoCompression",
+        "lz4" => "kLZ4Compression",
+        "zstd" => "kZSTD",
         _ => throw new StorageException($"storage setting \"compression\" is \"{name}\"; write none, lz4 or zstd"),
     };
 }

@@ -1,10 +1,8 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.RocksDb.Native;
 using Microsoft.Extensions.Logging;
-using RocksDbSharp;
-using Batch = Marekvs.Abstractions.Storage.WriteBatch;
-using NativeBatch = RocksDbSharp.WriteBatch;
 
 namespace Marekvs.Storage.RocksDb;
 
@@ -16,23 +14,17 @@ namespace Marekvs.Storage.RocksDb;
 /// </summary>
 internal sealed class RocksDbStore : IStore
 {
-    /// <summary>Reads files only, never what is still in memory.</summary>
-    private const int PersistedTier = 2;
-
     /// <summary>What a native batch adds: its head with the watermark's row, and for each row an operation, two lengths
     /// and the prefix of its key.</summary>
     private const int NativeHeaderBytes = 64;
     private const int NativeRowBytesMax = 1 + 5 + 5 + 1;
 
-    private readonly RocksDbSharp.RocksDb _db;
+    private readonly Database _db;
     private readonly string _path;
     private readonly ILogger _logger;
     private readonly SpaceReclaimer _reclaimer;
     private readonly SortedFiles _files;
     private readonly long _bufferBytes;
-    private readonly WriteOptions _withoutLog = new WriteOptions().DisableWal(1);
-    private readonly FlushOptions _waiting = new FlushOptions().SetWaitForFlush(true);
-    private readonly ReadOptions _persisted = new ReadOptions().SetReadTier(PersistedTier);
     private string _errorsBefore;
     private ulong _watermark;
     private ulong _durable;
@@ -48,20 +40,15 @@ internal sealed class RocksDbStore : IStore
         _path = context.Path;
         _logger = context.Logger;
         _bufferBytes = context.Settings.Bytes("writeBuffer");
-
-        // Else both wait while much is on its way to files, and on a full disk that is until somebody makes room.
-        Native.Instance.rocksdb_flushoptions_set_allow_write_stall(_waiting.Handle, 1);
-        Native.Instance.rocksdb_writeoptions_set_no_slowdown(_withoutLog.Handle, 1);
         try
         {
-            DbOptions options = RocksDbSettings.Build(context.Settings);
-            _db = RocksDbSharp.RocksDb.Open(options, context.Path);
+            _db = new Database(context.Path, RocksDbSettings.Build(context.Settings));
             try
             {
                 _errorsBefore = BackgroundErrors();
-                _watermark = ReadWatermark(options: null);
+                _watermark = WatermarkOf(_db.Get(RowKey.Watermark));
                 _durable = _watermark;
-                _files = new SortedFiles(_db, options, _path);
+                _files = new SortedFiles(_db, _path);
                 _reclaimer = new SpaceReclaimer(_db);
             }
             catch
@@ -70,7 +57,7 @@ internal sealed class RocksDbStore : IStore
                 throw;
             }
         }
-        catch (RocksDbSharpException e)
+        catch (RocksDbException e)
         {
             throw RocksDbFailure.At("cannot be opened", _path, e);
         }
@@ -87,9 +74,9 @@ internal sealed class RocksDbStore : IStore
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             try
             {
-                Volatile.Write(ref _durable, ReadWatermark(_persisted));
+                Volatile.Write(ref _durable, WatermarkOf(_db.GetPersisted(RowKey.Watermark)));
             }
-            catch (RocksDbSharpException e)
+            catch (RocksDbException e)
             {
                 // What was durable stays so; a lower figure only makes the caller keep its journal longer.
                 _logger.LogWarning(e, "The durable watermark of {Path} cannot be read", _path);
@@ -127,7 +114,7 @@ internal sealed class RocksDbStore : IStore
         {
             return _db.Get(row.Bytes);
         }
-        catch (RocksDbSharpException e)
+        catch (RocksDbException e)
         {
             throw RocksDbFailure.At("cannot be read", _path, e);
         }
@@ -140,7 +127,7 @@ internal sealed class RocksDbStore : IStore
         return new RocksDbScan(_db, _path, RowKey.ToArray(from), end, reverse);
     }
 
-    public void Commit(Batch batch)
+    public void Commit(WriteBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -166,15 +153,15 @@ internal sealed class RocksDbStore : IStore
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         try
         {
-            _db.Flush(_waiting);
+            _db.Flush();
             _errorsBefore = BackgroundErrors();
             if (!_mergesFiles)
             {
-                _db.SetOptions([new("disable_auto_compactions", "false")]);
+                _db.SetOption("disable_auto_compactions", "false");
                 _mergesFiles = true;
             }
         }
-        catch (RocksDbSharpException e)
+        catch (RocksDbException e)
         {
             throw RocksDbFailure.AtWriting("cannot be flushed", _path, e);
         }
@@ -216,7 +203,7 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
-    private static List<(byte[] From, byte[] To)> RangesOf(Batch batch)
+    private static List<(byte[] From, byte[] To)> RangesOf(WriteBatch batch)
     {
         List<(byte[] From, byte[] To)> ranges = [];
         foreach (BatchRow row in batch)
@@ -234,11 +221,11 @@ internal sealed class RocksDbStore : IStore
         return ranges;
     }
 
-    private bool TryWriteFile(Batch batch)
+    private bool TryWriteFile(WriteBatch batch)
     {
         try
         {
-            _db.Flush(_waiting);
+            _db.Flush();
             if (!_files.TryWrite(batch))
             {
                 return false;
@@ -247,13 +234,13 @@ internal sealed class RocksDbStore : IStore
             _files.TakeIn();
             return true;
         }
-        catch (RocksDbSharpException e)
+        catch (RocksDbException e)
         {
             throw RocksDbFailure.AtWriting("cannot be written", _path, e);
         }
     }
 
-    private void WriteToBuffer(Batch batch)
+    private void WriteToBuffer(WriteBatch batch)
     {
         using NativeBatch native = WithRoomFor(batch);
         Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
@@ -278,10 +265,10 @@ internal sealed class RocksDbStore : IStore
 
     /// <summary>A native batch with room for all rows, as one that grows is copied each time. None is kept: it would never
     /// give back what the largest took.</summary>
-    private static NativeBatch WithRoomFor(Batch batch)
+    private static NativeBatch WithRoomFor(WriteBatch batch)
     {
         long bytes = NativeHeaderBytes + batch.ByteCount + ((long)batch.Count * NativeRowBytesMax);
-        return new NativeBatch(Native.Instance.rocksdb_writebatch_create_with_params((nuint)bytes, 0, 0, 0));
+        return new NativeBatch(bytes);
     }
 
     /// <summary>Writes a batch.</summary>
@@ -290,14 +277,14 @@ internal sealed class RocksDbStore : IStore
     {
         try
         {
-            _db.Write(native, _withoutLog);
+            _db.Write(native);
             return true;
         }
-        catch (RocksDbSharpException e) when (RocksDbFailure.IsWait(e) && BackgroundErrors() == _errorsBefore)
+        catch (RocksDbException e) when (RocksDbFailure.IsWait(e) && BackgroundErrors() == _errorsBefore)
         {
             return false;
         }
-        catch (RocksDbSharpException e)
+        catch (RocksDbException e)
         {
             throw RocksDbFailure.AtWriting("cannot be written", _path, e);
         }
@@ -308,24 +295,21 @@ internal sealed class RocksDbStore : IStore
 
     private static void Append(NativeBatch native, in BatchRow row, Span<byte> buffer)
     {
-        if (row.Operation == BatchOperation.DeleteRange)
+        ReadOnlySpan<byte> key = new RowKey(row.Key, buffer).Bytes;
+        if (row.Operation == BatchOperation.Put)
         {
-            if (row.Key.SequenceCompareTo(row.Value) < 0)
-            {
-                byte[] from = RowKey.ToArray(row.Key);
-                byte[] to = RowKey.ToArray(row.Value);
-                native.DeleteRange(from, (ulong)from.Length, to, (ulong)to.Length);
-            }
-
-            return;
+            native.Put(key, row.Value);
         }
-
-        var key = new RowKey(row.Key, buffer);
-        _ = row.Operation == BatchOperation.Put ? native.Put(key.Bytes, row.Value) : native.Delete(key.Bytes);
+        else if (row.Operation == BatchOperation.Delete)
+        {
+            native.Delete(key);
+        }
+        else if (row.Key.SequenceCompareTo(row.Value) < 0)
+        {
+            native.DeleteRange(key, RowKey.ToArray(row.Value));
+        }
     }
 
-    private ulong ReadWatermark(ReadOptions? options) =>
-        _db.Get(RowKey.Watermark, readOptions: options) is { Length: sizeof(ulong) } stored
-            ? BinaryPrimitives.ReadUInt64LittleEndian(stored)
-            : 0;
+    private static ulong WatermarkOf(byte[]? row) =>
+        row is { Length: sizeof(ulong) } ? BinaryPrimitives.ReadUInt64LittleEndian(row) : 0;
 }

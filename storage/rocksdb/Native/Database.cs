@@ -1,0 +1,129 @@
+using System.Runtime.InteropServices;
+using static Marekvs.Storage.RocksDb.Native.CApi;
+
+namespace Marekvs.Storage.RocksDb.Native;
+
+/// <summary>An open database, written without a log. What fails throws a <see cref="RocksDbException"/>.</summary>
+internal sealed unsafe class Database : IDisposable
+{
+    private const int PersistedTier = 2;
+
+    private readonly Handle _options = new(rocksdb_options_create(), rocksdb_options_destroy);
+    private readonly Handle _reading = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
+    private readonly Handle _readingFiles = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
+    private readonly Handle _db;
+
+    /// <summary>Opens a directory, with options as RocksDB writes them in its own files.</summary>
+    public Database(string path, string options)
+    {
+        using var defaults = new Handle(rocksdb_options_create(), rocksdb_options_destroy);
+        nint error = 0;
+        rocksdb_get_options_from_string(defaults, options, _options, ref error);
+        RocksDbException.ThrowIf(error);
+        _db = new Handle(rocksdb_open(_options, path, ref error), rocksdb_close);
+        RocksDbException.ThrowIf(error);
+        rocksdb_readoptions_set_read_tier(_readingFiles, PersistedTier);
+    }
+
+    public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
+
+    /// <summary>Reads files only, never what is still in memory.</summary>
+    public byte[]? GetPersisted(ReadOnlySpan<byte> key) => Get(key, _readingFiles);
+
+    public Iterator Iterate(byte[] from, byte[] to, bool reverse, bool byPrefix) => new(_db, from, to, reverse, byPrefix);
+
+    /// <summary>Fails where it would wait while much is on its way to files: on a full disk that is until somebody makes
+    /// room.</summary>
+    public void Write(NativeBatch batch)
+    {
+        using var options = new Handle(rocksdb_writeoptions_create(), rocksdb_writeoptions_destroy);
+        rocksdb_writeoptions_disable_WAL(options, 1);
+        rocksdb_writeoptions_set_no_slowdown(options, 1);
+        nint error = 0;
+        rocksdb_write(_db, options, batch.Address, ref error);
+        RocksDbException.ThrowIf(error);
+    }
+
+    /// <summary>Begins at once, however much is on its way to files, and waits for the end.</summary>
+    public void Flush()
+    {
+        using var options = new Handle(rocksdb_flushoptions_create(), rocksdb_flushoptions_destroy);
+        rocksdb_flushoptions_set_allow_write_stall(options, 1);
+        nint error = 0;
+        rocksdb_flush(_db, options, ref error);
+        RocksDbException.ThrowIf(error);
+    }
+
+    public SortedFileWriter CreateFileWriter() => new(_options);
+
+    /// <summary>Moves a sorted file in.</summary>
+    public void Ingest(string file)
+    {
+        using var options = new Handle(rocksdb_ingestexternalfileoptions_create(), rocksdb_ingestexternalfileoptions_destroy);
+        rocksdb_ingestexternalfileoptions_set_move_files(options, 1);
+        nint error = 0;
+        rocksdb_ingest_external_file(_db, [file], 1, options, ref error);
+        RocksDbException.ThrowIf(error);
+    }
+
+    /// <summary>About how many bytes of files a range takes.</summary>
+    public ulong SizeOf(byte[] from, byte[] to)
+    {
+        fixed (byte* first = from, end = to)
+        {
+            nint error = 0;
+            rocksdb_approximate_sizes(_db, 1, &first, (nuint)from.Length, &end, (nuint)to.Length, out ulong size, ref error);
+            RocksDbException.ThrowIf(error);
+            return size;
+        }
+    }
+
+    /// <summary>Compacts a range, beside the compactions that writers may be waiting for.</summary>
+    public void Compact(byte[] from, byte[] to)
+    {
+        using var options = new Handle(rocksdb_compactoptions_create(), rocksdb_compactoptions_destroy);
+        rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
+        rocksdb_compact_range_opt(_db, options, from, (nuint)from.Length, to, (nuint)to.Length);
+    }
+
+    /// <summary>Ends a <see cref="Compact"/> that is under way, and all later ones.</summary>
+    public void StopCompacting() => rocksdb_disable_manual_compaction(_db);
+
+    public void SetOption(string name, string value)
+    {
+        nint error = 0;
+        rocksdb_set_options(_db, 1, [name], [value], ref error);
+        RocksDbException.ThrowIf(error);
+    }
+
+    public string GetProperty(string name)
+    {
+        nint text = rocksdb_property_value(_db, name);
+        string value = Marshal.PtrToStringUTF8(text) ?? "";
+        rocksdb_free(text);
+        return value;
+    }
+
+    public void Dispose()
+    {
+        _db.Dispose();
+        _reading.Dispose();
+        _readingFiles.Dispose();
+        _options.Dispose();
+    }
+
+    private byte[]? Get(ReadOnlySpan<byte> key, Handle options)
+    {
+        nint error = 0;
+        byte* value = rocksdb_get(_db, options, key, (nuint)key.Length, out nuint length, ref error);
+        RocksDbException.ThrowIf(error);
+        try
+        {
+            return value is null ? null : new ReadOnlySpan<byte>(value, (int)length).ToArray();
+        }
+        finally
+        {
+            rocksdb_free((nint)value);
+        }
+    }
+}
