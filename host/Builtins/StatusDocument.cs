@@ -63,10 +63,12 @@ internal static class StatusDocument
             ["checkpoint"] = server.Drain.Checkpoint,
             ["confirmed"] = server.Drain.IsConfirmed,
         };
-        document["errors"] = new JsonArray([.. server.Errors.All.Select(error => JsonSerializer.SerializeToNode(
-            error, JsonSerializerOptions.Web))]);
+        document["errors"] = new JsonArray([.. server.Errors.All.Select(Describe)]);
         return document.ToJsonString(Indented) + "\n";
     }
+
+    private static JsonObject Describe(RecentError error) =>
+        new() { ["at"] = error.At, ["level"] = error.Level, ["source"] = error.Source, ["message"] = error.Message };
 
     /// <summary>A member, with what is counted of it: <c>peer_lag_bytes</c> is its <c>lagBytes</c>.</summary>
     private static JsonObject Describe(ClusterMember member, ClusterStatus cluster)

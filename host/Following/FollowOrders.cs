@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
@@ -31,25 +32,20 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
     private static readonly byte[] SettingKey = [.. "setting"u8];
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
-    private static readonly JsonSerializerOptions Strict = new()
-    {
-        RespectNullableAnnotations = true,
-        RespectRequiredConstructorParameters = true,
-    };
-
     private readonly Lock _lock = new();
 
-    public FollowOrder? Current => map.Entries.TryGetValue(OrderKey, out byte[]? json) ? Decode<FollowOrder>(json) : null;
+    public FollowOrder? Current =>
+        map.Entries.TryGetValue(OrderKey, out byte[]? json) ? Decode(json, FollowJson.Default.FollowOrder) : null;
 
     public bool IsLoading => map.Entries.ContainsKey(LoadingKey);
 
     /// <returns>Null for what is damaged.</returns>
-    public static T? Decode<T>(byte[] json)
+    public static T? Decode<T>(byte[] json, JsonTypeInfo<T> type)
         where T : class
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(json, Strict);
+            return JsonSerializer.Deserialize(json, type);
         }
         catch (JsonException)
         {
@@ -77,7 +73,7 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
             new FollowState(order, [], 0).Save(server.Settings.DataDirectory);
             return Change(new()
             {
-                [OrderKey] = JsonSerializer.SerializeToUtf8Bytes(order),
+                [OrderKey] = JsonSerializer.SerializeToUtf8Bytes(order, FollowJson.Default.FollowOrder),
                 [LoadingKey] = Current is not null && IsLoading ? LoadingKey : null,
                 [SettingKey] = order.IsOfSetting ? BytesOf(order.Master) : map.Entries.GetValueOrDefault(SettingKey),
             });

@@ -18,7 +18,7 @@ internal sealed record FollowState(FollowOrder Order, Dictionary<string, StreamP
     public static FollowState? Take(string directory)
     {
         string path = Path.Combine(directory, DataLayout.Following);
-        FollowState? state = File.Exists(path) ? FollowOrders.Decode<FollowState>(File.ReadAllBytes(path)) : null;
+        FollowState? state = File.Exists(path) ? FollowOrders.Decode(File.ReadAllBytes(path), FollowJson.Default.FollowState) : null;
         if (state is { Positions.Count: > 0 })
         {
             (state with { Positions = [] }).Save(directory);
@@ -28,5 +28,6 @@ internal sealed record FollowState(FollowOrder Order, Dictionary<string, StreamP
     }
 
     public void Save(string directory) => FileReplacement.Write(
-        Path.Combine(directory, DataLayout.Following), JsonSerializer.SerializeToUtf8Bytes(this), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        Path.Combine(directory, DataLayout.Following), JsonSerializer.SerializeToUtf8Bytes(this, FollowJson.Default.FollowState),
+        UnixFileMode.UserRead | UnixFileMode.UserWrite);
 }

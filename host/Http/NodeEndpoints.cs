@@ -1,5 +1,5 @@
 using System.Text;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.WebConsole;
@@ -75,14 +75,14 @@ internal sealed class NodeEndpoints
 
     private Task WriteProgressAsync(HttpContext context, int status)
     {
-        string text = JsonSerializer.Serialize(new
+        string text = new JsonObject
         {
-            draining = _server.Lifetime.IsDraining,
-            clients = _server.Clients.Count,
-            dirtyKeys = _server.Figures.DirtyKeys,
-            handover = _server.Drain.Handover,
-            checkpoint = _server.Drain.Checkpoint,
-        });
+            ["draining"] = _server.Lifetime.IsDraining,
+            ["clients"] = _server.Clients.Count,
+            ["dirtyKeys"] = _server.Figures.DirtyKeys,
+            ["handover"] = _server.Drain.Handover,
+            ["checkpoint"] = _server.Drain.Checkpoint,
+        }.ToJsonString();
         return WriteAsync(context, status, text + "\n", "application/json");
     }
 

@@ -21,7 +21,7 @@ internal sealed class ImportProgress(string path, ServerAddress target, Terminal
     {
         if (File.Exists(path))
         {
-            _marks = FollowOrders.Decode<Dictionary<string, Mark>>(File.ReadAllBytes(path)) ??
+            _marks = FollowOrders.Decode(File.ReadAllBytes(path), ImportJson.Default.DictionaryStringMark) ??
                 throw new InvalidDataException($"{path} is not what an import leaves");
             IsKept = true;
         }
@@ -35,7 +35,8 @@ internal sealed class ImportProgress(string path, ServerAddress target, Terminal
         _marks[NameOf(source)] = mark;
         try
         {
-            FileReplacement.Write(path, JsonSerializer.SerializeToUtf8Bytes(_marks), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            byte[] json = JsonSerializer.SerializeToUtf8Bytes(_marks, ImportJson.Default.DictionaryStringMark);
+            FileReplacement.Write(path, json, UnixFileMode.UserRead | UnixFileMode.UserWrite);
             IsKept = true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Marekvs.Host.Settings;
 
@@ -35,9 +36,9 @@ internal static class ConfigFile
     private static string ToJson(Setting setting, string value) => setting.Form switch
     {
         JsonForm form when form.HasFlag(JsonForm.Lines) =>
-            JsonSerializer.Serialize(value.Split('\n', StringSplitOptions.RemoveEmptyEntries), Plain),
+            new JsonArray([.. value.Split('\n', StringSplitOptions.RemoveEmptyEntries)]).ToJsonString(Plain),
         JsonForm form when form.HasFlag(JsonForm.Boolean) => value,
         JsonForm form when form.HasFlag(JsonForm.Number) && long.TryParse(value, out _) => value,
-        _ => JsonSerializer.Serialize(value, Plain),
+        _ => JsonValue.Create(value).ToJsonString(Plain),
     };
 }

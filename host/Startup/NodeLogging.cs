@@ -1,6 +1,7 @@
 using Marekvs.Host.Settings;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Console;
 
 namespace Marekvs.Host.Startup;
 
@@ -25,7 +26,7 @@ internal sealed class NodeLogging
             }
 
             logging.AddConsole(console => console.FormatterName = LineFormatter.FormatterName);
-            logging.AddConsoleFormatter<LineFormatter, Microsoft.Extensions.Logging.Console.ConsoleFormatterOptions>();
+            logging.Services.AddSingleton<ConsoleFormatter, LineFormatter>();
         });
     }
 

@@ -39,7 +39,7 @@ internal static class ConsoleCommands
     {
         try
         {
-            return JsonSerializer.Deserialize<string?[]>(message);
+            return JsonSerializer.Deserialize(message, ConsoleJson.Default.StringArray);
         }
         catch (JsonException)
         {

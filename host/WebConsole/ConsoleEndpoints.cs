@@ -1,5 +1,4 @@
 using System.Net.WebSockets;
-using System.Text.Json;
 using Marekvs.Host.Diagnostics;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -28,7 +27,7 @@ internal sealed class ConsoleEndpoints(LoadHistory history, ConnectionDelegate s
         return context.Request.Path.Value! switch
         {
             "/" => SendFileAsync(context.Response, "index.html"),
-            Root + "history" => context.Response.WriteAsJsonAsync(history.Read(), JsonSerializerOptions.Web),
+            Root + "history" => context.Response.WriteAsJsonAsync(history.Read(), ConsoleJson.Default.LoadSampleArray),
             Root + "commands" when context.WebSockets.IsWebSocketRequest => ConnectAsync(context),
             string path => SendFileAsync(context.Response, path[Root.Length..]),
         };

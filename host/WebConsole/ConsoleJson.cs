@@ -1,0 +1,10 @@
+using System.Text.Json.Serialization;
+using Marekvs.Host.Diagnostics;
+
+namespace Marekvs.Host.WebConsole;
+
+/// <summary>What page and node send each other.</summary>
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(LoadSample[]))]
+[JsonSerializable(typeof(string[]))]
+internal sealed partial class ConsoleJson : JsonSerializerContext;
