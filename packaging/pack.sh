@@ -12,6 +12,8 @@ usage: ./dev.sh pack WHAT
   archive [SYSTEM]   the program with .NET, for this machine or for linux-x64, linux-arm64, linux-musl-x64, win-x64, osx-arm64
   deb                a Debian package for this machine
   image              an image from scratch for this machine, with buildah, podman or docker
+  native             an archive of the native build for this Linux machine, with clang or gcc: small, but loads no plugins
+  native-image       an image of the native build
   test [WHAT...]     installs what was made in temporary folders, and asks its node; as root
 TEXT
 }
@@ -23,8 +25,13 @@ stage=$PWD/artifacts/stage
 mkdir -p "$dist"
 rm -rf "$stage"
 
-# publish SYSTEM FOLDER
-publish() {
+fail() {
+  echo "$1" >&2
+  exit 1
+}
+
+# Both take SYSTEM FOLDER.
+publish_usual() {
   local suffix=
   [[ $1 != win-* ]] || suffix=.exe
   dotnet publish host -c Release --nologo -v q -r "$1" --self-contained -o "$2"
@@ -32,9 +39,18 @@ publish() {
   chmod -R u=rwX,go=rX "$2"
 }
 
+publish_native() {
+  local made=artifacts/publish/native library=librocksdb.so
+  [[ $1 == linux-* ]] || fail "the native build is made on Linux"
+  [[ $1 != *-musl-* ]] || library=librocksdb-musl.so
+  dotnet publish packaging/native -c Release --nologo -v q -o "$made"
+  install -D "$made/Marekvs.Native" "$2/marekvs"
+  install -m 644 -t "$2" "$made/$library" modules.json
+}
+
 make_archive() {
-  local name=marekvs-$version-$1
-  publish "$1" "$stage/$name"
+  local name=marekvs-$tag-$1
+  "$publish" "$1" "$stage/$name"
   cp -r README.md docs "$stage/$name"
   if [[ $1 == win-* ]]; then
     (cd "$stage" && zip -qr - "$name") >"$dist/$name.zip"
@@ -45,7 +61,7 @@ make_archive() {
 
 make_deb() {
   local program=$stage/usr/lib/marekvs share=$stage/usr/share
-  publish "$this_system" "$program"
+  publish_usual "$this_system" "$program"
   install -D -m 640 modules.json "$stage/etc/marekvs/modules.json"
   install -D -m 644 -t "$stage/usr/lib/systemd/system" packaging/debian/marekvs.service
   install -D -t "$stage/DEBIAN" packaging/debian/{postinst,prerm}
@@ -67,23 +83,23 @@ make_deb() {
 
 make_image() {
   local builder
-  builder=$(command -v buildah || command -v podman || command -v docker) || {
-    echo "an image takes buildah, podman or docker" >&2
-    exit 1
-  }
-  publish "$this_system" "$stage/root/app"
+  builder=$(command -v buildah || command -v podman || command -v docker) || fail "an image takes buildah, podman or docker"
+  "$publish" "$this_system" "$stage/root/app"
   packaging/image/furnish.sh "$stage/root"
   mkdir "$stage/data"
-  "$builder" build -q -f packaging/image/Dockerfile -t "marekvs:$version" "$stage"
-  local archive=$dist/marekvs-$version-image.tar
+  "$builder" build -q -f packaging/image/Dockerfile -t "marekvs:$tag" "$stage"
+  local archive=$dist/marekvs-$tag-image.tar
   rm -f "$archive"
   if [[ $builder == */buildah ]]; then
-    buildah push -q "marekvs:$version" "docker-archive:$archive:marekvs:$version"
+    buildah push -q "marekvs:$tag" "docker-archive:$archive:marekvs:$tag"
   else
-    "$builder" save -o "$archive" "marekvs:$version"
+    "$builder" save -o "$archive" "marekvs:$tag"
   fi
   gzip -f "$archive"
 }
+
+publish=publish_usual tag=$version
+[[ ${1:-} != native* ]] || publish=publish_native tag=$version-native
 
 case "${1:-}" in
   nuget)
@@ -93,7 +109,8 @@ case "${1:-}" in
     ;;
   archive) make_archive "${2:-$this_system}" ;;
   deb) make_deb ;;
-  image) make_image ;;
+  native) make_archive "$this_system" ;;
+  image | native-image) make_image ;;
   test) exec packaging/test.sh "$dist" "$version" "$this_system" "${@:2}" ;;
   *)
     usage

@@ -36,6 +36,7 @@ try_node() {
     expect "run $run" "$(redis-cli -p "$port" EVAL "return 'run ' .. redis.call('INCR', KEYS[1])" 1 runs)"
     expect 'redis_version' "$(redis-cli -p "$port" INFO everything)"
     expect '<title>Marekvs' "$(curl -s "$http/")"
+    expect '[' "$(curl -s "$http/console/history")"
     expect '"serving"' "$(curl -s "$http/status")"
     expect 'marekvs_keys 1' "$(curl -s "$http/metrics")"
     kill "$node"
@@ -72,6 +73,14 @@ try_image() {
     exec chroot --userspec 65532:65532 root /app/marekvs'
 }
 
+try_native() {
+  version=$version-native try_archive
+}
+
+try_native-image() {
+  version=$version-native try_image
+}
+
 try_nuget() {
   dotnet tool install marekvs --version "$version" --source "$dist" --tool-path tools
   try_node tools/marekvs
@@ -82,7 +91,7 @@ try_nuget() {
   dotnet test -p:RestoreAdditionalProjectSources="$dist" -p:RestorePackagesPath="$work/packages"
 }
 
-(($# > 0)) || set -- nuget archive deb image
+(($# > 0)) || set -- nuget archive deb image native native-image
 for what; do
   mkdir "$work/$what"
   cd "$work/$what"

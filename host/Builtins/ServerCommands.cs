@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Plugins;
 using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Builtins;
@@ -105,7 +106,7 @@ internal sealed class ServerCommands(ServerContext server)
             call.Writer.Bulk("ver"u8);
             call.Writer.Integer(ModuleVersion.Of(module));
             call.Writer.Bulk("path"u8);
-            call.Writer.Bulk(module.GetType().Assembly.Location);
+            call.Writer.Bulk(CodeFile.Of(module.GetType()));
             call.Writer.Bulk("args"u8);
             call.Writer.Array(0);
         }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Storage;
@@ -22,36 +24,62 @@ internal sealed class PluginCatalog
     private static readonly ConcurrentDictionary<string, Assembly> s_loaded = new();
 
     private readonly IReadOnlyList<string> _roots;
+    private readonly IReadOnlyList<CompiledInAttribute> _compiledIn;
     private readonly List<string> _mistakes;
     private readonly List<Type> _exported = [];
 
-    private PluginCatalog(IReadOnlyList<string> roots, List<string> mistakes) => (_roots, _mistakes) = (roots, mistakes);
+    private PluginCatalog(IReadOnlyList<string> roots, IReadOnlyList<CompiledInAttribute> compiledIn, List<string> mistakes) =>
+        (_roots, _compiledIn, _mistakes) = (roots, compiledIn, mistakes);
 
     /// <summary>Loads what a selection names.</summary>
     /// <param name="roots">The directories of plugins; the first that has a name counts.</param>
+    /// <param name="compiledIn">What needs no folder, and comes before any.</param>
     /// <param name="selection">The names from configuration.</param>
     /// <param name="services">What plugins may ask for; receives the plugins.</param>
     /// <param name="mistakes">Receives what is wrong.</param>
     /// <returns>What was loaded; incomplete when there were mistakes.</returns>
     public static LoadedPlugins Load(
-        IReadOnlyList<string> roots, PluginSelection selection, IServiceCollection services, List<string> mistakes)
+        IReadOnlyList<string> roots, IReadOnlyList<CompiledInAttribute> compiledIn, PluginSelection selection,
+        IServiceCollection services, List<string> mistakes)
     {
-        var catalog = new PluginCatalog(roots, mistakes);
+        var catalog = new PluginCatalog(roots, compiledIn, mistakes);
         foreach (string module in selection.Modules)
         {
-            catalog.LoadFolder("modules", module);
+            catalog.Add("modules", module);
         }
 
-        catalog.LoadFolder("storage", selection.Storage);
-        catalog.LoadFolder("cluster", selection.Cluster);
+        catalog.Add("storage", selection.Storage);
+        catalog.Add("cluster", selection.Cluster);
         return catalog.Select(selection, services);
     }
 
-    private void LoadFolder(string kind, string name)
+    private void Add(string kind, string name)
     {
-        string? file = PluginFolder.FindAssembly(RootOf(kind, name), kind, name, _mistakes);
-        if (file is null)
+        if (CompiledIn(kind).FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } plugin)
         {
+            Export(plugin.Type);
+        }
+        else if (PluginFolder.FindAssembly(RootOf(kind, name), kind, name, _mistakes) is { } file)
+        {
+            LoadFile(file);
+        }
+    }
+
+    private IEnumerable<CompiledInAttribute> CompiledIn(string kind) => _compiledIn.Where(plugin => plugin.Kind == kind);
+
+    private void Export(Type type)
+    {
+        if (!_exported.Contains(type))
+        {
+            _exported.Add(type);
+        }
+    }
+
+    private void LoadFile(string file)
+    {
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            _mistakes.Add($"{file} does not load: the native build loads no plugins; take the usual one");
             return;
         }
 
@@ -96,9 +124,9 @@ internal sealed class PluginCatalog
             {
                 _mistakes.Add($"{file}: {type.FullName} {reason}");
             }
-            else if (!_exported.Contains(type))
+            else
             {
-                _exported.Add(type);
+                Export(type);
             }
         }
     }
@@ -110,8 +138,8 @@ internal sealed class PluginCatalog
             Type? foreign = type.GetInterfaces().FirstOrDefault(i => Contracts.Any(c => c.FullName == i.FullName));
             return foreign is null
                 ? $"implements none of {string.Join(", ", Contracts.Select(c => c.Name))}"
-                : $"implements {foreign.Name} of {foreign.Assembly.Location}, but the host's is that of " +
-                    typeof(IModule).Assembly.Location;
+                : $"implements {foreign.Name} of {CodeFile.Of(foreign)}, but the host's is that of " +
+                    CodeFile.Of(typeof(IModule));
         }
 
         return type is { IsClass: true, IsAbstract: false, IsVisible: true }
@@ -119,6 +147,7 @@ internal sealed class PluginCatalog
             : "must be a public class that is not abstract";
     }
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(MeteredStorageProvider))]
     private LoadedPlugins Select(PluginSelection selection, IServiceCollection services)
     {
         services.Scan(scan => scan.FromTypes(_exported)
@@ -137,7 +166,7 @@ internal sealed class PluginCatalog
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
-                _mistakes.Add($"{type.Assembly.Location}: {type.FullName} cannot be made: {e.Message}");
+                _mistakes.Add($"{CodeFile.Of(type)}: {type.FullName} cannot be made: {e.Message}");
             }
         }
 
@@ -167,15 +196,15 @@ internal sealed class PluginCatalog
             return found[0];
         }
 
-        string[] folders = [.. _roots.SelectMany(root => PluginFolder.Names(root, kind))];
+        string[] names = [.. _roots.SelectMany(root => PluginFolder.Names(root, kind)), .. CompiledIn(kind).Select(p => p.Name)];
         string folder = Path.Combine(RootOf(kind, name), kind, name);
         if (found.Count > 1)
         {
             _mistakes.Add($"the {word} \"{name}\" is exported {found.Count} times; keep one");
         }
-        else if (!folders.Contains(name, StringComparer.OrdinalIgnoreCase))
+        else if (!names.Contains(name, StringComparer.OrdinalIgnoreCase))
         {
-            _mistakes.Add(PluginFolder.Unknown(word, name, folders.Concat(made.Select(nameOf))));
+            _mistakes.Add(PluginFolder.Unknown(word, name, names.Concat(made.Select(nameOf))));
         }
         else if (!_mistakes.Any(m => m.Contains(folder, StringComparison.OrdinalIgnoreCase)))
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Marekvs.Host.Plugins;
 
 namespace Marekvs.Host.Startup;
 
@@ -19,7 +20,7 @@ internal static class Daemon
     public static async Task<int> StartAsync(string[] args, byte[]? input)
     {
         string program = Environment.ProcessPath!;
-        string[] assembly = Path.GetFileNameWithoutExtension(program) == "dotnet" ? [typeof(Daemon).Assembly.Location] : [];
+        string[] assembly = Path.GetFileNameWithoutExtension(program) == "dotnet" ? [CodeFile.Of(typeof(Daemon))] : [];
         using Process daemon = Process.Start(new ProcessStartInfo(program, [.. assembly, Option, .. args])
         {
             RedirectStandardInput = true,

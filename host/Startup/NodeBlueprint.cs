@@ -111,7 +111,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         services.AddSingleton(new StorageMeters(Prometheus.Metrics.WithCustomRegistry(metrics), time));
         var selection = new PluginSelection(
             settings.Get(SettingTable.Modules), settings.Storage.Name, settings.Cluster.Name);
-        LoadedPlugins plugins = PluginCatalog.Load(settings.PluginRoots, selection, services, mistakes);
+        LoadedPlugins plugins = PluginCatalog.Load(settings.PluginRoots, CompiledInAttribute.OfProgram, selection, services, mistakes);
 
         var live = new LiveSettings
         {
@@ -213,7 +213,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 #pragma warning disable CA1031 // A module is foreign code: whatever it throws is one more mistake to report.
             catch (Exception e)
             {
-                string file = module.GetType().Assembly.Location;
+                string file = CodeFile.Of(module.GetType());
                 mistakes.Add($"module '{module.Name}' ({file}) cannot register: {e.Message}");
             }
 #pragma warning restore CA1031

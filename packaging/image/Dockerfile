@@ -1,4 +1,4 @@
-# "./dev.sh pack image" lays out the context: the node, .NET, and the few libraries that they load.
+# "./dev.sh pack image" or "native-image" lays out the context: the node, and the few libraries that it loads.
 FROM scratch
 COPY root/ /
 COPY --chown=65532:65532 data/ /data/

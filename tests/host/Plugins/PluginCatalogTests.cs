@@ -10,6 +10,7 @@ public sealed class PluginCatalogTests
 {
     private readonly List<string> _mistakes = [];
     private readonly List<string> _furtherRoots = [];
+    private readonly List<CompiledInAttribute> _compiledIn = [];
 
     [TestMethod]
     public async Task Load_SoundModule_IsMadeWithServicesOfTheHost()
@@ -162,6 +163,24 @@ public sealed class PluginCatalogTests
         Assert.StartsWith("unknown module \"../storage/memory\"", _mistakes.Single());
     }
 
+    [TestMethod]
+    public async Task Load_CompiledIn_NeedsNoFolderAndIsMadeOnlyWhenNamed()
+    {
+        using var source = new PluginRoot("tally");
+        await using LoadedPlugins loaded = Load(source, ["tally"]);
+        Type tally = loaded.Modules.Single().GetType();
+        _compiledIn.Add(new("modules", "tally", tally));
+        using var root = new PluginRoot();
+
+        await using LoadedPlugins named = Load(root, ["Tally"]);
+        AssertNoMistakes();
+        Assert.IsInstanceOfType(named.Modules.Single(), tally);
+
+        await using LoadedPlugins other = Load(root, ["sets"]);
+        Assert.Contains("there are tally", _mistakes.Single());
+        Assert.IsNull(other.Container.GetService(tally));
+    }
+
     private LoadedPlugins Load(
         PluginRoot root, IReadOnlyList<string> modules, string storage = "memory", string cluster = "standalone")
     {
@@ -170,7 +189,8 @@ public sealed class PluginCatalogTests
         services.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         services.AddSingleton(new StorageMeters(
             Prometheus.Metrics.WithCustomRegistry(Prometheus.Metrics.NewCustomRegistry()), TimeProvider.System));
-        return PluginCatalog.Load([root.Path, .. _furtherRoots], new PluginSelection(modules, storage, cluster), services, _mistakes);
+        return PluginCatalog.Load(
+            [root.Path, .. _furtherRoots], _compiledIn, new PluginSelection(modules, storage, cluster), services, _mistakes);
     }
 
     private void AssertNoMistakes() => Assert.IsEmpty(_mistakes, string.Join('\n', _mistakes));

@@ -1,0 +1,32 @@
+using Marekvs.Cluster.Gossip;
+using Marekvs.Cluster.Standalone;
+using Marekvs.Host.Plugins;
+using Marekvs.Modules.Arrays;
+using Marekvs.Modules.Hashes;
+using Marekvs.Modules.HyperLogLogs;
+using Marekvs.Modules.Keys;
+using Marekvs.Modules.Lists;
+using Marekvs.Modules.PubSub;
+using Marekvs.Modules.Scripting;
+using Marekvs.Modules.Sets;
+using Marekvs.Modules.Streams;
+using Marekvs.Modules.Strings;
+using Marekvs.Modules.Zsets;
+using Marekvs.Storage.Memory;
+using Marekvs.Storage.RocksDb;
+
+[assembly: CompiledIn("modules", "arrays", typeof(ArraysModule))]
+[assembly: CompiledIn("modules", "hashes", typeof(HashesModule))]
+[assembly: CompiledIn("modules", "hyperloglog", typeof(HyperLogLogModule))]
+[assembly: CompiledIn("modules", "keys", typeof(KeysModule))]
+[assembly: CompiledIn("modules", "lists", typeof(ListsModule))]
+[assembly: CompiledIn("modules", "pubsub", typeof(PubSubModule))]
+[assembly: CompiledIn("modules", "scripting", typeof(ScriptingModule))]
+[assembly: CompiledIn("modules", "sets", typeof(SetsModule))]
+[assembly: CompiledIn("modules", "streams", typeof(StreamsModule))]
+[assembly: CompiledIn("modules", "strings", typeof(StringsModule))]
+[assembly: CompiledIn("modules", "zsets", typeof(ZsetsModule))]
+[assembly: CompiledIn("storage", "memory", typeof(MemoryProvider))]
+[assembly: CompiledIn("storage", "rocksdb", typeof(RocksDbProvider))]
+[assembly: CompiledIn("cluster", "gossip", typeof(GossipProvider))]
+[assembly: CompiledIn("cluster", "standalone", typeof(StandaloneProvider))]
