@@ -15,6 +15,12 @@ public static class BuiltFiles
     /// <summary>Plugins written for tests.</summary>
     public static string TestPlugins => Metadata("TestPlugins");
 
+    /// <summary>What runs a node's assembly. A packed program may be tested in place of the node that was built.</summary>
+    public static string[] CommandOf(string assembly) =>
+        Environment.GetEnvironmentVariable("MAREKVS_TEST_PROGRAM") is { Length: > 0 } program && assembly == HostAssembly
+            ? [program]
+            : ["dotnet", "exec", assembly];
+
     private static string Metadata(string key) => Assembly.GetEntryAssembly()!
         .GetCustomAttributes<AssemblyMetadataAttribute>()
         .Single(attribute => attribute.Key == key).Value!;

@@ -233,7 +233,7 @@ public sealed partial class NodeProcess : IDisposable
     private static (Process Process, ProcessLog Log) Launch(NodeSettings settings)
     {
         string[] command =
-            [.. settings.Launcher, "dotnet", "exec", settings.Assembly, .. settings.Arguments];
+            [.. settings.Launcher, .. BuiltFiles.CommandOf(settings.Assembly), .. settings.Arguments];
         var start = new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardOutput = true,
