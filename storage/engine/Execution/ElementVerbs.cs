@@ -465,6 +465,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     private void RemoveByName(KeyEntry entry)
     {
         var named = new List<StoredElement>();
+        bool isTidy = deltas.IsTidy(entry);
         foreach (RecordKind kind in types.ElementKinds)
         {
             if (entry.Elements!.CountOf(kind.Tag) == 0)
@@ -475,9 +476,10 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             RecordCursor walk = Scan(entry, kind, default, reverse: false);
             while (walk.Step())
             {
-                if (walk.State.HasCounter || deltas.IsBeyondVector(entry, walk.State))
+                RecordState state = walk.State;
+                if (state.HasCounter || (!isTidy && deltas.IsBeyondVector(entry, state)))
                 {
-                    named.Add(new StoredElement(walk.Suffix, walk.State));
+                    named.Add(new StoredElement(walk.Suffix, state));
                 }
             }
         }

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -67,16 +69,7 @@ internal abstract class ElementNode(byte first)
     /// <returns>Where it is, or the complement of where it would be.</returns>
     public int Search(ReadOnlySpan<byte> suffix, UInt128 number)
     {
-        ushort head = HeadOf(number);
-        ReadOnlySpan<ushort> heads = _heads[first..Count];
-        int below = heads.IndexOfAnyInRange(head, ushort.MaxValue);
-        if (below < 0 || heads[below] != head)
-        {
-            return ~(below < 0 ? Count : first + below);
-        }
-
-        int low = first + below;
-        int high = first + heads.LastIndexOf(head);
+        (int low, int high) = FindHead(HeadOf(number));
 
         // Queues grow and shrink at their ends.
         int middle = high == Count - 1 ? high : low;
@@ -149,6 +142,25 @@ internal abstract class ElementNode(byte first)
         RemoveFrom<ushort>(_heads, at);
         Count--;
     }
+
+    /// <summary>The first and the last place of a head; where none has it, the last lies before the first.</summary>
+    /// <remarks>All are compared: to stop at the right one is a branch that the processor cannot foresee.</remarks>
+    private (int First, int Last) FindHead(ushort head)
+    {
+        var wanted = Vector256.Create(head);
+        ReadOnlySpan<ushort> all = _heads;
+        (ulong notBelow, ulong above) = (0, 0);
+        for (int i = 0; i < Fanout; i += Vector256<ushort>.Count)
+        {
+            var heads = Vector256.Create(all[i..]);
+            notBelow |= (ulong)Vector256.GreaterThanOrEqual(heads, wanted).ExtractMostSignificantBits() << i;
+            above |= (ulong)Vector256.GreaterThan(heads, wanted).ExtractMostSignificantBits() << i;
+        }
+
+        return (FirstOf(notBelow), FirstOf(above) - 1);
+    }
+
+    private int FirstOf(ulong places) => Math.Min(Count, first + BitOperations.TrailingZeroCount(places >> first));
 
     private ushort HeadOf(UInt128 number) =>
         number <= _low ? (ushort)0 : (ushort)UInt128.Min((number - _low) >> _shift, ushort.MaxValue);
