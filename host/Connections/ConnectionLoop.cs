@@ -58,12 +58,17 @@ internal sealed class ConnectionLoop
             Step next;
             do
             {
-                Begin(await _pipe.ReadAsync());
-                while ((next = await ServeAsync()) == Step.Rest && !_session.IsKilled)
+                Begin(await _turn.Watch(_pipe.ReadAsync()));
+                while ((next = await _turn.Watch(ServeAsync())) == Step.Rest && !_session.IsKilled)
                 {
-                    // Others get the thread, and the rest waits behind them. That is seen to here, where nobody waits
-                    // who would go on at once: further down another thread could be done before this one has left.
-                    await Task.Yield();
+                    if (_turn.IsThreadWanted)
+                    {
+                        // Others get the thread, and the rest waits behind them. That is seen to here, where nobody waits
+                        // who would go on at once: further down another thread could be done before this one has left.
+                        await Task.Yield();
+                        _turn.OwnThread();
+                    }
+
                     _turn.Renew();
                     GoOn();
                 }

@@ -22,10 +22,25 @@ internal sealed class Turn
     private int _commandsLeft;
     private long _ticksLeft;
     private long _resumedAt;
+    private bool _ownsThread;
 
     /// <summary>Creates the turns of one connection.</summary>
     /// <param name="time">The clock.</param>
     public Turn(TimeProvider time) => _ticks = time.TimestampFrequency / 1_000;
+
+    /// <summary>Whether anybody may be waiting for the thread. If not, to give it up would only move the work to another
+    /// processor, whose caches are cold.</summary>
+    public bool IsThreadWanted => !_ownsThread || ThreadPool.PendingWorkItemCount > 0;
+
+    /// <summary>The pool has given this thread to the connection.</summary>
+    public void OwnThread() => _ownsThread = true;
+
+    /// <summary>Passes on what the connection awaits. After a wait it goes on on the thread of whoever ended that.</summary>
+    public ValueTask<T> Watch<T>(ValueTask<T> awaited)
+    {
+        _ownsThread = _ownsThread && awaited.IsCompleted;
+        return awaited;
+    }
 
     /// <summary>Goes on, or begins anew when others had this thread meanwhile.</summary>
     /// <param name="now">A timestamp.</param>
