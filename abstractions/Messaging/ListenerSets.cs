@@ -4,15 +4,14 @@ namespace Marekvs.Abstractions.Messaging;
 /// owner's lock, but for the count.</summary>
 internal sealed class ListenerSets
 {
-    private readonly MessageHub _hub;
     private readonly SubscriptionKind _kind;
     private readonly Dictionary<byte[], HashSet<IPushTarget>> _sets = new(BytesComparer.Instance);
     private readonly Dictionary<byte[], HashSet<IPushTarget>>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
+    private IMessageRelay? _relay;
     private int _count;
 
-    public ListenerSets(MessageHub hub, SubscriptionKind kind)
+    public ListenerSets(SubscriptionKind kind)
     {
-        _hub = hub;
         _kind = kind;
         _lookup = _sets.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
@@ -24,13 +23,25 @@ internal sealed class ListenerSets
     public HashSet<IPushTarget>? Find(ReadOnlySpan<byte> name) =>
         _lookup.TryGetValue(name, out HashSet<IPushTarget>? targets) ? targets : null;
 
+    /// <summary>Tells a relay what there is, and from now on what changes.</summary>
+    public void TellTo(IMessageRelay? relay)
+    {
+        foreach (byte[] name in _sets.Keys)
+        {
+            _relay?.Listen(_kind, name, isListening: false);
+            relay?.Listen(_kind, name, isListening: true);
+        }
+
+        _relay = relay;
+    }
+
     public void Add(byte[] name, IPushTarget target)
     {
         if (!_sets.TryGetValue(name, out HashSet<IPushTarget>? targets))
         {
             _sets.Add(name, targets = []);
             Volatile.Write(ref _count, _sets.Count);
-            _hub.Relay?.Listen(_kind, name, isListening: true);
+            _relay?.Listen(_kind, name, isListening: true);
         }
 
         targets.Add(target);
@@ -43,7 +54,7 @@ internal sealed class ListenerSets
         {
             _sets.Remove(kept);
             Volatile.Write(ref _count, _sets.Count);
-            _hub.Relay?.Listen(_kind, kept, isListening: false);
+            _relay?.Listen(_kind, kept, isListening: false);
         }
     }
 }

@@ -2,13 +2,21 @@ namespace Marekvs.Abstractions.Messaging;
 
 /// <summary>Some of the channels with who listens to them, under one lock: messages of a channel are pushed to all one
 /// after the other, so that everyone sees them in the same order.</summary>
-internal sealed class Listeners(MessageHub hub, SubscriptionKind kind)
+internal sealed class Listeners(SubscriptionKind kind)
 {
     private readonly Lock _lock = new();
-    private readonly ListenerSets _sets = new(hub, kind);
+    private readonly ListenerSets _sets = new(kind);
     private readonly MessageFrame _frame = new(kind == SubscriptionKind.Shard ? "smessage" : "message");
 
     public int Count => _sets.Count;
+
+    public void TellTo(IMessageRelay? relay)
+    {
+        lock (_lock)
+        {
+            _sets.TellTo(relay);
+        }
+    }
 
     public void Add(byte[] channel, IPushTarget target)
     {

@@ -22,11 +22,23 @@ public sealed class MessageHub
     {
         _channels = NewStripes(SubscriptionKind.Channel);
         _shardChannels = NewStripes(SubscriptionKind.Shard);
-        _patterns = new PatternListeners(this);
+        _patterns = new PatternListeners();
     }
 
-    /// <summary>Brings messages to other nodes, or null.</summary>
-    public IMessageRelay? Relay { get; set; }
+    /// <summary>Brings messages to other nodes, or null. It is told at once what clients listen to already.</summary>
+    public IMessageRelay? Relay
+    {
+        get;
+        set
+        {
+            field = value;
+            _patterns.TellTo(value);
+            foreach (Listeners stripe in _channels.Concat(_shardChannels))
+            {
+                stripe.TellTo(value);
+            }
+        }
+    }
 
     /// <summary>How many different channels or patterns are listened to.</summary>
     /// <param name="kind">Channels, patterns, or shard channels.</param>
@@ -150,8 +162,8 @@ public sealed class MessageHub
             channel, message, kind == SubscriptionKind.Channel ? _patterns : null, relay);
     }
 
-    private Listeners[] NewStripes(SubscriptionKind kind) =>
-        [.. Enumerable.Range(0, Stripes).Select(_ => new Listeners(this, kind))];
+    private static Listeners[] NewStripes(SubscriptionKind kind) =>
+        [.. Enumerable.Range(0, Stripes).Select(_ => new Listeners(kind))];
 
     private Listeners[] StripesOf(SubscriptionKind kind) =>
         kind == SubscriptionKind.Shard ? _shardChannels : _channels;

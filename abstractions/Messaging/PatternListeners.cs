@@ -3,10 +3,10 @@ using Marekvs.Abstractions.Commands;
 namespace Marekvs.Abstractions.Messaging;
 
 /// <summary>The patterns with who listens to them. Its lock is taken within that of a channel.</summary>
-internal sealed class PatternListeners(MessageHub hub)
+internal sealed class PatternListeners
 {
     private readonly Lock _lock = new();
-    private readonly ListenerSets _sets = new(hub, SubscriptionKind.Pattern);
+    private readonly ListenerSets _sets = new(SubscriptionKind.Pattern);
     private readonly MessageFrame _frame = new("pmessage", hasPattern: true);
 
     public int Count => _sets.Count;
@@ -19,6 +19,14 @@ internal sealed class PatternListeners(MessageHub hub)
             {
                 return [.. _sets.All.Keys];
             }
+        }
+    }
+
+    public void TellTo(IMessageRelay? relay)
+    {
+        lock (_lock)
+        {
+            _sets.TellTo(relay);
         }
     }
 

@@ -18,6 +18,23 @@ public sealed class PublicationTests
     [TestInitialize]
     public void Connect() => Site.Connect(_a, _b, _c);
 
+    /// <summary>Clients come back and subscribe while their node still opens its data.</summary>
+    [TestMethod]
+    [DataRow(SubscriptionKind.Channel, SubscriptionKind.Channel)]
+    [DataRow(SubscriptionKind.Pattern, SubscriptionKind.Channel)]
+    [DataRow(SubscriptionKind.Shard, SubscriptionKind.Shard)]
+    public void Publish_ReachesWhoListenedBeforeThereWasACluster(SubscriptionKind listens, SubscriptionKind published)
+    {
+        _b.Hub.Relay = null;
+        Site.Client client = _b.Subscribe(listens, "news");
+        _b.Hub.Relay = _b.Publication;
+        Run();
+        _a.Publish("news", "m", published);
+        Run();
+
+        CollectionAssert.AreEqual(new[] { "m" }, client.Messages);
+    }
+
     [TestMethod]
     [DataRow(SubscriptionKind.Channel, "news", SubscriptionKind.Channel)]
     [DataRow(SubscriptionKind.Pattern, "n?ws", SubscriptionKind.Channel)]
