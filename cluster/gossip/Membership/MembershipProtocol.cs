@@ -45,6 +45,7 @@ internal sealed class MembershipProtocol
     private readonly long _startedAt;
     private ulong _foreignGeneration;
     private long _lastTick;
+    private long _listened;
     private long _heardFirst = long.MaxValue;
     private long _retractedAt;
     private bool _tellsState;
@@ -109,7 +110,7 @@ internal sealed class MembershipProtocol
         bool isAlone = _options.Seeds.Count == 0 && _options.Memory.Peers.Count == 0;
         return _heardFirst < long.MaxValue
             ? HasMetAll || now - _heardFirst >= SettleRounds * interval
-            : isAlone || now - _startedAt >= AloneRounds * interval;
+            : isAlone || _listened + Math.Min(now - _lastTick, interval) >= AloneRounds * interval;
     }
 
     /// <summary>This node says something of itself.</summary>
@@ -439,6 +440,7 @@ internal sealed class MembershipProtocol
     {
         long counted = hasUnread && !_hasRead ? 0 : (long)_options.Interval.TotalMilliseconds;
         _liveness.Excuse(Math.Max(0, now - _lastTick - counted), now);
+        _listened += Math.Min(now - _lastTick, counted);
         (_lastTick, _hasRead) = (now, false);
     }
 

@@ -42,6 +42,21 @@ public sealed class MembershipTests
         Assert.IsLessThan(8_500, last);
     }
 
+    /// <summary>It would serve without what the others have.</summary>
+    [TestMethod]
+    public void Start_ThatStandsStill_DoesNotTakeItselfForAlone()
+    {
+        var cluster = new SimulatedCluster(seed: 1);
+        cluster.Form(2);
+        SimulatedNode slow = cluster.Start(3);
+        slow.IsStopped = true;
+        cluster.Run(10_000);
+        slow.IsStopped = false;
+
+        cluster.RunUntil(() => slow.Protocol.IsSettled(cluster.Now), within: 5_000);
+        Assert.HasCount(3, slow.Protocol.View.Members);
+    }
+
     [TestMethod]
     public void Restart_SameAddress_IsBackAtOnceAndNoRivalIsSuspected()
     {
