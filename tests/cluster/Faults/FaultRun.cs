@@ -46,6 +46,7 @@ internal static class FaultRun
                 ["MAREKVS_PARTIAL"] = "true",
                 ["MAREKVS_DROP_SECONDS"] = "1",
             });
+        await cluster.WaitForOwnersAsync();
         await RunAsync(cluster, () => harm(cluster), () => { });
     }
 

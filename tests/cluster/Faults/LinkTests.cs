@@ -16,7 +16,7 @@ public sealed class LinkTests
     {
         network.Lose(0.1);
         await FaultRun.PassAsync(Long);
-        Assert.IsGreaterThan(10, network.Disturbed);
+        await Eventually.HoldsAsync("packets are lost", () => network.Disturbed > 10);
     });
 
     [TestMethod]
@@ -26,7 +26,7 @@ public sealed class LinkTests
         network.Lose(0.03);
         network.DuplicateAndReorder(0.1);
         await FaultRun.PassAsync(Long);
-        Assert.IsGreaterThan(30, network.Disturbed);
+        await Eventually.HoldsAsync("packets are disturbed", () => network.Disturbed > 30);
     });
 
     /// <summary>One clock is ahead and one behind, by less than what is taken for broken.</summary>
@@ -34,13 +34,15 @@ public sealed class LinkTests
     [Timeout(180_000)]
     public async Task Clocks_SecondsApart_Converge()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(1);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(1, isPatient: true);
         await cluster.AddAsync(FakeClock("FAKETIME", "+4s"));
         await cluster.AddAsync(FakeClock("FAKETIME", "-4s"));
         await cluster.WaitForMembersAsync(3);
-        long[] clocks = [.. cluster.Nodes.Select(node => ProcessCluster.SecondsOf(node))];
-        Assert.IsInRange(3, 5, clocks[1] - clocks[0]);
-        Assert.IsInRange(7, 9, clocks[1] - clocks[2]);
+        long before = ProcessCluster.SecondsOf(cluster.Nodes[0]);
+        (long ahead, long behind) = (ProcessCluster.SecondsOf(cluster.Nodes[1]), ProcessCluster.SecondsOf(cluster.Nodes[2]));
+        long after = ProcessCluster.SecondsOf(cluster.Nodes[0]);
+        Assert.IsInRange(before + 3, after + 5, ahead);
+        Assert.IsInRange(before - 5, after - 3, behind);
 
         using var run = new RecordedRun();
         run.StartOnEach(cluster.Nodes);
@@ -55,8 +57,8 @@ public sealed class LinkTests
     [DataRow("-60s", "behind")]
     public async Task Clock_ThatIsWrong_KeepsItsNodeFromJoining(string offset, string how)
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2);
-        NodeProcess wrong = await cluster.AddAsync(FakeClock("FAKETIME", offset));
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
+        NodeProcess wrong = await cluster.AddAsync(FakeClock("FAKETIME", offset).Concat(ProcessCluster.SlowRounds).ToDictionary());
         await cluster.WaitAsync("the wrong one refuses", node => node != wrong || Refuses(node, how, "GET", "k"));
         await cluster.WaitAsync("the others serve", node => node == wrong ||
             (ProcessCluster.Ask(node, "SET", "k", "v") == "OK" && ProcessCluster.Ask(node, "PING") == "PONG"));
@@ -68,13 +70,13 @@ public sealed class LinkTests
     {
         using var offset = new TemporaryDirectory();
         string file = Path.Combine(offset.Path, "clock");
-        await File.WriteAllTextAsync(file, "+0s");
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2);
+        SetClock(file, "+0s");
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
         NodeProcess wrong = await cluster.AddAsync(FakeClock("FAKETIME_TIMESTAMP_FILE", file));
         await cluster.WaitForMembersAsync(3);
-        await cluster.WaitAsync("all write", node => ProcessCluster.Ask(node, "SET", "k", "v") == "OK");
+        await cluster.WaitAsync("all write", node => ProcessCluster.Ask(node, "MSET", "k", "v", "probe", "v") == "OK");
 
-        await File.WriteAllTextAsync(file, "+20s");
+        SetClock(file, "+20s");
         await cluster.WaitAsync("the wrong one does not write", node => node != wrong || Refuses(node, "ahead of", "SET", "probe", "w"));
         Assert.AreEqual("v", ProcessCluster.Ask(wrong, "GET", "k"));
 
@@ -86,9 +88,16 @@ public sealed class LinkTests
             Assert.IsTrue(answers.All(answer => answer == "OK"), string.Join(", ", answers));
         }
 
-        await File.WriteAllTextAsync(file, "+0s");
+        SetClock(file, "+0s");
         await cluster.WaitAsync("all write again", node => ProcessCluster.Ask(node, "SET", "k", "x") == "OK");
         await cluster.WaitAsync("all have the keys", node => ProcessCluster.Ask(node, "DBSIZE") == "42");
+    }
+
+    /// <summary>The node never finds the file half written.</summary>
+    private static void SetClock(string file, string offset)
+    {
+        File.WriteAllText(file + ".new", offset);
+        File.Move(file + ".new", file, overwrite: true);
     }
 
     private static bool Refuses(NodeProcess node, string how, params string[] command)

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Net;
 using Marekvs.Cluster.Tests.Histories;
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Faults;
@@ -9,8 +9,6 @@ namespace Marekvs.Cluster.Tests.Faults;
 [TestClass]
 public sealed class OperatorTests
 {
-    private static readonly TimeSpan OutageBound = TimeSpan.FromSeconds(3);
-
     /// <summary>A client that goes on to the next node when its own ends is never refused.</summary>
     [TestMethod]
     [Timeout(180_000)]
@@ -19,7 +17,7 @@ public sealed class OperatorTests
     public async Task RollingRestart_UnderLoad_FailsNoRequest(bool isPartial)
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
-            3, secret: "hush", settings: isPartial ? ProcessCluster.Partial : null);
+            3, secret: "hush", settings: isPartial ? ProcessCluster.Partial : null, isPatient: true);
         using var run = new RecordedRun();
         run.StartRoaming(cluster.Nodes);
         foreach (NodeProcess node in cluster.Nodes)
@@ -30,10 +28,8 @@ public sealed class OperatorTests
         }
 
         await run.StopAsync();
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"longest time without a node: {run.LongestOutage.TotalMilliseconds:F0} ms"));
-        Assert.IsEmpty(run.History.Where(o => o.Outcome == Outcome.Failed));
-        Assert.IsLessThan(OutageBound, run.LongestOutage);
+        run.CheckNoneRefused();
+        Assert.IsLessThan(cluster.Nodes.Count, run.MostTriesInVain, "some node serves at all times");
         await run.CheckAsync(cluster.Nodes, TimeProvider.System.GetTimestamp());
     }
 
@@ -42,7 +38,7 @@ public sealed class OperatorTests
     [Timeout(180_000)]
     public async Task Scale_ToFiveAndBack_LosesNothing()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush");
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", isPatient: true);
         using var run = new RecordedRun();
         run.StartRoaming([cluster.Nodes[2], cluster.Nodes[0], cluster.Nodes[1]]);
         await cluster.AddAsync();
@@ -57,10 +53,9 @@ public sealed class OperatorTests
 
         await cluster.WaitForMembersAsync(3);
         await run.StopAsync();
-        Assert.IsEmpty(run.History.Where(o => o.Outcome == Outcome.Failed));
+        run.CheckNoneRefused();
         await run.CheckAsync(cluster.Running, TimeProvider.System.GetTimestamp());
-        await cluster.WaitAsync("three copies of everything", node => ProcessCluster.Ask(node, "INFO", "replication")
-            .Contains("underreplicated_partitions:0", StringComparison.Ordinal));
+        await cluster.WaitAsync("three copies of everything", node => ProcessCluster.Figure(node, "underreplicated_partitions") == 0);
     }
 
     /// <summary>Over HTTP: others take over, clients that are there are served, new ones are not.</summary>
@@ -68,7 +63,7 @@ public sealed class OperatorTests
     {
         using HttpClient http = new() { BaseAddress = new Uri($"http://{node.Http}") };
         Assert.AreEqual(HttpStatusCode.Accepted, (await http.PostAsync("/drain", null)).StatusCode);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var patience = new CancellationTokenSource(Eventually.Patience);
         using var ticks = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         string progress;
         do

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Histories;
@@ -9,12 +10,12 @@ namespace Marekvs.Cluster.Tests.Histories;
 /// </summary>
 internal sealed class RecordedRun : IDisposable
 {
-    private static readonly TimeSpan ConvergesWithin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ConvergesWithin = Eventually.Patience;
 
     private readonly List<RecordingClient> _clients = [];
 
-    /// <summary>The longest time a client found no node that served.</summary>
-    public TimeSpan LongestOutage => _clients.Max(client => client.LongestOutage);
+    /// <summary>The most nodes in a row that did not serve a client.</summary>
+    public int MostTriesInVain => _clients.Max(client => client.MostTriesInVain);
 
     /// <summary>Everything recorded, when all have stopped.</summary>
     public IReadOnlyList<Operation> History => [.. _clients.SelectMany(client => client.History)];
@@ -37,8 +38,12 @@ internal sealed class RecordedRun : IDisposable
         }
     }
 
-    /// <summary>Stops the clients.</summary>
-    public Task StopAsync() => Task.WhenAll(_clients.Select(client => client.StopAsync()));
+    /// <summary>Stops the clients, once each has done something.</summary>
+    public async Task StopAsync()
+    {
+        await Eventually.HoldsAsync("every client is answered", () => _clients.TrueForAll(client => client.WasAcknowledged));
+        await Task.WhenAll(_clients.Select(client => client.StopAsync()));
+    }
 
     /// <summary>Waits until all agree and compares that with the history.</summary>
     /// <param name="nodes">All there are.</param>
@@ -56,7 +61,12 @@ internal sealed class RecordedRun : IDisposable
             $"{history.Count(o => o.Outcome == Outcome.Indeterminate)} without an answer"));
         IReadOnlyList<string> contradictions = HistoryCheck.Contradictions(history, agreed);
         Assert.IsEmpty(contradictions, HistoryCheck.Describe(contradictions));
-        Assert.IsTrue(_clients.TrueForAll(c => c.History.Any(o => o.Outcome == Outcome.Acknowledged)), "a client did nothing");
+    }
+
+    public void CheckNoneRefused()
+    {
+        Operation[] refused = [.. History.Where(o => o.Outcome == Outcome.Failed)];
+        Assert.IsEmpty(refused, $"refused, the first: {refused.FirstOrDefault()}");
     }
 
     public void Dispose() => _clients.ForEach(client => client.Dispose());

@@ -28,8 +28,11 @@ internal sealed class RecordingClient(IReadOnlyList<NodeProcess> nodes, int numb
     /// <summary>To be read when it has stopped.</summary>
     public IReadOnlyList<Operation> History => _history;
 
-    /// <summary>The longest time without a node that served.</summary>
-    public TimeSpan LongestOutage { get; private set; }
+    /// <summary>The most nodes in a row that it tried and that did not serve.</summary>
+    public int MostTriesInVain { get; private set; }
+
+    /// <summary>Whether any call has succeeded.</summary>
+    public bool WasAcknowledged { get; private set; }
 
     /// <summary>Begins, on a thread of its own: the pool may be slow to give one.</summary>
     public void Start() => _running = Task.Factory.StartNew(
@@ -45,7 +48,7 @@ internal sealed class RecordingClient(IReadOnlyList<NodeProcess> nodes, int numb
 
     private void Run()
     {
-        long? brokenAt = null;
+        int served = -1;
         for (int attempt = 0; !_stop.IsSet; attempt++)
         {
             try
@@ -59,8 +62,8 @@ internal sealed class RecordingClient(IReadOnlyList<NodeProcess> nodes, int numb
                 }
 
                 _session++;
-                NoteOutage(brokenAt);
-                brokenAt = null;
+                MostTriesInVain = Math.Max(MostTriesInVain, attempt - served - 1);
+                served = attempt;
                 while (!_stop.IsSet)
                 {
                     DoOne(client);
@@ -69,17 +72,8 @@ internal sealed class RecordingClient(IReadOnlyList<NodeProcess> nodes, int numb
             }
             catch (Exception e) when (e is SocketException or IOException)
             {
-                brokenAt ??= TimeProvider.System.GetTimestamp();
                 _stop.Wait(Retry);
             }
-        }
-    }
-
-    private void NoteOutage(long? brokenAt)
-    {
-        if (brokenAt is long since && TimeProvider.System.GetElapsedTime(since) is var outage && outage > LongestOutage)
-        {
-            LongestOutage = outage;
         }
     }
 
@@ -156,6 +150,7 @@ internal sealed class RecordingClient(IReadOnlyList<NodeProcess> nodes, int numb
             : reply.Text.StartsWith("INDOUBT ", StringComparison.Ordinal) ? Outcome.Indeterminate
             : Outcome.Failed;
         _history[entry] = _history[entry] with { Outcome = outcome, Answer = reply.TextOrNull };
+        WasAcknowledged |= outcome == Outcome.Acknowledged;
         return outcome;
     }
 }

@@ -14,8 +14,7 @@ public sealed class DatabaseTests
     [Timeout(180_000)]
     public async Task SeveralDatabases_AnyNode_AnswersOfTheOneSelected()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
-        await cluster.WaitAsync("an empty start", node => ProcessCluster.Ask(node, "FLUSHALL") == "OK");
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         RespClient[] clients = [.. cluster.Nodes.Select(node => node.Connect())];
 
         // Keys of many owners, and each command at each node: counters, locks and pops run at the owner.
@@ -35,7 +34,7 @@ public sealed class DatabaseTests
                 Assert.AreEqual("OK", client.Call("SET", $"lock{i}", $"{database}", "NX").Text);
                 Assert.IsTrue(next.Call("SET", $"lock{i}", "x", "NX").IsNull);
                 client.Call("RPUSH", $"l{i}", $"{database}:{i}");
-                Assert.AreEqual($"{database}:{i}", next.Call("BLPOP", $"l{i}", "10").Items[1].Text);
+                Assert.AreEqual($"{database}:{i}", next.Call("BLPOP", $"l{i}", "0").Items[1].Text);
                 next.Call("MULTI");
                 next.Call("SELECT", $"{database}");
                 next.Call("INCRBY", $"n{i}", "10");
@@ -63,12 +62,9 @@ public sealed class DatabaseTests
         clients[0].Send("SWAPDB", "0", "4");
         clients[1].Send("SWAPDB", "1", "2");
         Assert.AreEqual(("OK", "OK"), (clients[0].Read().Text, clients[1].Read().Text));
-        await cluster.Nodes[2].RestartAsync();
-        await cluster.WaitForMembersAsync(3);
-        if (!cluster.Nodes[2].Log.Contains("Joined the cluster with 0", StringComparison.Ordinal))
-        {
-            Assert.AreEqual("80 0 80", Sizes(cluster.Nodes[2]), "a node that has found others knows their swaps when it serves");
-        }
+        await cluster.Nodes[2].RestartWithAsync(ProcessCluster.SlowRounds);
+        await cluster.WaitForServingAsync();
+        Assert.AreEqual("80 0 80", Sizes(cluster.Nodes[2]), "a node knows the swaps of the others when it serves");
 
         await cluster.WaitAsync("all four swaps everywhere", node => Sizes(node) is "80 0 80");
         Array.ForEach(clients, client => client.Dispose());

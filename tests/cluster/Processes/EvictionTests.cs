@@ -14,7 +14,7 @@ public sealed class EvictionTests
     [Timeout(180_000)]
     public async Task Owners_EvictTheirShareEverywhere_AndANodeFarOverItsBoundHelpsItself()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: new()
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true, settings: new()
         {
             ["MAREKVS_MAXMEMORY_POLICY"] = "allkeys-lru",
             ["MAREKVS_MEMORY_MAX"] = $"{1000 * KeyBytes}",
@@ -34,6 +34,5 @@ public sealed class EvictionTests
 
     private static long Keys(NodeProcess node) => long.Parse(ProcessCluster.Ask(node, "DBSIZE"), CultureInfo.InvariantCulture);
 
-    private static long Evicted(NodeProcess node) => long.Parse(
-        ProcessCluster.Ask(node, "INFO", "stats").Split("evicted_keys:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
+    private static long Evicted(NodeProcess node) => ProcessCluster.Figure(node, "evicted_keys");
 }

@@ -17,7 +17,7 @@ public sealed partial class HostilePeerTests
     [Timeout(180_000)]
     public async Task Flood_OfStrangers_ClientsAreServedAndNodesJoin()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, secret: "hush");
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, secret: "hush", isPatient: true);
         NodeProcess node = cluster.Nodes[0];
         Match ports = OwnPorts().Match(ProcessCluster.Ask(node, "INFO", "replication"));
         long memory = node.WorkingSet;
@@ -27,7 +27,7 @@ public sealed partial class HostilePeerTests
         using (var flood = new Flood(Number(ports.Groups["mesh"]), Number(ports.Groups["gossip"])))
         {
             NodeProcess joined = await cluster.AddAsync();
-            while (flood.Connections < Connections)
+            while (served == 0 || flood.Connections < Connections)
             {
                 string value = string.Create(CultureInfo.InvariantCulture, $"{++served}");
                 Assert.AreEqual("OK", client.Call("SET", "k", value).Text);
@@ -38,23 +38,22 @@ public sealed partial class HostilePeerTests
             await cluster.WaitAsync("what was written meanwhile", n =>
                 ProcessCluster.Find(n, "GET", "k") == served.ToString(CultureInfo.InvariantCulture));
             Assert.IsFalse(joined.HasExited);
+            await CountsAsync(node, "cluster_mesh_displaced_total", moreThan: 0);
+            await CountsAsync(node, "cluster_mesh_refused_total", moreThan: 100);
+            await CountsAsync(node, "cluster_gossip_refused_foreign_total", moreThan: 100);
         }
 
-        Assert.IsGreaterThan(0L, Figure(node, "mesh_displaced_total"), "connections that said nothing");
-        Assert.IsGreaterThan(100L, Figure(node, "mesh_refused_total"), "rubbish on the mesh");
-        Assert.IsGreaterThan(100L, Figure(node, "gossip_refused_foreign_total"), "rubbish among datagrams");
         Assert.IsLessThan(MoreBytesMax, node.WorkingSet - memory, "memory");
         Assert.IsLessThan(MoreLinesMax, Lines(node) - lines, "lines in the log");
         Assert.IsTrue(cluster.Nodes.All(n => ProcessCluster.Ask(n, "PING") == "PONG"));
     }
 
+    private static Task CountsAsync(NodeProcess node, string figure, long moreThan) =>
+        Eventually.HoldsAsync($"{figure} is above {moreThan}", () => ProcessCluster.Figure(node, figure) > moreThan);
+
     private static int Lines(NodeProcess node) => node.Log.Split('\n').Length;
 
     private static int Number(Group group) => int.Parse(group.Value, CultureInfo.InvariantCulture);
-
-    private static long Figure(NodeProcess node, string name) => long.Parse(
-        Regex.Match(ProcessCluster.Ask(node, "INFO", "cluster"), $"cluster_{name}:(\\d+)").Groups[1].Value,
-        CultureInfo.InvariantCulture);
 
     [GeneratedRegex("mesh_port=(?<mesh>\\d+),gossip_port=(?<gossip>\\d+)[^\r]*self=1")]
     private static partial Regex OwnPorts();

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Placement;
 using Marekvs.Testing;
@@ -21,9 +20,9 @@ public sealed class LostOwnersTests
     public async Task Counter_WhoseOwnersAreLost_GoesOnFromWhatItsClientWasTold()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
-            Nodes.Length,
+            Nodes.Length, isPatient: true,
             settings: new Dictionary<string, string>(ProcessCluster.PartialAndAvailable) { ["MAREKVS_REPLICAS"] = "1" });
-        await cluster.WaitAsync("each node holds what it owns and keeps nothing else", KeepsWhatItOwns);
+        await cluster.WaitForOwnersAsync();
         using RespClient client = cluster.Nodes[1].Connect();
         string[][] counts =
         [
@@ -53,9 +52,9 @@ public sealed class LostOwnersTests
     public async Task Key_WhoseOwnersAreDown_IsRefusedUntilTheyAreBack()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
-            Nodes.Length,
+            Nodes.Length, isPatient: true,
             settings: new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_REPLICAS"] = "1" });
-        await cluster.WaitAsync("each node holds what it owns and keeps nothing else", KeepsWhatItOwns);
+        await cluster.WaitForOwnersAsync();
         (NodeProcess owner, NodeProcess other, string key) = (cluster.Nodes[0], cluster.Nodes[1], KeyOfFirst("s"));
         ProcessCluster.Ask(owner, "SADD", key, "old");
         owner.Kill();
@@ -76,8 +75,7 @@ public sealed class LostOwnersTests
             "both have both", node => ProcessCluster.Ask(node, "SCARD", key) == "2" && OutOfReach(node) == 0);
     }
 
-    private static long OutOfReach(NodeProcess node) =>
-        Figure(ProcessCluster.Ask(node, "INFO", "cluster"), "cluster_partitions_out_of_reach");
+    private static long OutOfReach(NodeProcess node) => ProcessCluster.Figure(node, "cluster_partitions_out_of_reach");
 
     /// <summary>A node does not learn at once that another is gone. What it sends there meanwhile is in doubt, and as the
     /// other was dead already, nothing has been counted.</summary>
@@ -96,18 +94,4 @@ public sealed class LostOwnersTests
     private static string KeyOfFirst(string prefix) => Enumerable.Range(0, int.MaxValue)
         .Select(i => string.Create(CultureInfo.InvariantCulture, $"{prefix}{i}"))
         .First(key => Rendezvous.Place(Nodes, 1).Of(KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(key)))[0] == 1);
-
-    private static bool KeepsWhatItOwns(NodeProcess node)
-    {
-        string info = ProcessCluster.Ask(node, "INFO", "cluster");
-        long owned = Figure(info, "cluster_partitions_owned");
-        return owned is > 0 and < Limits.Partitions && Figure(info, "cluster_partitions_held") == owned &&
-            Figure(info, "cluster_partitions_kept") == owned;
-    }
-
-    private static long Figure(string info, string name)
-    {
-        string line = info.Split("\r\n").First(line => line.StartsWith(name + ":", StringComparison.Ordinal));
-        return long.Parse(line[(name.Length + 1)..], CultureInfo.InvariantCulture);
-    }
 }

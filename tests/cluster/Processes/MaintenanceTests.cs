@@ -14,17 +14,18 @@ public sealed class MaintenanceTests
     [Timeout(180_000)]
     public async Task Disk_Replaced_IsFilledAgainByTheOthers()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         Fill(cluster.Nodes[0]);
         Count(cluster.Nodes[2], "INCR", "counter");
         await cluster.WaitAsync("all data everywhere", HasAll);
         await cluster.WaitAsync("the counter everywhere", node => Count(node, "EXISTS", "counter") == 1);
         cluster.Nodes[2].Kill();
         cluster.Wipe(cluster.Nodes[2]);
-        await cluster.Nodes[2].RestartAsync();
-        await cluster.WaitForMembersAsync(3);
+        await cluster.Nodes[2].RestartWithAsync(ProcessCluster.SlowRounds);
+        await cluster.WaitForServingAsync();
 
         Assert.IsTrue(HasAll(cluster.Nodes[2]), "it serves only with all data");
+        await cluster.WaitForMembersAsync(3);
         Count(cluster.Nodes[2], "INCR", "counter");
         await cluster.WaitAsync(
             "an increment under the same number adds to the one before",
@@ -35,13 +36,13 @@ public sealed class MaintenanceTests
     [Timeout(120_000)]
     public async Task Drain_HandsOverAndKeepsServing()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         Fill(cluster.Nodes[2]);
         using HttpClient http = new() { BaseAddress = new Uri($"http://{cluster.Nodes[2].Http}") };
         Assert.IsTrue((await http.PostAsync("/drain", content: null)).IsSuccessStatusCode);
         await cluster.WaitAsync("the hand-over is done", _ => http.GetStringAsync("/drain").GetAwaiter().GetResult()
             .Contains("\"handover\":\"done\"", StringComparison.Ordinal));
-        Assert.Contains("state=leaving", ProcessCluster.Ask(cluster.Nodes[0], "INFO", "replication"));
+        await cluster.WaitAsync("it is seen leaving", _ => ProcessCluster.Figure(cluster.Nodes[0], "cluster_members_leaving") == 1);
         cluster.Nodes[2].Kill();
         Assert.IsTrue(HasAll(cluster.Nodes[0]));
         Assert.IsTrue(HasAll(cluster.Nodes[1]));

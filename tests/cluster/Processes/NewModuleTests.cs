@@ -14,7 +14,7 @@ public sealed class NewModuleTests
     public async Task RecordKind_IsWrittenOnceAllNodesKnowIt_AndTheyStayConnected()
     {
         using TemporaryDirectory plugins = LinkPlugins();
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, settings: new()
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true, settings: new()
         {
             ["MAREKVS_PLUGINS"] = plugins.Path,
             ["MAREKVS_MODULES"] = Before,

@@ -20,7 +20,7 @@ public sealed class OneLeadTests
     [Timeout(120_000)]
     public async Task Transactions_ThatTakeFromListsOfDifferentOwners_GiveNoElementTwice()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         await FillAsync(cluster);
         var taken = new ConcurrentBag<string>();
         OnAllNodes(cluster, 12, (client, i) =>
@@ -44,13 +44,13 @@ public sealed class OneLeadTests
     [Timeout(120_000)]
     public async Task Lead_ThatIsGone_IsReplaced_AndTakesOverAgain()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, settings: new() { ["MAREKVS_CLUSTER_DOWN_MS"] = "10000" });
         await FillAsync(cluster);
         var taken = new ConcurrentBag<string>();
         OnAllNodes(cluster, 6, (client, i) =>
         {
             Array.ForEach(TakeTogether(client, i), taken.Add);
-            Assert.AreEqual(2, client.Call("WAIT", "2", "10000").Integer, "what only the lead knows is lost with it");
+            Assert.AreEqual(2, client.Call("WAIT", "2", "0").Integer, "what only the lead knows is lost with it");
         });
         NodeProcess lead = LeadOf(cluster);
         lead.Kill();
@@ -82,7 +82,7 @@ public sealed class OneLeadTests
     [Timeout(120_000)]
     public async Task MSetNx_OfKeysOfDifferentOwners_AndSetNxOfOneOfThem_SucceedOnce()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         for (int round = 0; round < 20; round++)
         {
             var holders = new ConcurrentBag<string>();

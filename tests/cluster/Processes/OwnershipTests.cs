@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Text;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Placement;
@@ -27,7 +25,7 @@ public sealed class OwnershipTests
             ["MAREKVS_PARTIAL"] = "true",
             ["MAREKVS_DROP_SECONDS"] = "1",
         });
-        await WaitForOwnersAsync(cluster);
+        await cluster.WaitForOwnersAsync();
         OwnerTable owners = Rendezvous.Place([.. Enumerable.Range(1, Nodes).Select(n => new PlacementNode((ushort)n, ""))], Copies);
         RespClient[] clients = [.. cluster.Nodes.Select(node => node.Connect())];
         for (int i = 0; i < Keys; i++)
@@ -47,33 +45,20 @@ public sealed class OwnershipTests
         Array.ForEach(clients, client => client.Dispose());
         cluster.Nodes[2].Kill();
         await cluster.WaitForMembersAsync(Nodes - 1);
-        await WaitForOwnersAsync(cluster);
+        await cluster.WaitForOwnersAsync();
         await WaitForCopiesAsync(cluster);
         await cluster.WaitAsync("every node knows of three copies", HasAllCopies);
 
         await cluster.Nodes[2].RestartAsync();
         await cluster.WaitForMembersAsync(Nodes);
-        await WaitForOwnersAsync(cluster);
+        await cluster.WaitForOwnersAsync();
         await WaitForCopiesAsync(cluster);
     }
 
     private static ushort PartitionOf(int key) => KeyAddress.PartitionOf(Encoding.ASCII.GetBytes($"key{key}"));
 
-    private static Task WaitForOwnersAsync(ProcessCluster cluster) => cluster.WaitAsync(
-        "every node holds what it owns and keeps nothing else",
-        node =>
-        {
-            string info = ProcessCluster.Ask(node, "INFO", "cluster");
-            long owned = Figure(info, "cluster_partitions_owned");
-            return owned is > 0 and < Limits.Partitions && Figure(info, "cluster_partitions_held") == owned &&
-                Figure(info, "cluster_partitions_kept") == owned;
-        });
-
-    private static bool HasAllCopies(NodeProcess node)
-    {
-        string info = ProcessCluster.Ask(node, "INFO", "replication");
-        return Figure(info, "effective_rf_min") == Copies && Figure(info, "underreplicated_partitions") == 0;
-    }
+    private static bool HasAllCopies(NodeProcess node) =>
+        ProcessCluster.Figure(node, "effective_rf_min") == Copies && ProcessCluster.Figure(node, "underreplicated_partitions") == 0;
 
     private static Task WaitForCopiesAsync(ProcessCluster cluster) => cluster.WaitAsync(
         "every key is there three times",
@@ -83,11 +68,5 @@ public sealed class OwnershipTests
     {
         using RespClient client = node.Connect();
         return client.Call("DBSIZE").Integer;
-    }
-
-    private static long Figure(string info, string name)
-    {
-        string line = info.Split("\r\n").First(line => line.StartsWith(name + ":", StringComparison.Ordinal));
-        return long.Parse(line[(name.Length + 1)..], CultureInfo.InvariantCulture);
     }
 }

@@ -14,7 +14,7 @@ public sealed class PublishTests
     [Timeout(180_000)]
     public async Task Publish_OnAnyNode_ReachesListenersOfAll_InOrder()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush");
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", isPatient: true);
         using RespClient channel = cluster.Nodes[1].Connect();
         using RespClient pattern = cluster.Nodes[2].Connect();
         using RespClient shard = cluster.Nodes[2].Connect();
@@ -22,30 +22,21 @@ public sealed class PublishTests
         pattern.Call("PSUBSCRIBE", "n*");
         shard.Call("SSUBSCRIBE", "news");
 
-        // Until the first node knows who listens.
+        // A node tells of its listeners in the order in which they came, so the pattern is known with the shard channel.
         using RespClient publisher = cluster.Nodes[0].Connect();
-        await cluster.WaitAsync("the first node to know of the listeners", _ =>
-        {
-            publisher.Call("PUBLISH", "nothing", "x");
-            publisher.Call("SPUBLISH", "news", "begin");
-            return Sent(cluster.Nodes[0]) >= 2;
-        });
+        await cluster.WaitAsync("the first node knows of the listeners", _ =>
+            publisher.Call("PUBLISH", "news", "x").Integer == 1 && publisher.Call("SPUBLISH", "news", "x").Integer == 1);
         for (int i = 0; i < Messages; i++)
         {
             publisher.Call("PUBLISH", "news", $"{i}");
         }
 
         publisher.Call("SPUBLISH", "news", "end");
-        for (int i = 0; i < Messages; i++)
-        {
-            Assert.AreEqual($"{i}", channel.Read().Items[2].Text);
-        }
-
-        CollectionAssert.AreEqual(
-            Enumerable.Range(0, Messages).Select(i => $"{i}").ToList(),
-            Read(pattern, 3).Where(text => text != "x").Take(Messages).ToList());
-        Assert.Contains("end", Read(shard, 2).Take(1000));
-        Assert.Contains("cluster_publish_dropped_total:0", ProcessCluster.Ask(cluster.Nodes[0], "INFO", "cluster"));
+        string[] expected = [.. Enumerable.Range(0, Messages).Select(i => $"{i}")];
+        CollectionAssert.AreEqual(expected, Read(channel, 2).SkipWhile(text => text == "x").Take(Messages).ToArray());
+        CollectionAssert.AreEqual(expected, Read(pattern, 3).SkipWhile(text => text == "x").Take(Messages).ToArray());
+        Assert.AreEqual("end", Read(shard, 2).First(text => text != "x"));
+        Assert.AreEqual(0, ProcessCluster.Figure(cluster.Nodes[0], "cluster_publish_dropped_total"));
     }
 
     /// <summary>Servers that work together ask one node how many of them listen, and wait for as many
@@ -54,7 +45,7 @@ public sealed class PublishTests
     [Timeout(180_000)]
     public async Task PubSub_AskedOnAnyNode_TellsOfTheListenersOfAll()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         using RespClient first = cluster.Nodes[0].Connect();
         using RespClient second = cluster.Nodes[1].Connect();
         using RespClient third = cluster.Nodes[2].Connect();
@@ -92,18 +83,15 @@ public sealed class PublishTests
     [Timeout(180_000)]
     public async Task Publish_OnANodeThatCameBack_ReachesTheOthers()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
         using RespClient listener = cluster.Nodes[0].Connect();
         listener.Call("SUBSCRIBE", "news");
         cluster.Nodes[1].Kill();
         await cluster.Nodes[1].RestartAsync();
         await cluster.WaitForMembersAsync(2);
         using RespClient publisher = cluster.Nodes[1].Connect();
-        await cluster.WaitAsync("the node to be told who listens", _ =>
-        {
-            publisher.Call("PUBLISH", "news", "m");
-            return Sent(cluster.Nodes[1]) > 0;
-        });
+        await cluster.WaitAsync("the node to be told who listens", _ => publisher.Call("PUBLISH", "news", "m").Integer == 1);
+        publisher.Call("PUBLISH", "news", "m");
 
         Assert.AreEqual("m", listener.Read().Items[2].Text);
     }
@@ -122,10 +110,4 @@ public sealed class PublishTests
         RespReply reply = client.Call(command);
         return reply.Items.Count > 0 ? string.Join(' ', reply.Items.Select(item => item.Text)) : reply.TextOrNull ?? "";
     }
-
-    private static int Sent(NodeProcess node) => ProcessCluster.Ask(node, "INFO", "cluster")
-        .Split("\r\n")
-        .Where(line => line.StartsWith("cluster_publish_sent_total:", StringComparison.Ordinal))
-        .Select(line => int.Parse(line["cluster_publish_sent_total:".Length..], System.Globalization.CultureInfo.InvariantCulture))
-        .SingleOrDefault();
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Placement;
 using Marekvs.Testing;
@@ -16,7 +15,7 @@ public sealed class ReadThroughTests
     private const int Nodes = 5;
     private const int Copies = 3;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = Eventually.Patience;
 
     private static readonly Dictionary<string, string> Partial = new()
     {
@@ -28,8 +27,8 @@ public sealed class ReadThroughTests
     [Timeout(240_000)]
     public async Task AnyNode_ServesEveryKey_OfEveryFamily()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(Nodes, settings: Partial);
-        await WaitForOwnersAsync(cluster);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(Nodes, settings: Partial, isPatient: true);
+        await cluster.WaitForOwnersAsync();
         RespClient[] clients = [.. cluster.Nodes.Select(node => node.Connect())];
         await WriteAndReadEveryFamilyAsync(clients);
         await WaitForKeysElsewhereAsync(cluster, clients);
@@ -79,12 +78,14 @@ public sealed class ReadThroughTests
         {
             int away = NodeWithout(key);
             using RespClient waiting = cluster.Nodes[away].Connect();
-            Task<RespReply> reply = Task.Run(() => waiting.Call(wait));
-            await EventuallyAsync(
-                "a client waits", () => BlockedClients(cluster) > 0, () => "nobody");
+            waiting.Send(wait);
+            await cluster.WaitForBlockedAsync(1);
             clients[OwnersOf(key)[0] - 1].Call(write);
-            Assert.AreEqual(key, FirstText(await reply.WaitAsync(Patience)), string.Join(' ', wait));
+            Assert.AreEqual(key, FirstText(waiting.Read()), string.Join(' ', wait));
         }
+
+        await cluster.WaitAsync("only the stream is left", node =>
+            ProcessCluster.Ask(node, "EXISTS", "feed") == "1" && ProcessCluster.Ask(node, "EXISTS", "queue", "best") == "0");
     }
 
     private static async Task WatchKeysElsewhereAsync(RespClient[] clients)
@@ -92,12 +93,14 @@ public sealed class ReadThroughTests
         RespClient away = clients[NodeWithout("watched")];
         RespClient owner = clients[OwnersOf("watched")[0] - 1];
         away.Call("SET", "watched", "1");
+        await Eventually.HoldsAsync("the owner has it", () => owner.Call("GET", "watched").TextOrNull == "1");
         away.Call("WATCH", "watched");
         owner.Call("SET", "watched", "2");
         await EventuallyAsync("the change arrives", () => clients.All(c => c == away || TextOf(c.Call("GET", "watched")) == "2"), () => "");
         away.Call("MULTI");
         away.Call("SET", "watched", "3");
         Assert.IsTrue(away.Call("EXEC").IsNull, "somebody else has changed it");
+        await Eventually.HoldsAsync("the copy follows", () => away.Call("GET", "watched").TextOrNull == "2");
         away.Call("WATCH", "watched");
         away.Call("MULTI");
         away.Call("SET", "watched", "4");
@@ -125,7 +128,7 @@ public sealed class ReadThroughTests
         string[] keys = [.. Enumerable.Range(0, 1000).Select(i => $"p{i}").Where(key => NodeWithout(key) == 0).Take(50)];
         CommandBuffer pipeline = new CommandBuffer().Add("GET", keys[0]).Add("BLPOP", "never", "0");
         Array.ForEach(keys, key => pipeline.Add("GET", key));
-        long fetches() => Figure(ProcessCluster.Ask(first, "INFO", "cluster"), "cluster_fetches_total");
+        long fetches() => ProcessCluster.Figure(first, "cluster_fetches_total");
         long before = fetches();
         using RespClient client = first.Connect();
         client.Send(pipeline.Written);
@@ -179,31 +182,12 @@ public sealed class ReadThroughTests
 
     private static string FirstText(RespReply reply) => reply.Items.Count > 0 ? FirstText(reply.Items[0]) : reply.Text;
 
-    private static long BlockedClients(ProcessCluster cluster) =>
-        cluster.Nodes.Sum(node => Figure(ProcessCluster.Ask(node, "INFO", "clients"), "blocked_clients"));
-
     private static ushort[] OwnersOf(string key) =>
         Rendezvous.Place([.. Enumerable.Range(1, Nodes).Select(n => new PlacementNode((ushort)n, ""))], Copies)
             .Of(KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(key))).ToArray();
 
     private static int NodeWithout(string key) =>
         Enumerable.Range(0, Nodes).First(i => !OwnersOf(key).Contains((ushort)(i + 1)));
-
-    private static Task WaitForOwnersAsync(ProcessCluster cluster) => cluster.WaitAsync(
-        "every node holds what it owns and keeps nothing else",
-        node =>
-        {
-            string info = ProcessCluster.Ask(node, "INFO", "cluster");
-            long owned = Figure(info, "cluster_partitions_owned");
-            return owned is > 0 and < Limits.Partitions && Figure(info, "cluster_partitions_held") == owned &&
-                Figure(info, "cluster_partitions_kept") == owned;
-        });
-
-    private static long Figure(string info, string name)
-    {
-        string line = info.Split("\r\n").First(line => line.StartsWith(name + ":", StringComparison.Ordinal));
-        return long.Parse(line[(name.Length + 1)..], CultureInfo.InvariantCulture);
-    }
 
     private static async Task EventuallyAsync(string what, Func<bool> holds, Func<string> found)
     {

@@ -13,7 +13,8 @@ public sealed class RedisReplicaTests
     [Timeout(300_000)]
     public async Task NodesThatKeepAPart_Refuse_AndWhatTheyAdviseBringsEverything()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(1, settings: new(ProcessCluster.Partial) { ["MAREKVS_REPLICAS"] = "1" });
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(
+            1, isPatient: true, settings: new(ProcessCluster.Partial) { ["MAREKVS_REPLICAS"] = "1" });
         NodeProcess first = cluster.Nodes[0];
         using var redis = new RedisServer();
         Write(first, "before");

@@ -13,7 +13,8 @@ public sealed class RemoteEffectTests
     public async Task Write_OnOneNode_IsFeltByClientsOfAnother()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
-            2, settings: new() { ["MAREKVS_NOTIFY_KEYSPACE_EVENTS"] = "KEA", ["MAREKVS_NOTIFY_REMOTE_EVENTS"] = "true" });
+            2, settings: new() { ["MAREKVS_NOTIFY_KEYSPACE_EVENTS"] = "KEA", ["MAREKVS_NOTIFY_REMOTE_EVENTS"] = "true" },
+            isPatient: true);
         using RespClient writer = cluster.Nodes[0].Connect();
         using RespClient other = cluster.Nodes[1].Connect();
 
@@ -22,8 +23,7 @@ public sealed class RemoteEffectTests
         Assert.AreEqual("a", other.Read().Items[1].Text, "a waiting call is served");
 
         other.Send("XREAD", "BLOCK", "0", "STREAMS", "log", "$");
-        await cluster.WaitAsync("the reader to wait", node => node != cluster.Nodes[1] ||
-            ProcessCluster.Ask(node, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal));
+        await cluster.WaitForBlockedAsync(1);
         writer.Call("XADD", "log", "1-1", "f", "v");
         Assert.AreEqual("log", other.Read().Items[0].Items[0].Text, "a waiting reader is served");
 

@@ -14,7 +14,7 @@ public sealed class ReplicationTests
     [Timeout(180_000)]
     public async Task Writes_OnAnyNode_AreReadOnAll()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush");
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", isPatient: true);
         for (int i = 0; i < 3; i++)
         {
             using RespClient client = cluster.Nodes[i].Connect();
@@ -47,7 +47,7 @@ public sealed class ReplicationTests
     public async Task Value_OfAnySize_IsReadOnAll()
     {
         const int Large = 100_000_000;
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
         using (RespClient client = cluster.Nodes[0].Connect())
         {
             client.Call("SETRANGE", "large", $"{Large - 1}", "x");
@@ -62,13 +62,13 @@ public sealed class ReplicationTests
     [Timeout(180_000)]
     public async Task Kill9_ThenWritesElsewhere_TheNodeComesBackWithAll()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         Write(cluster.Nodes[2], "before");
         cluster.Nodes[2].Kill();
         Write(cluster.Nodes[0], "meanwhile");
 
-        await cluster.Nodes[2].RestartAsync();
-        await cluster.WaitForMembersAsync(3);
+        await cluster.Nodes[2].RestartWithAsync(ProcessCluster.SlowRounds);
+        await cluster.WaitForServingAsync();
 
         // It serves only once it has caught up, so this holds at once.
         Assert.AreEqual(2 * Keys, Count(cluster.Nodes[2], "DBSIZE"));
@@ -79,11 +79,11 @@ public sealed class ReplicationTests
     [Timeout(180_000)]
     public async Task Join_OfANewNode_ServesOnlyWithAllData()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
         Write(cluster.Nodes[0], "a");
         Write(cluster.Nodes[1], "b");
-        NodeProcess joined = await cluster.AddAsync();
-        await cluster.WaitForMembersAsync(3);
+        NodeProcess joined = await cluster.AddAsync(ProcessCluster.SlowRounds);
+        await cluster.WaitForServingAsync();
 
         Assert.AreEqual(2 * Keys, Count(joined, "DBSIZE"));
     }
@@ -92,7 +92,7 @@ public sealed class ReplicationTests
     [Timeout(180_000)]
     public async Task Stop_InOrder_LeavesNothingBehindThatTheOthersLack()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         Write(cluster.Nodes[1], "last");
         Assert.AreEqual(0, await cluster.Nodes[1].StopAsync());
 

@@ -15,15 +15,14 @@ public sealed class RoutingFailureTests
     [Timeout(180_000)]
     public async Task Kill9_OfOwners_OthersGoOnAtOnce_AndWaitTellsHowManyAreLeft()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         RespClient[] waiting = [.. Enumerable.Range(0, Keys).Select(i =>
         {
             RespClient client = cluster.Nodes[i % 2].Connect();
             client.Send("BLPOP", Key(i), "0");
             return client;
         })];
-        await cluster.WaitAsync("all wait", _ =>
-            cluster.Nodes.Where(n => !n.HasExited).Sum(n => Number(n, "clients", "blocked_clients")) == Keys);
+        await cluster.WaitForBlockedAsync(Keys);
         cluster.Nodes[2].Kill();
 
         // Every key has an owner among the two; some had the one that is gone.
@@ -53,7 +52,7 @@ public sealed class RoutingFailureTests
         using (RespClient client = cluster.Nodes[1].Connect())
         {
             client.Call("SET", "k", "v");
-            Assert.AreEqual(1, client.Call("WAIT", "1", "10000").Integer);
+            Assert.AreEqual(1, client.Call("WAIT", "1", "0").Integer);
             Assert.AreEqual(1, client.Call("WAIT", "2", "100").Integer);
             cluster.Nodes[0].Kill();
             client.Call("SET", "k", "w");
@@ -81,9 +80,4 @@ public sealed class RoutingFailureTests
         using RespClient client = node.Connect();
         return client.Call(["EXISTS", .. keys]).Integer;
     }
-
-    private static long Number(NodeProcess node, string section, string name) => long.Parse(
-        ProcessCluster.Ask(node, "INFO", section).Split("\r\n")
-            .Single(line => line.StartsWith($"{name}:", StringComparison.Ordinal)).Split(':')[1],
-        CultureInfo.InvariantCulture);
 }

@@ -15,11 +15,7 @@ public sealed class RoutingTests
     private static ProcessCluster Cluster => s_cluster!;
 
     [ClassInitialize]
-    public static async Task StartAsync(TestContext context)
-    {
-        s_cluster = await ProcessCluster.StartAsync(3);
-        await WaitUntilRoutedAsync();
-    }
+    public static async Task StartAsync(TestContext context) => s_cluster = await ProcessCluster.StartAsync(3, isPatient: true);
 
     [ClassCleanup]
     public static void Stop() => s_cluster?.Dispose();
@@ -31,7 +27,7 @@ public sealed class RoutingTests
         for (int round = 0; round < 5; round++)
         {
             string key = $"lock:{round}";
-            string?[] replies = OnAllNodes(100, (client, i) => client.Call("SET", key, Text(i), "NX", "PX", "30000").TextOrNull);
+            string?[] replies = OnAllNodes(100, (client, i) => client.Call("SET", key, Text(i), "NX", "PX", "600000").TextOrNull);
             Assert.HasCount(1, replies.Where(reply => reply == "OK").ToArray(), key);
 
             // The loser sees the winner's lock at once, wherever it is.
@@ -268,10 +264,10 @@ public sealed class RoutingTests
     {
         for (int i = 0; i < 9; i++)
         {
-            string key = $"wait:{i}";
+            string key = $"awaited:{i}";
             using RespClient waiting = Cluster.Nodes[i % 3].Connect();
             waiting.Send("BLPOP", key, "0");
-            await Cluster.WaitAsync("a client waits", _ => Blocked() > 0);
+            await Cluster.WaitForBlockedAsync(1);
             using RespClient pushing = Cluster.Nodes[(i + 1) % 3].Connect();
             pushing.Call("RPUSH", key, "job");
             Assert.AreEqual("job", waiting.Read().Items[1].Text);
@@ -287,6 +283,7 @@ public sealed class RoutingTests
         const int Elements = 400;
         string[] queues = [.. Enumerable.Range(0, 6).Select(i => $"work:{i}")];
         var taken = new ConcurrentBag<string>();
+        bool isPushed = false;
         OnAllNodes(10, (client, i) =>
         {
             if (i == 9)
@@ -296,14 +293,24 @@ public sealed class RoutingTests
                     client.Call("LPUSH", queues[j % 6], Text(j));
                 }
 
+                client.Call("WAIT", "2", "0");
+                Volatile.Write(ref isPushed, true);
                 return "";
             }
 
             string[] order = [.. queues.Skip(i % 6), .. queues.Take(i % 6)];
-            while (client.Call(["BRPOP", .. order, "2"]) is { IsNull: false } reply)
+            bool wasPushed;
+            RespReply reply;
+            do
             {
-                taken.Add(reply.Items[1].Text);
+                wasPushed = Volatile.Read(ref isPushed);
+                reply = client.Call(["BRPOP", .. order, "2"]);
+                if (!reply.IsNull)
+                {
+                    taken.Add(reply.Items[1].Text);
+                }
             }
+            while (!reply.IsNull || !wasPushed);
 
             return "";
         });
@@ -324,14 +331,14 @@ public sealed class RoutingTests
             foreach (string how in new[] { "TIMEOUT", "ERROR" })
             {
                 waiting.Send("BLPOP", "never", "0");
-                await Cluster.WaitAsync("a client waits", _ => Blocked() > 0);
+                await Cluster.WaitForBlockedAsync(1);
                 Assert.AreEqual(1, other.Call("CLIENT", "UNBLOCK", id, how).Integer);
                 RespReply reply = waiting.Read();
                 Assert.IsTrue(how == "TIMEOUT" ? reply.IsNull : reply.Text.StartsWith("UNBLOCKED", StringComparison.Ordinal));
             }
         }
 
-        await Cluster.WaitAsync("nobody waits", node => Blocked(node) == 0);
+        await Cluster.WaitForBlockedAsync(0);
     }
 
     [TestMethod]
@@ -373,7 +380,7 @@ public sealed class RoutingTests
             Assert.AreEqual("OK", replies[1].Text);
             Assert.AreEqual(1, replies[2].Integer);
             client.Call("DEL", "{tx}list", "{tx}last");
-            Assert.AreEqual(2, client.Call("WAIT", "2", "5000").Integer, "the next client finds nothing of it");
+            Assert.AreEqual(2, client.Call("WAIT", "2", "0").Integer, "the next client finds nothing of it");
         }
     }
 
@@ -424,12 +431,12 @@ public sealed class RoutingTests
             for (int j = 0; j < 5; j++)
             {
                 client.Call("SET", $"wait:{j}", "v");
-                Assert.AreEqual(2, client.Call("WAIT", "2", "5000").Integer);
+                Assert.AreEqual(2, client.Call("WAIT", "2", "0").Integer);
 
                 // Written at some owner, which is asked.
                 Assert.AreEqual("OK", client.Call("SET", $"wait:{i}:{j}", "v", "NX").Text);
-                Assert.AreEqual(2, client.Call("WAIT", "2", "5000").Integer);
-                IReadOnlyList<RespReply> synced = client.Call("WAITAOF", "1", "2", "5000").Items;
+                Assert.AreEqual(2, client.Call("WAIT", "2", "0").Integer);
+                IReadOnlyList<RespReply> synced = client.Call("WAITAOF", "1", "2", "0").Items;
                 Assert.AreEqual(1, synced[0].Integer);
                 Assert.AreEqual(2, synced[1].Integer);
             }
@@ -452,22 +459,6 @@ public sealed class RoutingTests
 
     private static string NumberIn(RespReply reply) => reply.TextOrNull ?? Text(reply.Integer);
 
-    /// <summary>Waits until no node would run such a command by itself for want of the owner.</summary>
-    private static Task WaitUntilRoutedAsync() => Cluster.WaitAsync("every node has its peers in step", node =>
-    {
-        string before = Figure(node, "routed_calls_local_total");
-        using RespClient client = node.Connect();
-        for (int i = 0; i < 20; i++)
-        {
-            client.Call("SET", $"step:{i}", "v", "NX");
-        }
-
-        return Figure(node, "routed_calls_total") != "0" && Figure(node, "routed_calls_local_total") == before;
-    });
-
-    private static string Figure(NodeProcess node, string name) => ProcessCluster.Ask(node, "INFO", "cluster")
-        .Split("\r\n").Single(line => line.StartsWith($"cluster_{name}:", StringComparison.Ordinal)).Split(':')[1];
-
     private static string?[] OnAllNodes(int clients, Func<RespClient, int, string?> work)
     {
         Task<string?>[] tasks = [.. Enumerable.Range(0, clients).Select(i => Task.Factory.StartNew(
@@ -479,13 +470,6 @@ public sealed class RoutingTests
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
         return Task.WhenAll(tasks).GetAwaiter().GetResult();
     }
-
-    private static long Blocked() => Cluster.Nodes.Sum(Blocked);
-
-    private static long Blocked(NodeProcess node) => long.Parse(
-        ProcessCluster.Ask(node, "INFO", "clients").Split("\r\n")
-            .Single(line => line.StartsWith("blocked_clients:", StringComparison.Ordinal)).Split(':')[1],
-        CultureInfo.InvariantCulture);
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

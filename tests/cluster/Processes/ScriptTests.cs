@@ -27,7 +27,7 @@ public sealed class ScriptTests
     [Timeout(120_000)]
     public async Task Jobs_TakenByScriptsAndCommandsOnAllNodes_AreGivenOnce()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         using (RespClient client = cluster.Nodes[0].Connect())
         {
             for (int i = 0; i < Jobs; i++)
@@ -35,7 +35,7 @@ public sealed class ScriptTests
                 client.Call("RPUSH", "work", Text(i));
             }
 
-            Assert.AreEqual(2, client.Call("WAIT", "2", "10000").Integer);
+            Assert.AreEqual(2, client.Call("WAIT", "2", "0").Integer);
         }
 
         var taken = new ConcurrentBag<string>();
@@ -55,7 +55,7 @@ public sealed class ScriptTests
     [Timeout(120_000)]
     public async Task Lock_TakenOnOneNodeAndReleasedOnAnother_HasOneHolderAtATime()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         int holders = 0;
         OnAllNodes(cluster, 9, (client, i) =>
         {
@@ -79,7 +79,7 @@ public sealed class ScriptTests
     [Timeout(120_000)]
     public async Task ScriptsAndFunctions_AreKnownOnEveryNode()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         using RespClient first = cluster.Nodes[0].Connect();
         using RespClient second = cluster.Nodes[1].Connect();
         using RespClient third = cluster.Nodes[2].Connect();
@@ -117,7 +117,7 @@ public sealed class ScriptTests
     [Timeout(120_000)]
     public async Task Script_OfARestrictedUser_MayNoMoreElsewhere()
     {
-        using ProcessCluster cluster = await RoutedCluster.StartAsync();
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         foreach (NodeProcess node in cluster.Nodes)
         {
             using RespClient client = node.Connect();

@@ -16,7 +16,7 @@ public sealed class StreamReadTests
     private static ProcessCluster Cluster => s_cluster!;
 
     [ClassInitialize]
-    public static async Task StartAsync(TestContext context) => s_cluster = await ProcessCluster.StartAsync(3);
+    public static async Task StartAsync(TestContext context) => s_cluster = await ProcessCluster.StartAsync(3, isPatient: true);
 
     [ClassCleanup]
     public static void Stop() => s_cluster?.Dispose();
@@ -92,7 +92,7 @@ public sealed class StreamReadTests
         using RespClient client = node.Connect();
         List<string> ids = [];
         while (ids.Count < expected &&
-            client.Call("XREAD", "BLOCK", "5000", "STREAMS", key, ids.LastOrDefault("0")) is { IsNull: false } reply)
+            client.Call("XREAD", "BLOCK", "30000", "STREAMS", key, ids.LastOrDefault("0")) is { IsNull: false } reply)
         {
             ids.AddRange(Ids(reply));
         }
@@ -102,8 +102,7 @@ public sealed class StreamReadTests
 
     private static void WaitUntilBlocked(NodeProcess node)
     {
-        using RespClient client = node.Connect();
-        while (!client.Call("INFO", "clients").Text.Contains("blocked_clients:1\r\n", StringComparison.Ordinal))
+        while (ProcessCluster.Figure(node, "blocked_clients") != 1)
         {
         }
     }

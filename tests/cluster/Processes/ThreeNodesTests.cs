@@ -33,11 +33,12 @@ public sealed class ThreeNodesTests
     [Timeout(120_000)]
     public async Task Stop_InOrder_IsTakenForLeftAtOnce_AndAFourthNodeJoins()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         string id = Id(cluster.Nodes[1]);
         Assert.AreEqual(0, await cluster.Nodes[1].StopAsync());
         await cluster.WaitForMembersAsync(2);
-        Assert.DoesNotContain(id, ProcessCluster.Ask(cluster.Nodes[0], "CLUSTER", "NODES"));
+        await cluster.WaitAsync(
+            "it has left", node => !ProcessCluster.Ask(node, "CLUSTER", "NODES").Contains(id, StringComparison.Ordinal));
 
         await cluster.AddAsync();
         await cluster.WaitForMembersAsync(3);

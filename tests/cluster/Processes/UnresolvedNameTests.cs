@@ -14,9 +14,10 @@ public sealed class UnresolvedNameTests
     [Timeout(120_000)]
     public async Task Newcomer_WhoseNameDoesNotResolve_ServesWhatTheOthersHave()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(1);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(1, isPatient: true);
         Assert.AreEqual("OK", ProcessCluster.Ask(cluster.Nodes[0], "SET", "k", "v"));
-        NodeProcess newcomer = await cluster.AddAsync(new Dictionary<string, string> { ["MAREKVS_ADVERTISE"] = Unresolved });
+        NodeProcess newcomer = await cluster.AddAsync(
+            new Dictionary<string, string>(ProcessCluster.SlowRounds) { ["MAREKVS_ADVERTISE"] = Unresolved });
 
         string answer = "";
         await cluster.WaitAsync("the newcomer serves", node => node != newcomer ||

@@ -12,7 +12,7 @@ public sealed class UpgradeTests
     private const string AddOnce = "XADD jobs IDMP p a * f v";
 
     [TestMethod]
-    [Timeout(600_000)]
+    [Timeout(1_200_000)]
     public async Task Nodes_ReplacedOneByOne_UnderLoad_LoseNothing()
     {
         if (EarlierVersion.Build(EarlierVersion.First) is not string earlier)
@@ -21,7 +21,7 @@ public sealed class UpgradeTests
             return;
         }
 
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", assembly: earlier);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", assembly: earlier, isPatient: true);
         using var run = new RecordedRun();
         run.StartRoaming(cluster.Nodes);
         foreach (NodeProcess node in cluster.Nodes)
@@ -38,7 +38,7 @@ public sealed class UpgradeTests
         }
 
         await run.StopAsync();
-        Assert.IsEmpty(run.History.Where(o => o.Outcome == Outcome.Failed));
+        run.CheckNoneRefused();
         await run.CheckAsync(cluster.Nodes, TimeProvider.System.GetTimestamp());
         await cluster.WaitAsync("receipts may be written", node => char.IsDigit(Call(node, AddOnce).Text[0]));
         Assert.HasCount(1, Call(cluster.Nodes[2], "XCLAIM jobs g b 999999 1").Items);

@@ -196,12 +196,13 @@ public sealed partial class NodeProcess : IDisposable
     }
 
     /// <summary>Starts the node again on the same data with another value of a setting.</summary>
-    public Task RestartWithAsync(string variable, string value)
+    public Task RestartWithAsync(string variable, string value) =>
+        RestartWithAsync(new Dictionary<string, string> { [variable] = value });
+
+    /// <summary>The same for several.</summary>
+    public Task RestartWithAsync(IReadOnlyDictionary<string, string> variables)
     {
-        _settings = _settings with
-        {
-            Environment = new Dictionary<string, string>(_settings.Environment) { [variable] = value },
-        };
+        _settings = _settings with { Environment = variables.UnionBy(_settings.Environment, pair => pair.Key).ToDictionary() };
         return RestartAsync();
     }
 

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
+using Marekvs.Abstractions;
 
 namespace Marekvs.Testing.Processes;
 
@@ -8,7 +10,7 @@ namespace Marekvs.Testing.Processes;
 /// </summary>
 public sealed class ProcessCluster : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = Eventually.Patience;
 
     private readonly Dictionary<NodeProcess, TemporaryDirectory> _directories = [];
     private readonly IReadOnlyDictionary<string, string> _settings;
@@ -34,6 +36,10 @@ public sealed class ProcessCluster : IDisposable
     /// <summary>The same, of nodes that answer from what they have where no owner does.</summary>
     public static Dictionary<string, string> PartialAndAvailable => new(Partial) { ["MAREKVS_OUT_OF_REACH"] = "answer" };
 
+    /// <summary>The setting of a node that must find others, though they stand still for seconds: it serves by itself after some
+    /// rounds without an answer.</summary>
+    public static Dictionary<string, string> SlowRounds => new() { ["MAREKVS_CLUSTER_GOSSIP_INTERVAL_MS"] = "1200" };
+
     public List<NodeProcess> Nodes { get; } = [];
 
     public IEnumerable<NodeProcess> Running => Nodes.Where(node => !node.HasExited);
@@ -43,20 +49,26 @@ public sealed class ProcessCluster : IDisposable
 
     private string Seed => _network is null ? $"127.0.0.1:{_seedPort}" : $"{_network.AddressOf(1)}";
 
-    /// <summary>Starts nodes and waits until all are active.</summary>
+    /// <summary>Starts nodes and waits until all serve and are in step.</summary>
     /// <param name="count">How many.</param>
     /// <param name="secret">What they all know.</param>
     /// <param name="settings">Further variables of every node.</param>
     /// <param name="network">Where they live; null: on loopback.</param>
     /// <param name="showsLogs">Whether their logs are shown in the end.</param>
     /// <param name="assembly">An earlier version of the node; null: the one built beside the tests.</param>
+    /// <param name="isPatient">Whether a node that stands still stays connected and a member, so that what holds among
+    /// connected nodes holds on a slow machine. One that is killed loses its connections, but never counts as down.</param>
     public static async Task<ProcessCluster> StartAsync(
         int count, string secret = "", Dictionary<string, string>? settings = null, NodeNetwork? network = null,
-        bool showsLogs = true, string? assembly = null)
+        bool showsLogs = true, string? assembly = null, bool isPatient = false)
     {
-        var cluster = new ProcessCluster(
-            new Dictionary<string, string>(settings ?? []) { ["MAREKVS_CLUSTER_SECRET"] = secret }, network,
-            showsLogs, assembly ?? BuiltFiles.HostAssembly);
+        var variables = new Dictionary<string, string>(settings ?? []) { ["MAREKVS_CLUSTER_SECRET"] = secret };
+        if (isPatient)
+        {
+            variables["MAREKVS_CLUSTER_DOWN_MS"] = "600000";
+        }
+
+        var cluster = new ProcessCluster(variables, network, showsLogs, assembly ?? BuiltFiles.HostAssembly);
         try
         {
             await Task.WhenAll(Enumerable.Range(0, count).Select(_ => cluster.AddAsync()));
@@ -99,33 +111,50 @@ public sealed class ProcessCluster : IDisposable
         }
     }
 
-    /// <summary>Waits until every running node sees as many active members.</summary>
-    public Task WaitForMembersAsync(int active) => WaitAsync(
-        $"{active} active members", node => Ask(node, "CLUSTER", "INFO").Contains($"cluster_size:{active}\r\n", StringComparison.Ordinal));
+    /// <summary>Waits until every running node serves, sees the same active members, and is in step with them: all then agree
+    /// on where a command runs.</summary>
+    public Task WaitForMembersAsync(int active) => WaitAsync($"{active} active members in step", node =>
+    {
+        string[] members = ActiveMembers(node);
+        return members.Length == active && members.SequenceEqual(ActiveMembers(Running.First())) && InStep(node) == active &&
+            Serves(node);
+    });
+
+    /// <summary>Waits until no running node is joining, and no longer.</summary>
+    public Task WaitForServingAsync() => WaitAsync("it serves", Serves);
+
+    /// <summary>Waits until no partition moves any more.</summary>
+    public Task WaitForOwnersAsync() => WaitAsync("every node holds what it owns and keeps nothing else", node =>
+    {
+        string info = Ask(node, "INFO", "cluster");
+        return FigureIn(info, "cluster_partitions_owned") is > 0 and < Limits.Partitions and long owned &&
+            FigureIn(info, "cluster_partitions_held") == owned && FigureIn(info, "cluster_partitions_kept") == owned;
+    });
+
+    /// <summary>Waits until as many clients wait for keys, on all nodes together.</summary>
+    public Task WaitForBlockedAsync(int clients) => Eventually.HoldsAsync(
+        $"{clients} clients wait", () => Running.Sum(node => Figure(node, "blocked_clients")) == clients);
 
     /// <summary>Waits until something holds of every running node.</summary>
     public async Task WaitAsync(string what, Func<NodeProcess, bool> holds)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        using var ticks = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (!Running.All(holds))
+        long start = TimeProvider.System.GetTimestamp();
+        while (Running.FirstOrDefault(node => !holds(node)) is { } late)
         {
-            try
+            if (TimeProvider.System.GetElapsedTime(start) > Patience)
             {
-                await ticks.WaitForNextTickAsync(patience.Token);
+                throw new TimeoutException(
+                    $"Waited in vain at node {Nodes.IndexOf(late) + 1}: {what}\n" +
+                    string.Join("; ", Nodes.Select((node, i) => $"node {i + 1} {Describe(node)}")));
             }
-            catch (OperationCanceledException)
-            {
-                throw new TimeoutException($"not within {Patience}: {what}\n" +
-                    string.Join('\n', Running.Select(MembersOf)));
-            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System);
         }
     }
 
-    /// <summary>The members as a node sees them.</summary>
-    private static string MembersOf(NodeProcess node) => string.Join('\n', Ask(node, "INFO", "replication")
-        .Split("\r\n")
-        .Where(line => line.StartsWith("member", StringComparison.Ordinal)));
+    /// <summary>A whole number of INFO. Those of the cluster may be a second old.</summary>
+    public static long Figure(NodeProcess node, string name) =>
+        FigureIn(Ask(node, "INFO", "all"), name) ?? throw new InvalidOperationException($"INFO has no {name}");
 
     /// <summary>The text of a node's answer.</summary>
     public static string Ask(NodeProcess node, params string[] command) =>
@@ -154,6 +183,40 @@ public sealed class ProcessCluster : IDisposable
         }
 
         _ports.Dispose();
+    }
+
+    private static bool Serves(NodeProcess node) => !Ask(node, "PING").StartsWith("LOADING", StringComparison.Ordinal);
+
+    private static long? FigureIn(string info, string name) => info.Split($"\n{name}:") is [_, string rest, ..]
+        ? long.Parse(rest.AsSpan(0, rest.IndexOf('\r', StringComparison.Ordinal)), CultureInfo.InvariantCulture)
+        : null;
+
+    /// <summary>The members as a node sees them, each with its fields.</summary>
+    private static IEnumerable<Dictionary<string, string>> Members(NodeProcess node) =>
+        from line in Ask(node, "INFO", "replication").Split("\r\n")
+        where line.StartsWith("member", StringComparison.Ordinal) && line.Contains(":id=", StringComparison.Ordinal)
+        select line.Split(':', 2)[1].Split(',').Select(field => field.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]);
+
+    /// <summary>With their incarnations: a node that was killed and is back may still be seen as it was.</summary>
+    private static string[] ActiveMembers(NodeProcess node) =>
+        [.. Members(node).Where(member => member["state"] == "active").Select(member => $"{member["id"]} {member["incarnation"]}")];
+
+    /// <summary>The first version tells only who is connected.</summary>
+    private static long InStep(NodeProcess node) => FigureIn(Ask(node, "INFO", "cluster"), "cluster_members_in_step") ??
+        1 + Members(node).Count(member => member.GetValueOrDefault("peer_connected") == "1");
+
+    private static string Describe(NodeProcess node)
+    {
+        try
+        {
+            return node.HasExited
+                ? "has ended"
+                : $"sees {string.Join(' ', Members(node).Select(member => member["state"]))}, {InStep(node)} in step";
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            return "does not answer";
+        }
     }
 
     private NodeSettings SettingsOf(
