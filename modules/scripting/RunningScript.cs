@@ -52,6 +52,15 @@ internal sealed class RunningScript
         }
     }
 
+    /// <summary>Whether a run goes on. If so, its end will see what the caller has written until now.</summary>
+    public bool GoesOn(long startedAt)
+    {
+        lock (_lock)
+        {
+            return StartedAt == startedAt;
+        }
+    }
+
     /// <summary>Ends what runs since a moment; something that began later goes on.</summary>
     /// <param name="startedAt">When it began.</param>
     /// <param name="lua">Its interpreter.</param>

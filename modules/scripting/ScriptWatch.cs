@@ -37,7 +37,7 @@ internal sealed class ScriptWatch : IDisposable
     private readonly Lock _lock = new();
     private volatile bool _isAwake;
     private volatile bool _isStopping;
-    private volatile bool _isRefusing;
+    private volatile bool _mayRefuse;
     private int _idleRounds;
 
     /// <summary>Creates a watch that rests.</summary>
@@ -82,7 +82,7 @@ internal sealed class ScriptWatch : IDisposable
     /// <summary>A script has ended.</summary>
     public void Ended()
     {
-        if (_isRefusing)
+        if (_mayRefuse)
         {
             Look();
         }
@@ -122,7 +122,7 @@ internal sealed class ScriptWatch : IDisposable
             {
                 isAny = true;
                 run.Interpreter.Running.Remind(run.Interpreter.Lua);
-                busy ??= IsBusy(run) ? run.Interpreter : null;
+                busy ??= _status.BusyMilliseconds > 0 && IsBusy(run) && TryAwaitEnd(run) ? run.Interpreter : null;
                 if (run.Interpreter.Running.KeepsOthersWaiting && _time.GetElapsedTime(run.StartedAt) >= LongRun)
                 {
                     // It runs again where it may take its time; here its connection's neighbours wait for their turn.
@@ -140,10 +140,18 @@ internal sealed class ScriptWatch : IDisposable
         }
     }
 
+    /// <summary>Has the end of a run take back the refusal, before its client gets the reply.</summary>
+    /// <returns>False when it has ended meanwhile.</returns>
+    private bool TryAwaitEnd(Run run)
+    {
+        _mayRefuse = true;
+        return run.Interpreter.Running.GoesOn(run.StartedAt);
+    }
+
     private void Refuse(Interpreter? busy)
     {
-        _isRefusing = busy is not null && _status.BusyMilliseconds > 0;
-        _status.Refuse(!_isRefusing ? null : busy!.Running.IsFunction ? BusyFunction : BusyEval);
+        _status.Refuse(busy is null ? null : busy.Running.IsFunction ? BusyFunction : BusyEval);
+        _mayRefuse = busy is not null;
     }
 
     private void Rest(bool isAny)

@@ -38,4 +38,42 @@ public sealed class ScriptWatchTests
         Assert.AreEqual(ExecuteOutcome.Parked, await run);
         Assert.IsFalse(wasBusy);
     }
+
+    [TestMethod]
+    public async Task Script_ThatEndsWhileItIsFoundBusy_LeavesNobodyRefused()
+    {
+        var time = new InterruptedTime();
+        var nested = new NestedCommandRunner();
+        var status = new ScriptStatus { BusyMilliseconds = 10 };
+        using var meeting = new Barrier(2);
+        void meet() => Assert.IsTrue(meeting.SignalAndWait(Eventually.Patience));
+        var steps = new StepsModule { OnPause = (Action)meet + meet };
+        await using var runner = new KeyspaceRunner(nested, steps, new ScriptingModule(
+            nested, status, new MemorySharedMaps(), new NoPeers(), time, NullLogger<ScriptingModule>.Instance));
+        Task<string> script = Task.Run(() => runner.Run("EVAL \"return redis.call('STEPS', 'PAUSE')[1]\" 0"));
+        meet();
+        time.Advance(TimeSpan.FromMilliseconds(5));
+
+        time.BeforeNextReading = () =>
+        {
+            meet();
+            Assert.IsTrue(script.Wait(Eventually.Patience));
+        };
+        time.Advance(TimeSpan.FromMilliseconds(5));
+
+        Assert.AreEqual(Resp.Ok, await script);
+        Assert.IsTrue(status.Refusal.IsEmpty);
+    }
+
+    private sealed class InterruptedTime : FakeTimeProvider
+    {
+        public Action? BeforeNextReading { get; set; }
+
+        public override long GetTimestamp()
+        {
+            (Action? interruption, BeforeNextReading) = (BeforeNextReading, null);
+            interruption?.Invoke();
+            return base.GetTimestamp();
+        }
+    }
 }
