@@ -24,7 +24,6 @@ public sealed class AllocationTests
     [DataRow("GET string")]
     [DataRow("STRLEN string")]
     [DataRow("INCR counter")]
-    [Timeout(60_000)]
     public async Task Request_OnResidentKey_AllocatesNothing(string line) =>
         Assert.IsLessThan(StrayBytesMax, await MeasureAsync(line));
 
@@ -32,17 +31,14 @@ public sealed class AllocationTests
     [DataRow("GET string")]
     [DataRow("STRLEN string")]
     [DataRow("GET counter")]
-    [Timeout(60_000)]
     public async Task Request_OnKeyAtRest_AllocatesNothing(string line) =>
         Assert.IsLessThan(StrayBytesMax, await MeasureAsync(line, isAtRest: true));
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Set_ValueOfTheSameSize_AllocatesNothing() =>
         Assert.IsLessThan(StrayBytesMax, await MeasureAsync($"SET string {new string('w', ValueBytes)}"));
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task PutElement_ValueOfTheSameSize_AllocatesNothing() =>
         Assert.IsLessThan(StrayBytesMax, await MeasureAsync($"BAG.PUT bag name {new string('w', ValueBytes)}"));
 

@@ -23,7 +23,6 @@ public sealed class ColdDataTests
     [TestMethod]
     [DataRow("rocksdb", Keys)]
     [DataRow("litedb", Keys / 6)]
-    [Timeout(180_000)]
     public async Task TenTimesTheMemory_AllReadable_MemoryBounded_HotKeysFast(string storage, int keys)
     {
         using var data = new TemporaryDirectory();

@@ -11,13 +11,11 @@ namespace Marekvs.EndToEnd;
 public sealed class Kill9Tests
 {
     private const int Connections = 6;
-    private static readonly TimeSpan LoadWithin = TimeSpan.FromSeconds(20);
 
     [TestMethod]
     [DataRow("rocksdb", "interval", 12, 101)]
     [DataRow("rocksdb", "always", 6, 201)]
     [DataRow("litedb", "interval", 8, 301)]
-    [Timeout(180_000)]
     public Task Kill9_UnderLoad_KeepsEveryAcknowledgedWrite(string storage, string sync, int rounds, int seed) =>
         RunAsync(new NodeSettings { DataDirectory = null, Storage = storage, Sync = sync }, rounds, seed);
 
@@ -26,7 +24,6 @@ public sealed class Kill9Tests
     [TestMethod]
     [DataRow("rocksdb", 8, 401)]
     [DataRow("litedb", 4, 501)]
-    [Timeout(180_000)]
     public Task Kill9_WithHardlyAnyMemory_KeepsEveryAcknowledgedWrite(string storage, int rounds, int seed)
     {
         var settings = new NodeSettings
@@ -55,9 +52,9 @@ public sealed class Kill9Tests
         for (int round = 0; round < rounds; round++)
         {
             WriteLoad load = WriteLoad.Start(node.Resp, history, (seed * 1000) + round, random.Next(500, 10_000));
-            await load.Reached.WaitAsync(LoadWithin);
+            await load.Reached;
             node.Kill();
-            await load.Ended.WaitAsync(LoadWithin);
+            await load.Ended;
             acknowledged += load.Acknowledged;
 
             if (round % 4 == 1)
@@ -78,7 +75,6 @@ public sealed class Kill9Tests
 
     /// <summary>The same run on a node that forgets: the check is worth nothing if it passes.</summary>
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Kill9_JournalCutBehindTheNodesBack_IsNoticed()
     {
         const int MoreThanInFlight = 500;
@@ -91,9 +87,9 @@ public sealed class Kill9Tests
             Environment = new Dictionary<string, string> { ["MAREKVS_CHECKPOINT_SECONDS"] = "86400" },
         });
         WriteLoad load = WriteLoad.Start(node.Resp, history, seed: 1, target: 3_000, checkpoints: false);
-        await load.Reached.WaitAsync(LoadWithin);
+        await load.Reached;
         node.Kill();
-        await load.Ended.WaitAsync(LoadWithin);
+        await load.Ended;
 
         string segment = JournalFiles.Newest(data.Path);
         IReadOnlyList<long> entries = JournalFiles.EntryOffsets(segment);

@@ -16,7 +16,6 @@ public sealed class PluginTests
     [TestMethod]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
-    [Timeout(60_000)]
     public async Task Collections_OfAPlugin_SurviveKill9AndCleanRestart(string storage)
     {
         using var plugins = new TemporaryDirectory();
@@ -48,7 +47,6 @@ public sealed class PluginTests
     /// <summary>The node loads modules and a storage provider that were built against the API of the first version.
     /// </summary>
     [TestMethod]
-    [Timeout(600_000)]
     public async Task Plugins_BuiltAgainstTheFirstVersion_Work()
     {
         if (EarlierVersion.Build(EarlierVersion.First) is not string earlier)

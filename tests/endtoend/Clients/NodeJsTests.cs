@@ -10,7 +10,6 @@ public sealed class NodeJsTests
     [TestMethod]
     [DataRow("ioredis.mjs")]
     [DataRow("node-redis.mjs")]
-    [Timeout(150_000)]
     public async Task Script_OfAClientLibrary_Works(string script)
     {
         using NodeScripts scripts = await NodeScripts.InstallAsync();
@@ -23,7 +22,6 @@ public sealed class NodeJsTests
     [TestMethod]
     [DataRow(1)]
     [DataRow(3)]
-    [Timeout(180_000)]
     public async Task Script_WithDatabasesInItsUrls_KeepsThemApart(int nodes)
     {
         using NodeScripts scripts = await NodeScripts.InstallAsync();
@@ -33,13 +31,12 @@ public sealed class NodeJsTests
 
     /// <summary>It sends each command to the node that has the slot, and goes on when one of three dies.</summary>
     [TestMethod]
-    [Timeout(180_000)]
     public async Task Script_OfAClusterClient_GoesOnWhenANodeDies()
     {
         using NodeScripts scripts = await NodeScripts.InstallAsync();
         using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
         await scripts.AssertAsync(
             "ioredis-cluster.mjs", [$"{cluster.Nodes[2].ProcessId}", .. cluster.Nodes.Select(node => $"{node.Resp}")]);
-        Assert.IsTrue(cluster.Nodes[2].HasExited);
+        await cluster.Nodes[2].WaitForExitAsync(Eventually.Patience);
     }
 }

@@ -7,7 +7,7 @@ namespace Marekvs.EndToEnd.Clients;
 /// <summary>The programs in <c>node</c> with the libraries their lock file names, in a directory of their own.</summary>
 internal sealed class NodeScripts : IDisposable
 {
-    private static readonly TimeSpan InstallWithin = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan InstallWithin = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan ScriptWithin = TimeSpan.FromMinutes(5);
 
     private readonly TemporaryDirectory _directory = new();

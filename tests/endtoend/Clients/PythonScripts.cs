@@ -7,7 +7,7 @@ internal static class PythonScripts
 {
     private const string Python = "/usr/bin/python3";
 
-    private static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Within = TimeSpan.FromMinutes(5);
 
     /// <summary>Whether libraries are installed.</summary>
     public static async Task<bool> HasAsync(params string[] libraries) =>

@@ -21,7 +21,7 @@ public sealed class ScriptLibraryTests
     [ClassCleanup]
     public static async Task StopAsync()
     {
-        if (s_scripts.IsValueCreated)
+        if (s_scripts is { IsValueCreated: true, Value.IsCompletedSuccessfully: true })
         {
             (await s_scripts.Value).Dispose();
         }
@@ -46,7 +46,6 @@ public sealed class ScriptLibraryTests
     [DataRow("bull.mjs", 3)]
     [DataRow("locks.mjs", 1)]
     [DataRow("locks.mjs", 3)]
-    [Timeout(150_000)]
     public async Task Program_OfNodeJs_Works(string program, int nodes)
     {
         NodeScripts scripts = await s_scripts.Value;
@@ -56,7 +55,6 @@ public sealed class ScriptLibraryTests
     [TestMethod]
     [DataRow(1)]
     [DataRow(3)]
-    [Timeout(90_000)]
     public async Task Jobs_OfCelery_HaveTheirResults(int nodes)
     {
         if (!await PythonScripts.HasAsync("celery", "redis"))
@@ -69,11 +67,10 @@ public sealed class ScriptLibraryTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task LuaScript_OfStackExchange_IsPreparedAndRun()
     {
         NodeProcess node = (await NodesAsync(1))[0];
-        await using ConnectionMultiplexer client = await ConnectionMultiplexer.ConnectAsync($"{node.Resp}");
+        await using ConnectionMultiplexer client = await ConnectionMultiplexer.ConnectAsync(StackExchangeOptions.For(node.Resp));
         IDatabase database = client.GetDatabase();
 
         LuaScript script = LuaScript.Prepare(
@@ -99,14 +96,13 @@ public sealed class ScriptLibraryTests
 
     /// <summary>The client finds the other nodes by itself, and sends each script to the owner of its keys.</summary>
     [TestMethod]
-    [Timeout(60_000)]
     public async Task LuaScript_OfStackExchange_CountsOnAllNodes()
     {
         IReadOnlyList<NodeProcess> nodes = await NodesAsync(3);
         LuaScript script = LuaScript.Prepare(
             "local seen = redis.call('get', @key) or 0 redis.call('set', @key, seen + 1) return seen + 1");
         ConnectionMultiplexer[] clients = await Task.WhenAll(
-            nodes.Select(node => ConnectionMultiplexer.ConnectAsync($"{node.Resp}")));
+            nodes.Select(node => ConnectionMultiplexer.ConnectAsync(StackExchangeOptions.For(node.Resp))));
         try
         {
             RedisKey[] keys = ["counter:a", "counter:b", "counter:c", "counter:d"];
@@ -130,26 +126,26 @@ public sealed class ScriptLibraryTests
     [TestMethod]
     [DataRow(1)]
     [DataRow(3)]
-    [Timeout(60_000)]
     public async Task Locks_OfRedLock_KeepOthersOut(int nodes)
     {
-        RedLockFactory[] locks =
-            [.. (await NodesAsync(nodes)).Select(node => RedLockFactory.Create([new RedLockEndPoint(node.Resp)]))];
+        int patience = StackExchangeOptions.PatienceMilliseconds;
+        RedLockFactory[] locks = [.. (await NodesAsync(nodes)).Select(node => RedLockFactory.Create(
+            [new RedLockEndPoint(node.Resp) { ConnectionTimeout = patience, SyncTimeout = patience }]))];
         try
         {
             int inside = 0;
             await Task.WhenAll(Enumerable.Range(0, 10).Select(async i =>
             {
                 await using IRedLock held = await locks[i % nodes].CreateLockAsync(
-                    "thing", TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(20), TimeSpan.FromMilliseconds(10));
+                    "thing", TimeSpan.FromHours(1), Eventually.Patience, TimeSpan.FromMilliseconds(10));
                 Assert.IsTrue(held.IsAcquired);
                 Assert.AreEqual(1, Interlocked.Increment(ref inside));
                 await Task.Yield();
                 Interlocked.Decrement(ref inside);
             }));
 
-            await using IRedLock first = await locks[0].CreateLockAsync("other", TimeSpan.FromSeconds(30));
-            await using IRedLock second = await locks[^1].CreateLockAsync("other", TimeSpan.FromSeconds(30));
+            await using IRedLock first = await locks[0].CreateLockAsync("other", TimeSpan.FromHours(1));
+            await using IRedLock second = await locks[^1].CreateLockAsync("other", TimeSpan.FromHours(1));
             Assert.IsTrue(first.IsAcquired);
             Assert.IsFalse(second.IsAcquired);
         }

@@ -12,16 +12,10 @@ public sealed class StackExchangeClusterTests
     private const int Keys = 300;
 
     [TestMethod]
-    [Timeout(180_000)]
     public async Task Client_RoutesBySlots_AndGoesOnWhenANodeDies()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(3);
-        var options = ConfigurationOptions.Parse($"{cluster.Nodes[0].Resp}");
-        options.AbortOnConnectFail = false;
-        options.ConfigCheckSeconds = 1;
-
-        // Keys of a node that took longer go to another one, until the client looks at all nodes again.
-        options.ConnectTimeout = 60_000;
+        ConfigurationOptions options = StackExchangeOptions.ForFailover(cluster.Nodes[0].Resp);
         await using ConnectionMultiplexer connection = await ConnectionMultiplexer.ConnectAsync(options);
         IDatabase db = connection.GetDatabase();
 

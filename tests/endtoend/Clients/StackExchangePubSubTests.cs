@@ -10,12 +10,11 @@ namespace Marekvs.EndToEnd.Clients;
 [TestClass]
 public sealed class StackExchangePubSubTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = Eventually.Patience;
 
     [TestMethod]
     [DataRow(RedisProtocol.Resp2)]
     [DataRow(RedisProtocol.Resp3)]
-    [Timeout(60_000)]
     public async Task Channels_PatternsAndQueues_ArriveWholeAndInOrder(RedisProtocol protocol)
     {
         const int Messages = 5_000;
@@ -56,7 +55,6 @@ public sealed class StackExchangePubSubTests
     [TestMethod]
     [DataRow(RedisProtocol.Resp2)]
     [DataRow(RedisProtocol.Resp3)]
-    [Timeout(60_000)]
     public async Task KeyspaceNotifications_SetAndExpiry_AreHeard(RedisProtocol protocol)
     {
         using var data = new TemporaryDirectory();
@@ -79,19 +77,20 @@ public sealed class StackExchangePubSubTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Restart_TheLibrarySubscribesAgain()
     {
         using var data = new TemporaryDirectory();
-        using NodeProcess node = await StartAsync(data);
+        using var ports = new ReservedPorts();
+        using NodeProcess node = await NodeProcess.StartAsync(
+            new NodeSettings { DataDirectory = data.Path, Storage = "memory", RespAddress = $"127.0.0.1:{ports.Next()}" });
         await using ConnectionMultiplexer connection = await ConnectAsync(node, RedisProtocol.Resp3);
         var received = new ConcurrentQueue<string>();
         ISubscriber subscriber = connection.GetSubscriber();
         await subscriber.SubscribeAsync(RedisChannel.Literal("c"), (_, message) => received.Enqueue(message!));
 
         node.Kill();
-        using NodeProcess again = await NodeProcess.StartAsync(
-            new NodeSettings { DataDirectory = data.Path, Storage = "memory", RespAddress = node.Resp.ToString() });
+        await Eventually.HoldsAsync("the client notices", () => !connection.IsConnected);
+        await node.RestartAsync();
         await Eventually.HoldsAsync(
             "a message arrives after the restart", Patience,
             () => connection.IsConnected && subscriber.Publish(RedisChannel.Literal("c"), "x") == 1);
@@ -101,12 +100,10 @@ public sealed class StackExchangePubSubTests
     private static Task<NodeProcess> StartAsync(TemporaryDirectory data) =>
         NodeProcess.StartAsync(new NodeSettings { DataDirectory = data.Path, Storage = "memory" });
 
-    private static async Task<ConnectionMultiplexer> ConnectAsync(NodeProcess node, RedisProtocol protocol) =>
-        await ConnectionMultiplexer.ConnectAsync(new ConfigurationOptions
-        {
-            EndPoints = { node.Resp },
-            Protocol = protocol,
-            AllowAdmin = true,
-            ConnectTimeout = 5_000,
-        });
+    private static Task<ConnectionMultiplexer> ConnectAsync(NodeProcess node, RedisProtocol protocol)
+    {
+        ConfigurationOptions options = StackExchangeOptions.For(node.Resp);
+        (options.Protocol, options.AllowAdmin) = (protocol, true);
+        return ConnectionMultiplexer.ConnectAsync(options);
+    }
 }

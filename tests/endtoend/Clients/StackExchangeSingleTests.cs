@@ -9,15 +9,11 @@ namespace Marekvs.EndToEnd.Clients;
 public sealed class StackExchangeSingleTests
 {
     [TestMethod]
-    [Timeout(180_000)]
     public async Task Client_UsesKeysOfSeveralSlots_AndGoesOnWhenItsNodeDies()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
             3, settings: new Dictionary<string, string> { ["MAREKVS_REDIS_MODE"] = "standalone" });
-        var options = ConfigurationOptions.Parse(string.Join(',', cluster.Nodes.Select(node => node.Resp)));
-        options.AbortOnConnectFail = false;
-        options.ConnectTimeout = 60_000;
-        options.ConfigCheckSeconds = 1;
+        ConfigurationOptions options = StackExchangeOptions.ForFailover([.. cluster.Nodes.Select(node => node.Resp)]);
         await using ConnectionMultiplexer connection = await ConnectionMultiplexer.ConnectAsync(options);
         IDatabase db = connection.GetDatabase();
 
@@ -34,7 +30,7 @@ public sealed class StackExchangeSingleTests
         Assert.IsTrue(await transaction.ExecuteAsync());
         Assert.AreEqual(2, await db.KeyDeleteAsync([new("a"), new("c")]));
 
-        await cluster.WaitAsync("the new value everywhere", node => ProcessCluster.Ask(node, "GET", "b") == "changed");
+        await cluster.WaitAsync("the new value everywhere", node => ProcessCluster.Find(node, "GET", "b") == "changed");
         NodeProcess used = cluster.Nodes.Single(node => node.Resp.Equals(db.IdentifyEndpoint()));
         used.Kill();
         await cluster.WaitAsync("another node to answer", _ => Reads(db));

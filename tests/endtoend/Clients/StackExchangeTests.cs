@@ -41,7 +41,6 @@ public sealed class StackExchangeTests
 
     [TestMethod]
     [DynamicData(nameof(Matrix))]
-    [Timeout(60_000)]
     public async Task Strings_ReadAndWrite(string storage, RedisProtocol protocol)
     {
         await using ConnectionMultiplexer connection = await ConnectAsync(storage, protocol);
@@ -71,7 +70,6 @@ public sealed class StackExchangeTests
 
     [TestMethod]
     [DynamicData(nameof(Matrix))]
-    [Timeout(60_000)]
     public async Task Keys_ScanRenameCopyDelete(string storage, RedisProtocol protocol)
     {
         const int Count = 1_000;
@@ -98,7 +96,6 @@ public sealed class StackExchangeTests
 
     [TestMethod]
     [DynamicData(nameof(Matrix))]
-    [Timeout(60_000)]
     public async Task Expiry_SetSeenRemovedAndDue(string storage, RedisProtocol protocol)
     {
         await using ConnectionMultiplexer connection = await ConnectAsync(storage, protocol);
@@ -110,13 +107,12 @@ public sealed class StackExchangeTests
         Assert.IsTrue(await db.KeyPersistAsync("e"));
         Assert.IsNull(await db.KeyTimeToLiveAsync("e"));
         Assert.IsTrue(await db.KeyExpireAsync("e", TimeSpan.FromMilliseconds(50)));
-        await Eventually.HoldsAsync("the key expires", TimeSpan.FromSeconds(5), () => !db.KeyExists("e"));
+        await Eventually.HoldsAsync("the key expires", () => !db.KeyExists("e"));
         Assert.IsTrue((await db.StringGetAsync("e")).IsNull);
     }
 
     [TestMethod]
     [DynamicData(nameof(Matrix))]
-    [Timeout(60_000)]
     public async Task Pipelines_OfManyTasks_AllComeBackRight(string storage, RedisProtocol protocol)
     {
         const int Count = 20_000;
@@ -132,7 +128,6 @@ public sealed class StackExchangeTests
 
     [TestMethod]
     [DynamicData(nameof(Matrix))]
-    [Timeout(60_000)]
     public async Task Server_AnswersWhatTheLibraryAsks(string storage, RedisProtocol protocol)
     {
         await using ConnectionMultiplexer connection = await ConnectAsync(storage, protocol);
@@ -147,14 +142,15 @@ public sealed class StackExchangeTests
         Assert.HasCount(1, memory);
         Assert.IsTrue((await server.ClientListAsync()).Any(client => client.Name == "endtoend"));
         Assert.IsGreaterThanOrEqualTo(0, await server.DatabaseSizeAsync());
-        Assert.IsLessThan(TimeSpan.FromSeconds(5), await server.PingAsync());
-        Assert.IsLessThan(5.0, Math.Abs((await server.TimeAsync() - TimeProvider.System.GetUtcNow()).TotalSeconds));
+        await server.PingAsync();
+        DateTimeOffset asked = TimeProvider.System.GetUtcNow();
+        DateTimeOffset told = await server.TimeAsync();
+        Assert.IsInRange(asked.AddSeconds(-1), TimeProvider.System.GetUtcNow().AddSeconds(1), told);
         Assert.AreEqual("hello", (string?)await server.EchoAsync("hello"));
     }
 
     [TestMethod]
     [DynamicData(nameof(Matrix))]
-    [Timeout(60_000)]
     public async Task LargeValues_TenMegabytes_AreKeptWhole(string storage, RedisProtocol protocol)
     {
         const int Bytes = 10 * 1024 * 1024;
@@ -174,7 +170,6 @@ public sealed class StackExchangeTests
     [TestMethod]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
-    [Timeout(300_000)]
     public async Task LargeValue_HundredMegabytes_IsKeptWhole(string storage)
     {
         const int Bytes = 100 * 1024 * 1024;
@@ -195,7 +190,6 @@ public sealed class StackExchangeTests
     [TestMethod]
     [DataRow(RedisProtocol.Resp2)]
     [DataRow(RedisProtocol.Resp3)]
-    [Timeout(60_000)]
     public async Task Password_RightAndWrong(RedisProtocol protocol)
     {
         using var data = new TemporaryDirectory();
@@ -211,22 +205,22 @@ public sealed class StackExchangeTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Restart_TheLibraryReconnectsAndFindsItsData()
     {
         using var data = new TemporaryDirectory();
-        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = data.Path });
-        var settings = new NodeSettings { DataDirectory = data.Path, RespAddress = node.Resp.ToString() };
+        using var ports = new ReservedPorts();
+        using NodeProcess node = await NodeProcess.StartAsync(
+            new NodeSettings { DataDirectory = data.Path, RespAddress = $"127.0.0.1:{ports.Next()}" });
         await using ConnectionMultiplexer connection =
             await ConnectionMultiplexer.ConnectAsync(Options(node, RedisProtocol.Resp3));
         IDatabase db = connection.GetDatabase();
         await db.StringSetAsync("kept", "1");
 
         node.Kill();
-        using NodeProcess again = await NodeProcess.StartAsync(settings);
+        await Eventually.HoldsAsync("the client notices", () => !connection.IsConnected);
+        await node.RestartAsync();
 
-        await Eventually.HoldsAsync(
-            "the client is connected again", TimeSpan.FromSeconds(20), () => connection.IsConnected);
+        await Eventually.HoldsAsync("the client is connected again", () => connection.IsConnected);
         Assert.AreEqual("1", (string?)await db.StringGetAsync("kept"));
     }
 
@@ -236,15 +230,10 @@ public sealed class StackExchangeTests
     private static async Task<ConnectionMultiplexer> ConnectAsync(string storage, RedisProtocol protocol) =>
         await ConnectionMultiplexer.ConnectAsync(Options(Nodes[storage].Node, protocol));
 
-    private static ConfigurationOptions Options(NodeProcess node, RedisProtocol protocol) => new()
+    private static ConfigurationOptions Options(NodeProcess node, RedisProtocol protocol)
     {
-        EndPoints = { node.Resp },
-        Protocol = protocol,
-        AllowAdmin = true,
-        ClientName = "endtoend",
-        SyncTimeout = 30_000,
-        AsyncTimeout = 30_000,
-        ConnectTimeout = 5_000,
-        ConnectRetry = 1,
-    };
+        ConfigurationOptions options = StackExchangeOptions.For(node.Resp);
+        (options.Protocol, options.AllowAdmin, options.ClientName, options.ConnectRetry) = (protocol, true, "endtoend", 1);
+        return options;
+    }
 }

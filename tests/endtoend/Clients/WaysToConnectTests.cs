@@ -13,7 +13,6 @@ public sealed class WaysToConnectTests
     private const string Patient = "connectTimeout=60000,syncTimeout=60000,asyncTimeout=60000";
 
     [TestMethod]
-    [Timeout(300_000)]
     public async Task Libraries_ReachANodeInEveryWay()
     {
         using var authority = new TestAuthority();

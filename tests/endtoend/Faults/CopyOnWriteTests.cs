@@ -10,7 +10,6 @@ public sealed class CopyOnWriteTests
     private const int DiskMegabytes = 512;
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Btrfs_FilesOfTheJournal_AreWrittenInPlace()
     {
         using var disk = new LoopDisk(DiskMegabytes, "btrfs");

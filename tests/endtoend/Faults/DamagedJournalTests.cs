@@ -18,7 +18,6 @@ public sealed class DamagedJournalTests
     private const int LargeValueBytes = 1000;
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task TornTail_HalfAnEntryAfterTheLast_IsCutAndReported()
     {
         using var data = new TemporaryDirectory();
@@ -37,7 +36,6 @@ public sealed class DamagedJournalTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task TornTail_LastEntryGarbledBeforeItWasSynced_LosesOnlyThatEntry()
     {
         using var data = new TemporaryDirectory();
@@ -54,7 +52,6 @@ public sealed class DamagedJournalTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task FlippedByte_InTheMiddle_StopsTheStartNamingFileAndOffset()
     {
         using var data = new TemporaryDirectory();
@@ -69,7 +66,6 @@ public sealed class DamagedJournalTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task FlippedByte_StartedWithRepair_KeepsWhatComesBefore()
     {
         using var data = new TemporaryDirectory();
@@ -90,7 +86,6 @@ public sealed class DamagedJournalTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task MissingSegment_InTheMiddle_StopsTheStartNamingTheFile()
     {
         using var data = new TemporaryDirectory();
@@ -104,7 +99,6 @@ public sealed class DamagedJournalTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task ForeignSegment_BetweenOwnOnes_StopsTheStartNamingTheFile()
     {
         using var data = new TemporaryDirectory();
@@ -122,7 +116,6 @@ public sealed class DamagedJournalTests
     [TestMethod]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
-    [Timeout(60_000)]
     public async Task ForeignJournal_UnderAnotherStore_StopsTheStart(string storage)
     {
         using var data = new TemporaryDirectory();
@@ -144,7 +137,6 @@ public sealed class DamagedJournalTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task DeletedJournal_UnderAStore_StopsTheStart()
     {
         using var data = new TemporaryDirectory();

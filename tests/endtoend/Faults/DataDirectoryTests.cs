@@ -13,7 +13,6 @@ public sealed class DataDirectoryTests
     private const int ValueBytes = 100;
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task ReadOnly_Empty_StopsTheStartNamingIt()
     {
         using var disk = new MemoryDisk(megabytes: 16);
@@ -23,7 +22,6 @@ public sealed class DataDirectoryTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task ReadOnly_WithData_StopsTheStartNamingIt()
     {
         using var disk = new MemoryDisk(megabytes: 400);
@@ -41,7 +39,6 @@ public sealed class DataDirectoryTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task BelowAFile_StopsTheStartNamingIt()
     {
         using var directory = new TemporaryDirectory();
@@ -52,7 +49,6 @@ public sealed class DataDirectoryTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task UsedByAnotherProcess_StopsTheSecondAndLeavesTheFirstAlone()
     {
         using var data = new TemporaryDirectory();
@@ -75,7 +71,6 @@ public sealed class DataDirectoryTests
     [TestMethod]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
-    [Timeout(60_000)]
     public async Task StoreDeleted_NeverComesBackWithLess(string storage)
     {
         using var data = new TemporaryDirectory();
@@ -109,7 +104,6 @@ public sealed class DataDirectoryTests
     [TestMethod]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
-    [Timeout(60_000)]
     public async Task StoreFilesGarbled_StopsTheStartInWords(string storage)
     {
         using var data = new TemporaryDirectory();

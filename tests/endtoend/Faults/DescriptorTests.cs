@@ -12,7 +12,6 @@ public sealed class DescriptorTests
     private const int Limit = 700;
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Start_WithFewDescriptors_LowersTheBoundOfClientsAndSaysSo()
     {
         using var data = new TemporaryDirectory();
@@ -40,7 +39,6 @@ public sealed class DescriptorTests
 
     /// <summary>Connections to the port of HTTP are in nobody's count.</summary>
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Clients_WhenDescriptorsRunOut_AreServedAndNewOnesWait()
     {
         using var data = new TemporaryDirectory();
@@ -64,7 +62,6 @@ public sealed class DescriptorTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Start_WithTooFewDescriptors_SaysWhatIsNeeded()
     {
         using var data = new TemporaryDirectory();

@@ -20,15 +20,16 @@ public sealed class FullDiskTests
     [TestMethod]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
-    [Timeout(120_000)]
     public async Task FullDisk_RefusesWritesOnly_AndRecoversWhenSpaceReturns(string storage)
     {
+        using var ports = new ReservedPorts();
         using var disk = new MemoryDisk(DiskMegabytes);
         string data = Directory.CreateDirectory(disk.File("data")).FullName;
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
         {
             DataDirectory = data,
             Storage = storage,
+            RespAddress = $"127.0.0.1:{ports.Next()}",
             Environment = new Dictionary<string, string>
             {
                 ["MAREKVS_SEGMENT"] = "8mb",
@@ -46,10 +47,10 @@ public sealed class FullDiskTests
         Assert.IsFalse(node.HasExited);
 
         File.Delete(ballast);
-        await Eventually.HoldsAsync(
-            "writes are taken again", TimeSpan.FromSeconds(20), () => !Set(client, acknowledged).IsError);
-
-        SampleData.AssertAllThere(client, 0, acknowledged + 1, ValueBytes);
+        await RecoversAsync(
+            node,
+            writer => !Set(writer, acknowledged).IsError,
+            reader => SampleData.AssertAllThere(reader, 0, acknowledged + 1, ValueBytes));
         node.Kill();
         await node.RestartAsync();
         using RespClient again = node.Connect();
@@ -58,7 +59,6 @@ public sealed class FullDiskTests
     }
 
     [TestMethod]
-    [Timeout(120_000)]
     public async Task FullDisk_KilledWhileFull_KeepsWhatWasAcknowledged()
     {
         using var disk = new MemoryDisk(DiskMegabytes);
@@ -89,13 +89,14 @@ public sealed class FullDiskTests
     [DataRow("DEL")]
     [DataRow("UNLINK")]
     [DataRow("FLUSHALL")]
-    [Timeout(120_000)]
     public async Task FullDisk_TakesDeletes(string command)
     {
+        using var ports = new ReservedPorts();
         using var disk = new MemoryDisk(DiskMegabytes);
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
         {
             DataDirectory = Directory.CreateDirectory(disk.File("data")).FullName,
+            RespAddress = $"127.0.0.1:{ports.Next()}",
             Environment = new Dictionary<string, string> { ["MAREKVS_SEGMENT"] = "8mb" },
         });
         using RespClient client = node.Connect();
@@ -110,8 +111,8 @@ public sealed class FullDiskTests
         Assert.IsFalse(reply.IsError, reply.TextOrNull);
         Assert.AreEqual(0, client.Call("DBSIZE").Integer);
         File.Delete(ballast);
-        await Eventually.HoldsAsync(
-            "writes are taken again", TimeSpan.FromSeconds(20), () => !Set(client, acknowledged).IsError);
+        await RecoversAsync(
+            node, writer => !Set(writer, acknowledged).IsError, reader => Assert.AreEqual(1, reader.Call("DBSIZE").Integer));
         node.Kill();
         await node.RestartAsync();
         using RespClient again = node.Connect();
@@ -123,7 +124,6 @@ public sealed class FullDiskTests
     [TestMethod]
     [DataRow(KeysAtMost, 1)]
     [DataRow(160, 40)]
-    [Timeout(180_000)]
     public async Task FullOfItsOwnData_KeysDeleted_TakesWritesAgain(int keysInFile, int saves)
     {
         const int Left = 10;
@@ -143,7 +143,7 @@ public sealed class FullDiskTests
         int acknowledged = 0;
         using (RespClient client = node.Connect())
         {
-            await Eventually.HoldsAsync("the store finds no room", TimeSpan.FromSeconds(60), () =>
+            await Eventually.HoldsAsync("the store finds no room", 5 * Eventually.Patience, () =>
             {
                 int end = acknowledged + keysInFile;
                 while (acknowledged < end && !Set(client, acknowledged).IsError)
@@ -158,29 +158,37 @@ public sealed class FullDiskTests
             Assert.AreEqual(deleted.Length, client.Call(["DEL", .. deleted]).Integer);
         }
 
-        await Eventually.HoldsAsync("writes are taken again", TimeSpan.FromSeconds(60), () => TakesWrites(node));
-
-        using RespClient again = node.Connect();
-        SampleData.AssertAllThere(again, 0, Left, ValueBytes);
-        Assert.AreEqual(Left + 1, again.Call("DBSIZE").Integer);
+        // More than the segment of the journal can have left.
+        string large = new('x', 9_000_000);
+        await RecoversAsync(node, writer => !writer.Call("SET", "new", large).IsError && !writer.Call("SAVE").IsError, reader =>
+        {
+            SampleData.AssertAllThere(reader, 0, Left, ValueBytes);
+            Assert.AreEqual(Left + 1, reader.Call("DBSIZE").Integer);
+        });
         Assert.IsFalse(node.HasExited);
     }
 
-    private static bool TakesWrites(NodeProcess node)
-    {
-        try
+    /// <summary>Waits until a write is taken, and checks the data then. A node whose store has met the full disk starts
+    /// anew some time after there is room, which ends its connections.</summary>
+    private static Task RecoversAsync(NodeProcess node, Func<RespClient, bool> write, Action<RespClient> check) =>
+        Eventually.HoldsAsync("writes are taken again", () =>
         {
-            using RespClient client = node.Connect();
+            try
+            {
+                using RespClient client = node.Connect();
+                if (!write(client))
+                {
+                    return false;
+                }
 
-            // More than the segment of the journal can have left.
-            return !client.Call("SET", "new", new string('x', 9_000_000)).IsError && !client.Call("SAVE").IsError;
-        }
-        catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
-        {
-            // The node is just being started.
-            return false;
-        }
-    }
+                check(client);
+                return true;
+            }
+            catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
+            {
+                return false;
+            }
+        });
 
     /// <returns>How many keys, counted from 0, are acknowledged.</returns>
     private static int WriteUntilRefused(RespClient client, int from)

@@ -8,7 +8,6 @@ namespace Marekvs.EndToEnd.Faults;
 public sealed class MissingLibraryTests
 {
     [TestMethod]
-    [Timeout(60_000)]
     public async Task RocksDb_LibraryDoesNotLoad_StopsTheStartNamingAnotherProvider()
     {
         using var data = new TemporaryDirectory();

@@ -15,7 +15,6 @@ public sealed class ReadOnlyDiskTests
     private const int KeysBefore = 200;
 
     [TestMethod]
-    [Timeout(120_000)]
     public async Task DiskTurnsReadOnly_NothingMoreIsAcknowledged_AndAllThatWasIsThereAfterwards()
     {
         using var disk = new LoopDisk(DiskMegabytes);

@@ -22,7 +22,6 @@ public sealed class SmallHeapTests
     private int _refused;
 
     [TestMethod]
-    [Timeout(180_000)]
     public async Task MoreThanTheHeap_InOneCommandOrInMany_IsRefusedOrGoesToDisk()
     {
         using var data = new TemporaryDirectory();

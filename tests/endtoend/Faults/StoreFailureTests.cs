@@ -16,7 +16,6 @@ public sealed class StoreFailureTests
     private const int Files = 200;
 
     [TestMethod]
-    [Timeout(120_000)]
     public async Task RocksDb_FlushFailedOnce_IsOpenedAgainAndBroughtUpToDate()
     {
         using var ports = new ReservedPorts();
@@ -25,6 +24,7 @@ public sealed class StoreFailureTests
         {
             DataDirectory = data.Path,
             Storage = "rocksdb",
+            Environment = new Dictionary<string, string> { ["MAREKVS_CHECKPOINT_SECONDS"] = "86400" },
             RespAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports.Next()}"),
         });
         using (RespClient client = node.Connect())

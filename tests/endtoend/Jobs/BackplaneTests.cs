@@ -1,3 +1,4 @@
+using Marekvs.EndToEnd.Clients;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 using Microsoft.AspNetCore.Builder;
@@ -14,7 +15,6 @@ namespace Marekvs.EndToEnd.Jobs;
 public sealed class BackplaneTests
 {
     [TestMethod]
-    [Timeout(60_000)]
     public async Task SignalR_MessageToAGroup_ReachesClientsOfTheOtherServer()
     {
         using var data = new TemporaryDirectory();
@@ -29,7 +29,7 @@ public sealed class BackplaneTests
 
         await bob.InvokeAsync("Say", "room", "hello");
 
-        Assert.AreEqual("hello", await heard.Task.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.AreEqual("hello", await heard.Task.WaitAsync(Eventually.Patience));
     }
 
     private static async Task<WebApplication> ServeAsync(NodeProcess node)
@@ -37,7 +37,7 @@ public sealed class BackplaneTests
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
-        builder.Services.AddSignalR().AddStackExchangeRedis($"{node.Resp}");
+        builder.Services.AddSignalR().AddStackExchangeRedis(redis => redis.Configuration = StackExchangeOptions.For(node.Resp));
         WebApplication app = builder.Build();
         app.MapHub<RoomHub>("/rooms");
         await app.StartAsync();

@@ -25,7 +25,6 @@ public sealed class ClusterQueueTests : IDisposable
 
     /// <summary>Taken jobs lie in a list of their worker until they are done.</summary>
     [TestMethod]
-    [Timeout(180_000)]
     public async Task List_EveryJobIsDone()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(Nodes);
@@ -36,7 +35,6 @@ public sealed class ClusterQueueTests : IDisposable
 
     /// <summary>Taken jobs are pending in their group until they are acknowledged.</summary>
     [TestMethod]
-    [Timeout(180_000)]
     public async Task Stream_EveryJobIsDone()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(Nodes);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Marekvs.EndToEnd.Clients;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 using StackExchange.Redis;
@@ -13,12 +14,11 @@ public sealed class StreamQueueTests
     private const int Batch = 7;
 
     [TestMethod]
-    [Timeout(90_000)]
     public async Task Workers_OneDies_EveryJobIsDone()
     {
         using var data = new TemporaryDirectory();
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = data.Path });
-        await using ConnectionMultiplexer connection = await ConnectionMultiplexer.ConnectAsync($"{node.Resp}");
+        await using ConnectionMultiplexer connection = await ConnectionMultiplexer.ConnectAsync(StackExchangeOptions.For(node.Resp));
         IDatabase db = connection.GetDatabase();
         await db.StreamCreateConsumerGroupAsync("jobs", "workers", StreamPosition.Beginning);
         for (int i = 0; i < Jobs; i++)

@@ -10,7 +10,6 @@ namespace Marekvs.EndToEnd.Lifecycle;
 public sealed class HttpTests
 {
     [TestMethod]
-    [Timeout(30_000)]
     public async Task Endpoints_OfAServingNode_Answer()
     {
         using var data = new TemporaryDirectory();
@@ -27,7 +26,6 @@ public sealed class HttpTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public async Task Drain_TurnsReadyOffAndKeepsServing()
     {
         using var data = new TemporaryDirectory();

@@ -9,7 +9,6 @@ namespace Marekvs.EndToEnd.Lifecycle;
 public sealed class PasswordTests
 {
     [TestMethod]
-    [Timeout(30_000)]
     public async Task Password_IsAskedForAndNeverShown()
     {
         using var data = new TemporaryDirectory();
@@ -28,7 +27,6 @@ public sealed class PasswordTests
     [TestMethod]
     [DataRow("*11\r\n", "unauthenticated multibulk length")]
     [DataRow("*1\r\n$16385\r\n", "unauthenticated bulk length")]
-    [Timeout(30_000)]
     public async Task Stranger_SendingMuch_IsCutOff(string sent, string error)
     {
         using var data = new TemporaryDirectory();

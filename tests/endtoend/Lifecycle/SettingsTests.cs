@@ -11,7 +11,6 @@ public sealed class SettingsTests
     private const int ExitCodeOfMistakes = 2;
 
     [TestMethod]
-    [Timeout(30_000)]
     public async Task Mistakes_AreReportedAllAtOnce()
     {
         using var data = new TemporaryDirectory();
@@ -44,7 +43,6 @@ public sealed class SettingsTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public async Task ConfigFileMissing_IsAMistakeThatNamesIt()
     {
         using var data = new TemporaryDirectory();
@@ -58,7 +56,6 @@ public sealed class SettingsTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public async Task ConfigFile_UnknownModule_IsAMistakeThatNamesTheKnownOnes()
     {
         using var data = new TemporaryDirectory();
@@ -77,7 +74,6 @@ public sealed class SettingsTests
     [DataRow("--help", "MAREKVS_DATA_DIR")]
     [DataRow("--version", "0.1.0")]
     [DataRow("--check-config", "")]
-    [Timeout(30_000)]
     public async Task Question_IsAnsweredWithoutStarting(string argument, string mention)
     {
         using var data = new TemporaryDirectory();
@@ -91,7 +87,6 @@ public sealed class SettingsTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public async Task CheckConfig_WithMistakes_ReportsThem()
     {
         NodeExit exit = await NodeProcess.RunToExitAsync(
@@ -102,7 +97,6 @@ public sealed class SettingsTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public async Task AddressTaken_StopsTheStartNamingIt()
     {
         using var data = new TemporaryDirectory();
@@ -119,7 +113,6 @@ public sealed class SettingsTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public async Task Banner_NamesWhatWasLoaded()
     {
         using var data = new TemporaryDirectory();
@@ -136,7 +129,6 @@ public sealed class SettingsTests
     [DataRow("keys", "DBSIZE")]
     [DataRow("strings", "GET missing")]
     [DataRow("sets", "SCARD missing")]
-    [Timeout(30_000)]
     public async Task Module_Alone_Starts(string module, string command)
     {
         using var data = new TemporaryDirectory();

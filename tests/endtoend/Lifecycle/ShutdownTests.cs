@@ -15,7 +15,6 @@ public sealed class ShutdownTests
     [TestMethod]
     [DataRow("rocksdb")]
     [DataRow("litedb")]
-    [Timeout(60_000)]
     public async Task Sigterm_WhenIdle_ExitsWithZeroAndKeepsEverything(string storage)
     {
         using var data = new TemporaryDirectory();
@@ -38,7 +37,6 @@ public sealed class ShutdownTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Sigterm_UnderLoad_LosesNothingAcknowledged()
     {
         using var data = new TemporaryDirectory();
@@ -52,10 +50,10 @@ public sealed class ShutdownTests
             }
 
             WriteLoad load = WriteLoad.Start(node.Resp, history, 900 + round, target: 5_000);
-            await load.Reached.WaitAsync(TimeSpan.FromSeconds(20));
+            await load.Reached;
 
             Assert.AreEqual(0, await node.StopAsync(), node.Log);
-            await load.Ended.WaitAsync(TimeSpan.FromSeconds(20));
+            await load.Ended;
             await node.RestartAsync();
 
             using RespClient again = node.Connect();
@@ -64,7 +62,6 @@ public sealed class ShutdownTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Sighup_WhenItsTerminalCloses_LetsTheNodeGoOn()
     {
         using var data = new TemporaryDirectory();
@@ -80,7 +77,6 @@ public sealed class ShutdownTests
     [DataRow("SHUTDOWN")]
     [DataRow("SHUTDOWN NOSAVE")]
     [DataRow("SHUTDOWN SAVE")]
-    [Timeout(60_000)]
     public async Task Shutdown_Command_ExitsWithZeroAndKeepsEverything(string command)
     {
         using var data = new TemporaryDirectory();
@@ -92,7 +88,7 @@ public sealed class ShutdownTests
             Assert.AreEqual("", client.ReadToEnd());
         }
 
-        Assert.AreEqual(0, await node.WaitForExitAsync(TimeSpan.FromSeconds(20)), node.Log);
+        Assert.AreEqual(0, await node.WaitForExitAsync(Eventually.Patience), node.Log);
         await node.RestartAsync();
         using RespClient again = node.Connect();
         SampleData.AssertAllThere(again, 0, Keys, ValueBytes);

@@ -13,7 +13,6 @@ namespace Marekvs.EndToEnd.Lifecycle;
 public sealed class SupervisionTests
 {
     [TestMethod]
-    [Timeout(180_000)]
     public async Task Daemon_ServesWhenItsStartReturns_AndASecondOneSaysWhyNot()
     {
         using var data = new TemporaryDirectory();
@@ -46,7 +45,6 @@ public sealed class SupervisionTests
     }
 
     [TestMethod]
-    [Timeout(180_000)]
     public async Task Systemd_IsToldOfStartAndEnd_ByTheProcessThatItStarted()
     {
         using var data = new TemporaryDirectory();

@@ -8,8 +8,6 @@ namespace Marekvs.EndToEnd.Protocol;
 [TestClass]
 public sealed class BlockedClientTests
 {
-    private static readonly TimeSpan SettleWithin = TimeSpan.FromSeconds(10);
-
     private static TemporaryDirectory? _data;
     private static NodeProcess? _node;
 
@@ -46,7 +44,6 @@ public sealed class BlockedClientTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Waiters_OfOneKey_AreServedInTheOrderTheyCame()
     {
         const int Clients = 20;
@@ -68,7 +65,6 @@ public sealed class BlockedClientTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Waiter_OfManyKeys_IsServedByTheFirstThatHasSomething()
     {
         using RespClient client = Node.Connect();
@@ -83,7 +79,6 @@ public sealed class BlockedClientTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Waiters_InAChain_PassAnElementOn()
     {
         using RespClient first = Node.Connect();
@@ -97,7 +92,6 @@ public sealed class BlockedClientTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Waiter_ThatVanished_TakesNothing()
     {
         RespClient vanishing = Node.Connect();
@@ -113,7 +107,6 @@ public sealed class BlockedClientTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Waiter_Pipelined_AnswersWhatFollowsAfterwards()
     {
         using RespClient client = Node.Connect();
@@ -126,7 +119,6 @@ public sealed class BlockedClientTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Waiter_UnblockedOrKilled_IsAnsweredOrClosed()
     {
         using RespClient client = Node.Connect();
@@ -142,7 +134,6 @@ public sealed class BlockedClientTests
     }
 
     [TestMethod]
-    [Timeout(60_000)]
     [DataRow("BLPOP", "k", "0.05")]
     [DataRow("BRPOPLPUSH", "k", "d", "0.05")]
     [DataRow("BLMPOP", "0.05", "1", "k", "LEFT")]
@@ -157,7 +148,6 @@ public sealed class BlockedClientTests
 
     /// <summary>Who reads as part of a group also learns that the stream is gone.</summary>
     [TestMethod]
-    [Timeout(60_000)]
     public async Task Info_Waiters_TellsForHowManyKeys()
     {
         _observer.Call("XGROUP", "CREATE", "stream", "g", "$", "MKSTREAM");
@@ -165,6 +155,7 @@ public sealed class BlockedClientTests
         using RespClient second = Node.Connect();
         using RespClient reader = Node.Connect();
         first.Send("BLPOP", "a", "b", "0");
+        await ExpectBlockedAsync(1);
         second.Send("BLPOP", "b", "c", "0");
         reader.Send("XREADGROUP", "GROUP", "g", "c", "BLOCK", "0", "STREAMS", "stream", ">");
         await ExpectBlockedAsync(3);
@@ -184,6 +175,6 @@ public sealed class BlockedClientTests
     private static string Words(RespReply reply) => string.Join(' ', reply.Items.Select(item => item.Text));
 
     private Task ExpectBlockedAsync(int count) => Eventually.HoldsAsync(
-        $"{count} blocked clients", SettleWithin,
+        $"{count} blocked clients",
         () => ServerFigures.InfoNumber(_observer, "blocked_clients") == count);
 }

@@ -9,7 +9,6 @@ namespace Marekvs.EndToEnd.Protocol;
 public sealed class DeadPeerTests
 {
     [TestMethod]
-    [Timeout(90_000)]
     public async Task Worker_WhoseLineIsCut_TakesNoJobWithIt()
     {
         if (Environment.GetEnvironmentVariable("MAREKVS_SKIP_NETNS") == "1")

@@ -37,7 +37,6 @@ public sealed class ProtocolErrorTests
     [DataRow("*1\r\n$1000000000000\r\n", "invalid bulk length")]
     [DataRow("*1\r\n$536870913\r\n", "invalid bulk length")]
     [DataRow("SET \"unbalanced\r\n", "unbalanced quotes in request")]
-    [Timeout(30_000)]
     public void Malformed_AnsweredAsRedisDoes_AndClosed(string sent, string error)
     {
         using RespClient client = Node.Connect();
@@ -49,7 +48,6 @@ public sealed class ProtocolErrorTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public void InlineWithoutEnd_IsRefusedAtItsBound()
     {
         using RespClient client = Node.Connect();
@@ -68,7 +66,6 @@ public sealed class ProtocolErrorTests
     [DataRow("NOSUCH a b\r\n", "-ERR unknown command 'NOSUCH', with args beginning with: 'a' 'b' \r\n")]
     [DataRow("GET\r\n", "-ERR wrong number of arguments for 'get' command\r\n")]
     [DataRow("SET q \"a\\x41\\n\"\r\nGET q\r\n", "+OK\r\n$3\r\naA\n\r\n", DisplayName = "inline quotes")]
-    [Timeout(30_000)]
     public void WellFormed_AnsweredByteForByte(string sent, string expected)
     {
         using RespClient client = Node.Connect();
@@ -77,7 +74,6 @@ public sealed class ProtocolErrorTests
     }
 
     [TestMethod]
-    [Timeout(30_000)]
     public void Hello3_ThenNull_IsTheNullOfResp3()
     {
         using RespClient client = Node.Connect();
@@ -90,7 +86,6 @@ public sealed class ProtocolErrorTests
 
     /// <summary>A bulk announced at its full length must not be paid for before it arrives.</summary>
     [TestMethod]
-    [Timeout(30_000)]
     public void HugeLengthsAnnounced_TakeNoMemory()
     {
         long before = ServerFigures.AnonymousBytes(Node);

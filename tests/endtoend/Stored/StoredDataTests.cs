@@ -16,7 +16,6 @@ public sealed class StoredDataTests
     private static readonly string Fixtures = Path.Combine(AppContext.BaseDirectory, "Stored");
 
     [TestMethod]
-    [Timeout(120_000)]
     [DataRow("format1/rocksdb", "rocksdb")]
     [DataRow("format1/litedb", "litedb")]
     [DataRow("format1/memory", "memory")]

@@ -7,7 +7,7 @@ import { createClient } from "redis";
 const nodes = process.argv.slice(2);
 const urlOf = (database) => `redis://${nodes[database % nodes.length]}/${database}`;
 const applications = [0, 1, 5, 15].map((database) => ({ database, client: new Redis(urlOf(database), { retryStrategy: null }) }));
-const other = createClient({ url: urlOf(5) });
+const other = createClient({ url: urlOf(5), socket: { connectTimeout: 60_000 } });
 
 try {
   await other.connect();

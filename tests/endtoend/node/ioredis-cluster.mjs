@@ -9,13 +9,14 @@ const [victim, ...nodes] = process.argv.slice(2);
 const startup = nodes.map((node) => ({ host: node.split(":")[0], port: Number(node.split(":")[1]) }));
 const cluster = new Cluster(startup, {
   slotsRefreshInterval: 500,
+  slotsRefreshTimeout: 10_000,
   clusterRetryStrategy: () => 100,
-  redisOptions: { connectTimeout: 2000 },
+  redisOptions: { connectTimeout: 60_000 },
 });
 cluster.on("error", () => {});
 
 async function until(what, holds) {
-  const end = Date.now() + 30_000;
+  const end = Date.now() + 60_000;
   while (!(await holds())) {
     assert.ok(Date.now() < end, `not in time: ${what}`);
     await delay(50);
@@ -24,7 +25,7 @@ async function until(what, holds) {
 
 // As applications do: what a dying node did not answer is asked again.
 async function persistently(command) {
-  for (let end = Date.now() + 30_000; ; await delay(50)) {
+  for (let end = Date.now() + 60_000; ; await delay(50)) {
     try {
       return await command();
     } catch (error) {
@@ -63,8 +64,11 @@ try {
     assert.equal(await persistently(() => cluster.get(key)), key);
     assert.equal(await persistently(() => cluster.set(key, "after")), "OK");
   }
-  const values = await Promise.all(keys.map((key) => persistently(() => cluster.get(key))));
-  assert.ok(values.every((value) => value === "after"));
+  // While the slots of the dead node are dealt out, a key may be written at one node and read at the other.
+  await until("the new values", async () => {
+    const values = await Promise.all(keys.map((key) => persistently(() => cluster.get(key))));
+    return values.every((value) => value === "after");
+  });
 } catch (error) {
   console.error(error);
   process.exitCode = 1;

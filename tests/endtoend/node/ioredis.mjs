@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Redis } from "ioredis";
 
 const [host, port] = process.argv.slice(2);
-const redis = new Redis({ host, port: Number(port), retryStrategy: null, connectTimeout: 5000 });
+const redis = new Redis({ host, port: Number(port), retryStrategy: null, connectTimeout: 60_000 });
 
 try {
   assert.equal(await redis.ping(), "PONG");

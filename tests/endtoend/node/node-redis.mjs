@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createClient } from "redis";
 
 const [host, port] = process.argv.slice(2);
-const options = { socket: { host, port: Number(port), reconnectStrategy: false, connectTimeout: 5000 } };
+const options = { socket: { host, port: Number(port), reconnectStrategy: false, connectTimeout: 60_000 } };
 const client = createClient(options);
 const second = client.duplicate();
 
@@ -25,7 +25,7 @@ try {
     { value: "b", score: 2 },
   ]);
 
-  const job = second.blPop("queue", 10);
+  const job = second.blPop("queue", 0);
   assert.equal(await client.rPush("queue", "job"), 1);
   assert.deepEqual({ ...(await job) }, { key: "queue", element: "job" });
 

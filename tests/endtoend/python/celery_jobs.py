@@ -9,6 +9,9 @@ import time
 import redis
 from celery import Celery, chord
 
+PATIENCE = 120
+HOUR = 3600
+
 nodes = [argument for argument in sys.argv[1:] if argument != "worker"]
 url = f"redis://{nodes[0]}/0"
 app = Celery("celery_jobs", broker=url, backend=url)
@@ -32,14 +35,21 @@ def stubborn(self):
     return self.request.retries
 
 
+def result(job):
+    """Celery does not wait until its subscription holds, so it may miss the word of a job that ends at once."""
+    while not job.ready():
+        time.sleep(0.01)
+    return job.get()
+
+
 def jobs():
-    assert add.delay(2, 3).get(timeout=15) == 5
-    assert [job.get(timeout=15) for job in [add.delay(i, i) for i in range(50)]] == [2 * i for i in range(50)]
-    assert stubborn.delay().get(timeout=15) == 2
-    assert chord([add.s(i, 1) for i in range(10)])(total.s()).get(timeout=15) == 55
+    assert result(add.delay(2, 3)) == 5
+    assert [result(job) for job in [add.delay(i, i) for i in range(50)]] == [2 * i for i in range(50)]
+    assert result(stubborn.delay()) == 2
+    assert result(chord([add.s(i, 1) for i in range(10)])(total.s())) == 55
 
     begin = time.monotonic()
-    assert add.apply_async((1, 1), countdown=1).get(timeout=15) == 2
+    assert add.apply_async((1, 1), countdown=1).get(timeout=PATIENCE) == 2
     assert time.monotonic() - begin >= 0.9
 
 
@@ -50,7 +60,7 @@ def locks():
 
     def work(own):
         for _ in range(5):
-            with own.lock("thing", timeout=10, sleep=0.005):
+            with own.lock("thing", timeout=HOUR, sleep=0.005):
                 inside[0] += 1
                 most[0] = max(most[0], inside[0])
                 seen = total[0]
@@ -65,11 +75,11 @@ def locks():
         thread.join()
     assert (most[0], total[0]) == (1, 25), (most, total)
 
-    lock = client.lock("other", timeout=1)
+    lock = client.lock("other", timeout=HOUR)
     assert lock.acquire(blocking=False)
-    assert not clients[-1].lock("other", timeout=1).acquire(blocking=False)
-    lock.extend(10)
-    assert client.pttl("other") > 5000
+    assert not clients[-1].lock("other", timeout=HOUR).acquire(blocking=False)
+    lock.extend(HOUR)
+    assert client.pttl("other") > HOUR * 1000
     lock.release()
     try:
         lock.release()
@@ -88,6 +98,6 @@ else:
         jobs()
     finally:
         for worker in workers:
-            worker.terminate()
+            worker.kill()
         for worker in workers:
-            worker.wait(15)
+            worker.wait()

@@ -2,9 +2,11 @@
 // once. Queues and workers are spread over the nodes that are named, as host:port.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { setTimeout as delay } from "node:timers/promises";
 import { connectionsTo } from "./nodes.mjs";
 import { FlowProducer, Queue, QueueEvents, Worker } from "bullmq";
 
+const PATIENCE = 120_000;
 const doomed = process.argv[2] === "doomed";
 const nodes = process.argv.slice(doomed ? 3 : 2);
 const nextConnection = connectionsTo(nodes, { maxRetriesPerRequest: null });
@@ -26,7 +28,8 @@ async function run() {
   const queueOf = (name) => keep(new Queue(name, { connection: nextConnection() }));
   const workerOf = (name, work, options) => keep(new Worker(name, work, { ...options, connection: nextConnection() }));
   const eventsOf = async (name) => {
-    const events = keep(new QueueEvents(name, { connection: nextConnection() }));
+    // From the first on: being ready does not mean that it reads yet.
+    const events = keep(new QueueEvents(name, { connection: nextConnection(), lastEventId: "0" }));
     await events.waitUntilReady();
     return events;
   };
@@ -50,6 +53,16 @@ async function run() {
   process.exit();
 }
 
+// The node of a queue may hear of the end of a job later than that of its events.
+async function finished(queue, job) {
+  for (; ; await delay(20)) {
+    const read = await queue.getJob(job.id);
+    if (read.finishedOn) {
+      return read;
+    }
+  }
+}
+
 async function plain(queueOf, workerOf, eventsOf) {
   const queue = queueOf("plain");
   const events = await eventsOf("plain");
@@ -61,22 +74,22 @@ async function plain(queueOf, workerOf, eventsOf) {
     }, { concurrency: 5 });
   }
   const jobs = await queue.addBulk(Array.from({ length: 100 }, (_, n) => ({ name: "double", data: { n } })));
-  const results = await Promise.all(jobs.map((job) => job.waitUntilFinished(events, 15_000)));
+  const results = await Promise.all(jobs.map((job) => job.waitUntilFinished(events, PATIENCE)));
   assert.deepEqual(results, jobs.map((_, n) => n * 2));
   assert.deepEqual(jobs.map((job) => runs.get(job.id)), jobs.map(() => 1));
   assert.equal((await queue.getJobCounts("completed")).completed, 100);
-  assert.equal(await queue.getJob(jobs[0].id).then((job) => job.returnvalue), 0);
+  assert.equal((await finished(queue, jobs[0])).returnvalue, 0);
 }
 
 async function delayed(queueOf, workerOf, eventsOf) {
   const queue = queueOf("delayed");
   const events = await eventsOf("delayed");
   const order = [];
-  workerOf("delayed", async (job) => order.push(job.name));
   const late = await queue.add("late", {}, { delay: 900 });
   const soon = await queue.add("soon", {}, { delay: 300 });
   const now = await queue.add("now", {});
-  await Promise.all([late, soon, now].map((job) => job.waitUntilFinished(events, 15_000)));
+  workerOf("delayed", async (job) => order.push(job.name));
+  await Promise.all([late, soon, now].map((job) => job.waitUntilFinished(events, PATIENCE)));
 
   // Each counts from when it was made, and the first add may have taken longer than they are apart.
   const due = (job) => job.timestamp + (job.opts.delay ?? 0);
@@ -84,7 +97,7 @@ async function delayed(queueOf, workerOf, eventsOf) {
   assert.deepEqual(order.filter((name) => name !== "now"), byTime);
   assert.equal(order.length, 3);
   for (const job of [late, soon]) {
-    assert.ok((await queue.getJob(job.id)).processedOn >= due(job), `${job.name} ran too early`);
+    assert.ok((await finished(queue, job)).processedOn >= due(job), `${job.name} ran too early`);
   }
 }
 
@@ -100,9 +113,9 @@ async function retried(queueOf, workerOf, eventsOf) {
     return "at last";
   });
   const job = await queue.add("stubborn", {}, { attempts: 3, backoff: { type: "exponential", delay: 50 } });
-  assert.equal(await job.waitUntilFinished(events, 15_000), "at last");
+  assert.equal(await job.waitUntilFinished(events, PATIENCE), "at last");
   const hopeless = await queue.add("hopeless", {}, { attempts: 2, backoff: 10 });
-  await assert.rejects(hopeless.waitUntilFinished(events, 15_000), /not yet/);
+  await assert.rejects(hopeless.waitUntilFinished(events, PATIENCE), /not yet/);
   assert.equal(runs, 5);
   assert.equal(await queue.getFailedCount(), 1);
 }
@@ -128,7 +141,7 @@ async function flow(keep, queueOf, workerOf, eventsOf) {
     queueName: "whole",
     children: [1, 2, 3].map((n) => ({ name: "part", queueName: "parts", data: { n } })),
   });
-  assert.equal(await tree.job.waitUntilFinished(events, 15_000), 6);
+  assert.equal(await tree.job.waitUntilFinished(events, PATIENCE), 6);
 }
 
 async function limited(queueOf, workerOf) {
@@ -156,6 +169,6 @@ async function killed(queueOf, workerOf, eventsOf) {
   process.once("exit", () => victim.kill("SIGKILL"));
   await new Promise((resolve) => victim.stdout.once("data", resolve));
   victim.kill("SIGKILL");
-  workerOf("killed", async () => "done by another", quick);
-  assert.equal(await job.waitUntilFinished(events, 15_000), "done by another");
+  workerOf("killed", async () => "done by another", { ...quick, lockDuration: PATIENCE });
+  assert.equal(await job.waitUntilFinished(events, PATIENCE), "done by another");
 }
