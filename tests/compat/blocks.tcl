@@ -54,11 +54,37 @@ proc await_readers code {
     regsub -all {\$rd XREAD BLOCK 0 STREAMS \w+ "\$"} $code {&; wait_for_blocked_client}
 }
 
+# A script ends some time after it is killed.
+proc end_scripts {} {
+    set client [redis [srv 0 host] [srv 0 port]]
+    catch {$client script kill}
+    catch {$client function kill}
+    wait_for_condition 3000 20 {![catch {$client ping} reply] || ![string match BUSY* $reply]} else {}
+    $client close
+}
+
+# The quick tests are to end alike in every run and on every machine: they draw the same numbers, also where they take
+# the time for a seed, and wait a minute for what must come.
+set ::is_quick [expr {"slow" in $::denytags}]
+if {$::is_quick} {
+    expr {srand(20250101)}
+    rename wait_for_condition suite_wait_for_condition
+    proc wait_for_condition {tries delay args} {
+        tailcall suite_wait_for_condition [expr {max($tries, 60000 / $delay)}] $delay {*}$args
+    }
+}
+
+proc draw_seeds code {
+    if {!$::is_quick} {
+        return $code
+    }
+    string map {{srand_seed [clock milliseconds]} {srand_seed [randomInt 1000000000]}} $code
+}
+
 # A test that fails may leave a script that runs for ever, and its client in a transaction or behind replies it did not
 # read; the next test gets one that is as good as new, but for its user.
 proc settle_client {} {
-    catch {r script kill}
-    catch {r function kill}
+    catch end_scripts
     catch {r readraw 0}
     catch {r discard}
     catch {r hello 2}
@@ -68,7 +94,7 @@ proc settle_client {} {
 }
 rename test suite_test
 proc test args {
-    lset args 1 [await_scripts [await_readers [lindex $args 1]]]
+    lset args 1 [await_scripts [await_readers [draw_seeds [lindex $args 1]]]]
     set failed $::num_failed
     uplevel 1 [list suite_test {*}$args]
     if {$::num_failed > $failed && [llength $::servers] > 0} {

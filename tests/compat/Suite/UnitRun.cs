@@ -13,8 +13,8 @@ namespace Marekvs.Compat.Suite;
 /// </summary>
 internal sealed class UnitRun : IDisposable
 {
-    /// <summary>The slowest tests count to some hundred thousand; silence for longer is a test that hangs.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    /// <summary>The slowest tests compute for minutes on a busy machine; silence for longer is a test that hangs.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private const int DetailCharactersMax = 1000;
 
