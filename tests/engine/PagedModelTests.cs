@@ -73,7 +73,7 @@ public sealed class PagedModelTests
         catch (TimeoutException)
         {
             await EndSlowCheckpointAsync(runner);
-            return await reply.WaitAsync(Patience * 500);
+            return await reply.WaitAsync(Eventually.Patience);
         }
     }
 

@@ -129,12 +129,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
     {
         TemporaryDirectory journal = _directory;
         Keyspace crashed = Keyspace;
-        _directory = new TemporaryDirectory();
-        foreach (string file in Directory.GetFiles(journal.Path))
-        {
-            File.Copy(file, Path.Combine(_directory.Path, Path.GetFileName(file)));
-        }
-
+        _directory = journal.Copy();
         _store = ((SortedStore)_store).Clone(withinCheckpoint);
         Keyspace = Open();
         Connection = Connect();

@@ -249,7 +249,7 @@ public sealed class KeyCopiesTests
     private static async Task<long> ReadAheadAsync(IKeyCopies copies, string name, SortedStore store)
     {
         KeyName key = Named(name);
-        var arrival = new TaskCompletionSource();
+        var arrival = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using KeptKey kept = copies.Keep(key.Partition, key.Name, arrival.SetResult);
         await arrival.Task;
         long before = store.RowsRead;

@@ -71,7 +71,7 @@ public sealed class ConfigParameterTests
     public async Task Appendfsync_ChangesWhenTheJournalIsSynced_AndIsRewritten()
     {
         await using TestNode node = await TestNode.StartAsync(
-            ["strings"], ("MAREKVS_SYNC", "no"), ("MAREKVS_CHECKPOINT_SECONDS", "86400"));
+            ["strings"], ("MAREKVS_SYNC", "no"), TestNode.NoCheckpoints);
         using RedisConnection client = node.Connect();
         client.Run("SET a 1");
         Assert.AreEqual(Replies.Ok, client.Run("CONFIG SET appendfsync everysec"));

@@ -18,9 +18,8 @@ public sealed class MonitorTests
         await Eventually.HoldsAsync("it waits", () => node.Clients.BlockedCount == 1);
         await node.ConverseAsync("PING\r\nCLIENT UNBLOCK 2\r\n");
         await waiting.ReceiveToEndAsync();
-        await monitor.SendAsync("QUIT\r\n");
 
-        string[] lines = (await monitor.ReceiveToEndAsync()).Split("\r\n");
+        string[] lines = (await monitor.ReceiveUntilAsync("after")).Split("\r\n");
 
         Assert.AreEqual("PROBE.WAIT PING ECHO", string.Join(' ', lines[..3].Select(line => line.Split('"')[1])));
     }

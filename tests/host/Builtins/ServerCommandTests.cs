@@ -14,7 +14,7 @@ public sealed class ServerCommandTests
 
     [ClassInitialize]
     public static async Task StartAsync(TestContext context) =>
-        s_node = await TestNode.StartAsync(["keys", "strings", "tally"]);
+        s_node = await TestNode.StartAsync(["keys", "strings", "tally"], TestNode.NoCheckpoints);
 
     [ClassCleanup]
     public static async Task StopAsync() => await s_node!.DisposeAsync();

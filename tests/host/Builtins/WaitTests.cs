@@ -15,7 +15,7 @@ public sealed class WaitTests
     /// <summary>Nothing is synced unless somebody waits for it.</summary>
     [ClassInitialize]
     public static async Task StartAsync(TestContext context) =>
-        s_node = await AclNode.StartAsync(("MAREKVS_SYNC", "no"));
+        s_node = await AclNode.StartAsync(("MAREKVS_SYNC", "no"), TestNode.NoCheckpoints);
 
     [ClassCleanup]
     public static async Task StopAsync() => await s_node!.DisposeAsync();

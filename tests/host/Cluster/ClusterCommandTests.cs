@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Testing;
@@ -59,8 +61,8 @@ public sealed class ClusterCommandTests
         Assert.StartsWith("-ERR nodes find each other", client.Run("CLUSTER MEET 127.0.0.1 7000"));
         Assert.StartsWith("-ERR nodes find each other", client.Run("CLUSTER SETSLOT 1 STABLE"));
         Assert.Contains("cluster_enabled:1", client.Run("INFO cluster"));
-        Assert.Contains("underreplicated_partitions:4096", client.Run("INFO replication"));
-        Assert.Contains("effective_rf_min:1", client.Run("INFO replication"));
+        await TellsAsync(client, "INFO replication", "underreplicated_partitions:4096");
+        await TellsAsync(client, "INFO replication", "effective_rf_min:1");
         Assert.Contains("redis_mode:cluster", client.Run("INFO server"));
         Assert.Contains("cluster", client.Run("HELLO 2"));
         string metrics = await node.Http.GetStringAsync("/metrics");
@@ -114,9 +116,12 @@ public sealed class ClusterCommandTests
     }
 
     [TestMethod]
-    public async Task Joining_SilentSeed_RefusesDataUntilItGoesAlone()
+    public async Task Joining_SilentSeed_RefusesData()
     {
-        await using TestNode node = await StartAsync(1, ("MAREKVS_SEEDS", "127.0.0.1:1"));
+        // It asks for some rounds, which here take a minute.
+        using var seed = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        await using TestNode node = await StartAsync(
+            1, ("MAREKVS_SEEDS", $"{seed.Client.LocalEndPoint}"), ("MAREKVS_CLUSTER_GOSSIP_INTERVAL_MS", "10000"));
         using RedisConnection client = node.Connect();
 
         Assert.AreEqual("-LOADING this node is joining the cluster\r\n", client.Run("GET a"));
@@ -124,6 +129,14 @@ public sealed class ClusterCommandTests
         Assert.Contains("\r\nloading_eta_seconds:1\r\n", client.Run("INFO"));
         Assert.Contains("cluster_state:fail", client.Run("CLUSTER INFO"));
         Assert.AreEqual(503, (int)(await node.Http.GetAsync(new Uri("/ready", UriKind.Relative))).StatusCode);
+    }
+
+    [TestMethod]
+    public async Task Joining_SilentSeed_GoesAloneInTheEnd()
+    {
+        using var seed = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        await using TestNode node = await StartAsync(1, ("MAREKVS_SEEDS", $"{seed.Client.LocalEndPoint}"));
+        using RedisConnection client = node.Connect();
         await Eventually.HoldsAsync("it has joined", () => client.Run("GET a") == "$-1\r\n");
         Assert.Contains("\r\nloading:0\r\n", client.Run("INFO persistence"));
         Assert.DoesNotContain("loading_eta_seconds", client.Run("INFO"));
@@ -144,14 +157,14 @@ public sealed class ClusterCommandTests
         int slots = nodes.Sum(SlotsIn);
         Assert.AreEqual(16384, slots);
         Assert.IsTrue(nodes.All(line => SlotsIn(line) is > 4500 and < 6500), string.Join('\n', nodes));
-        Assert.Contains("underreplicated_partitions:0", client.Run("INFO replication"));
+        await TellsAsync(client, "INFO replication", "underreplicated_partitions:0");
         Assert.Contains("zone=b", client.Run("INFO replication"));
         using RedisConnection other = third.Connect();
         await Eventually.HoldsAsync("all say the same", () => other.Run("CLUSTER SLOTS") == client.Run("CLUSTER SLOTS"));
 
         await second.StopAsync();
         await Eventually.HoldsAsync("one has left", () => client.Run("CLUSTER INFO").Contains("cluster_size:2", StringComparison.Ordinal));
-        Assert.Contains("cluster_known_nodes:2", client.Run("CLUSTER INFO"));
+        await TellsAsync(client, "CLUSTER INFO", "cluster_known_nodes:2");
         Assert.AreEqual(16384, client.Run("CLUSTER NODES").Split('\n')[1..3].Sum(SlotsIn));
     }
 
@@ -169,6 +182,9 @@ public sealed class ClusterCommandTests
         Assert.Contains("has the number 7 already and is older", younger.Run("GET a"));
         Assert.AreEqual("$1\r\n1\r\n", client.Run("GET a"));
     }
+
+    private static Task TellsAsync(RedisConnection client, string command, string part) =>
+        Eventually.HoldsAsync($"{command} tells {part}", () => client.Run(command).Contains(part, StringComparison.Ordinal));
 
     private static int SlotsIn(string line) => line.Split(' ')[8..].Sum(range =>
     {

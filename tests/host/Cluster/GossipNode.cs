@@ -12,7 +12,10 @@ internal static class GossipNode
         AclNode.StartAsync([
             ("MAREKVS_CLUSTER", "gossip"), ("MAREKVS_NODE_ID", number.ToString(CultureInfo.InvariantCulture)),
             ("MAREKVS_GOSSIP_ADDR", "127.0.0.1:0"), ("MAREKVS_MESH_ADDR", "127.0.0.1:0"),
-            ("MAREKVS_CLUSTER_GOSSIP_INTERVAL_MS", "100"), .. environment,
+            ("MAREKVS_CLUSTER_GOSSIP_INTERVAL_MS", "100"),
+
+            // None of them dies, so none is to be taken for dead.
+            ("MAREKVS_CLUSTER_DOWN_MS", "600000"), .. environment,
         ]);
 
     /// <summary>Starts one and waits until it takes writes.</summary>

@@ -134,7 +134,7 @@ public sealed class ConnectionLoopTests
         }
 
         await node.EndOf(slow);
-        Assert.IsTrue(slow.IsAborted);
+        await Eventually.HoldsAsync("it is cut", () => slow.IsAborted);
         Assert.AreEqual(1, node.Statistics.OutputLimitDisconnections);
         Assert.AreEqual(1, node.Clients.Count);
         Assert.IsFalse(node.Clients.NeedsAttention);

@@ -100,14 +100,14 @@ public sealed class DebugTests
     {
         _client.Run("DEBUG POPULATE 500");
         _client.Run("SADD set a b c");
-        _client.Run("SET s v EX 1000");
+        _client.Run("SET s v EXAT 9000000000");
         string digest = _client.Run("DEBUG DIGEST");
         Assert.AreEqual(Replies.Ok, _client.Run("DEBUG RELOAD"));
         Assert.Contains("resident_keys:0\r\n", _client.Run("INFO memory"));
         Assert.AreEqual(digest, _client.Run("DEBUG DIGEST"));
         Assert.AreEqual(Replies.Ok, _client.Run("DEBUG LOADAOF"));
         Assert.AreEqual(":502\r\n", _client.Run("DBSIZE"));
-        Assert.AreEqual(":1000\r\n", _client.Run("TTL s"));
+        Assert.AreEqual(":9000000000\r\n", _client.Run("EXPIRETIME s"));
         Assert.AreEqual(digest, _client.Run("DEBUG DIGEST"));
     }
 
@@ -143,10 +143,11 @@ public sealed class DebugTests
     [TestMethod]
     public void Object_Value_IsDescribed()
     {
-        _client.Run("SET k value");
+        // At one moment, so that no second ends between the two.
+        Array.ForEach(["MULTI", "SET k value", "DEBUG OBJECT k"], line => _client.Run(line));
         Assert.MatchesRegex(
-            @"^\+Value at:0x0 refcount:1 encoding:embstr serializedlength:6 lru:\d+ lru_seconds_idle:0\r\n$",
-            _client.Run("DEBUG OBJECT k"));
+            @"\n\+Value at:0x0 refcount:1 encoding:embstr serializedlength:6 lru:\d+ lru_seconds_idle:0\r\n$",
+            _client.Run("EXEC"));
         _client.Run("SADD s a b");
         Assert.Contains("number of elements: 2\n", _client.Run("DEBUG HTSTATS-KEY s"));
         Assert.Contains("number of keys: 2\n", _client.Run("DEBUG HTSTATS 0"));

@@ -50,6 +50,7 @@ public sealed class CommandLogTests
         await node.Server.Keyspace.ReloadAsync();
 
         int bytes = client.Run("SMEMBERS s").Length;
+        client.Run("PING");
 
         Assert.AreEqual(bytes, node.Server.Clients.Accounts.LargeReplies.Newest(5).Single().Amount);
     }

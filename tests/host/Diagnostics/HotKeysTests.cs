@@ -32,7 +32,7 @@ public sealed partial class HotKeysTests
             .. wrong.Select(options => $"HOTKEYS START METRICS {options}"), "HOTKEYS GET", "HOTKEYS STOP",
             "HOTKEYS START METRICS 1 NET COUNT 2", "HOTKEYS START METRICS 1 NET", "HOTKEYS RESET", "SET a 1", "GET a",
             "MGET a b", "GET b", "GET c", "PING", "HOTKEYS STOP", "GET a", "HOTKEYS GET", "HOTKEYS RESET", "HOTKEYS GET",
-            "HOTKEYS START METRICS 1 CPU", "GET a", "HOTKEYS GET",
+            "HOTKEYS START METRICS 1 CPU", "SETRANGE a 100000 x", "HOTKEYS GET",
         ];
         foreach (string command in commands)
         {

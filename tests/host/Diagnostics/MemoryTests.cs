@@ -14,7 +14,7 @@ public sealed class MemoryTests
     private readonly RedisConnection _client = s_node!.Connect();
 
     [ClassInitialize]
-    public static async Task StartAsync(TestContext context) => s_node = await AclNode.StartAsync();
+    public static async Task StartAsync(TestContext context) => s_node = await AclNode.StartAsync(TestNode.NoCheckpoints);
 
     [ClassCleanup]
     public static async Task StopAsync() => await s_node!.DisposeAsync();

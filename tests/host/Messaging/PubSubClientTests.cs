@@ -111,9 +111,8 @@ public sealed class PubSubClientTests
             }
 
             client.Dispose();
-            await Eventually.HoldsAsync("the connection is let go", () => other.Run("PUBSUB NUMPAT") == ":0\r\n");
-            Assert.AreEqual("*0\r\n", other.Run("PUBSUB CHANNELS"));
-            Assert.AreEqual("*0\r\n", other.Run("PUBSUB SHARDCHANNELS"));
+            await Eventually.HoldsAsync("the connection is let go", () =>
+                other.Run("PUBSUB NUMPAT") + other.Run("PUBSUB CHANNELS") + other.Run("PUBSUB SHARDCHANNELS") == ":0\r\n*0\r\n*0\r\n");
         }
     }
 

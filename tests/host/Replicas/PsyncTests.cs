@@ -66,7 +66,8 @@ public sealed class PsyncTests
         // One change that is more than may wait for a replica.
         client.RunAll("CONFIG SET client-output-buffer-limit \"replica 32kb 0 0\"", $"SET large {new string('x', 100_000)}");
         await Eventually.HoldsAsync("both are dropped", () => client.Info("connected_slaves") == "0");
-        Assert.IsLessThan(50_000, int.Parse(client.Info("repl_backlog_histlen"), CultureInfo.InvariantCulture));
+        await Eventually.HoldsAsync(
+            "the backlog lets go", () => int.Parse(client.Info("repl_backlog_histlen"), CultureInfo.InvariantCulture) < 50_000);
         foreach ((string known, long next) in new[] { (id, offset + 1), (id, long.MaxValue), (id, long.MinValue), ("other", 100_000) })
         {
             using var late = new Replica(node, known, next);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Testing;
 
@@ -6,12 +7,14 @@ namespace Marekvs.Host.Tests.Routing;
 /// <summary>Other nodes that answer when the test says so. The node itself has the number 1.</summary>
 internal sealed class FakeRouter : ICommandRouter
 {
+    private ImmutableList<FakeCall> _calls = [];
     private Action _changed = () => { };
 
     /// <summary>The owners of all partitions, the first one first.</summary>
     public ushort[] Owners { get; set; } = [2];
 
-    public List<FakeCall> Calls { get; } = [];
+    /// <summary>What was sent so far, by any thread.</summary>
+    public IReadOnlyList<FakeCall> Calls => Volatile.Read(ref _calls);
 
     public IReadOnlyList<ushort> Peers { get; set; } = [];
 
@@ -27,9 +30,11 @@ internal sealed class FakeRouter : ICommandRouter
     public IRoutedCall Send(ushort node, RoutedCommand command)
     {
         var call = new FakeCall(node, command);
-        Calls.Add(call);
+        ImmutableInterlocked.Update(ref _calls, calls => calls.Add(call));
         return call;
     }
+
+    public FakeCall[] TakeCalls() => [.. Interlocked.Exchange(ref _calls, [])];
 
     public void OnOwnersChange(Action changed) => _changed = changed;
 

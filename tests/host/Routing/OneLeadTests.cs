@@ -99,6 +99,7 @@ public sealed class OneLeadTests
         Assert.AreEqual("\u0000\u0002\u0000", await AskAsync(node, "yield", "\u0003\u0000"));
         await YieldAsync(node);
         Assert.IsNull((await routed.WhenEnded).Reply);
+        await WaitForAsync(() => _router.Calls.Count > 0);
         Assert.AreEqual(0, node.Keyspace.Statistics.WaitingCalls);
         AssertIsForLead(_router.Calls.Single());
     }
@@ -152,6 +153,7 @@ public sealed class OneLeadTests
         _router.Calls[0].Refuse();
         await WaitForAsync(() => node.Keyspace.Statistics.WaitingCalls == 1);
         await YieldAsync(node);
+        await WaitForAsync(() => _router.Calls.Count == 2);
         AssertIsForLead(_router.Calls[1]);
     }
 
@@ -183,7 +185,7 @@ public sealed class OneLeadTests
 
     private static async Task WaitForAsync(Func<bool> holds)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var patience = new CancellationTokenSource(Eventually.Patience);
         while (!holds())
         {
             patience.Token.ThrowIfCancellationRequested();
@@ -217,8 +219,7 @@ public sealed class OneLeadTests
             Assert.Contains(question, Encoding.Latin1.GetString(call.Command.Arguments));
         }
 
-        FakeCall[] calls = [.. _router.Calls];
-        _router.Calls.Clear();
+        FakeCall[] calls = _router.TakeCalls();
         node.Time.Advance(after);
         Array.ForEach(calls, answer is null ? call => call.Lose() : call => call.Answer(answer));
     }

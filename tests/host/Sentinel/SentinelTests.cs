@@ -43,9 +43,8 @@ public sealed class SentinelTests
     [TestMethod]
     public async Task DrainedNode_NamesItsNeighbour_AndBothPublishTheSwitch()
     {
-        (string, string) patient = ("MAREKVS_CLUSTER_DOWN_MS", "600000");
-        await using TestNode first = await GossipNode.ServeAsync(1, WithSentinel, patient);
-        await using TestNode second = await GossipNode.ServeAsync(2, WithSentinel, patient, GossipNode.SeedOf(first));
+        await using TestNode first = await GossipNode.ServeAsync(1, WithSentinel);
+        await using TestNode second = await GossipNode.ServeAsync(2, WithSentinel, GossipNode.SeedOf(first));
         using RedisConnection here = Connect(first), there = Connect(second);
         await Eventually.HoldsAsync("they know each other", () => Knows(here, second) && Knows(there, first) &&
             here.Run(Question) == AddressOf(first) && there.Run(Question) == AddressOf(second));

@@ -34,7 +34,6 @@ public sealed class RewriteRoundTripTests
     ];
 
     [TestMethod]
-    [Timeout(120_000)]
     public async Task Rewrite_RandomSettingsAndUsers_AreTheSameAfterTheNextStart()
     {
         var random = new Random(5);

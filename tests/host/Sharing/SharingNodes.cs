@@ -67,21 +67,7 @@ internal sealed class SharingNodes : IDisposable
 
         public ushort SoftOwnerOf(ushort partition, ushort except = 0) => self;
 
-        public IRoutedCall Send(ushort node, RoutedCommand command)
-        {
-            var listener = new ExecutionEnd();
-            if (!nodes.AreConnected(self, node) || nodes.Old.Contains(node) ||
-                QuestionAnswer.TryFind(command, [nodes._nodes[node].Maps]) is not { } answer)
-            {
-                listener.Ended(null, 0);
-            }
-            else
-            {
-                answer.Begin(listener, NullLogger.Instance);
-            }
-
-            return new Call(node, listener.WhenEnded);
-        }
+        public IRoutedCall Send(ushort node, RoutedCommand command) => new Call(node, AskAsync(node, command.Arguments));
 
         public void OnOwnersChange(Action changed)
         {
@@ -89,6 +75,16 @@ internal sealed class SharingNodes : IDisposable
 
         public void CountLocal()
         {
+        }
+
+        /// <summary>On the thread that asks: no question is still under way when a test cuts a node off.</summary>
+        private async Task<RoutedReply> AskAsync(ushort node, byte[] question)
+        {
+            IPeerQuestions maps = nodes._nodes[node].Maps;
+            byte[][] words = [.. RoutedArguments.Read(question)[0].Select(word => question.AsSpan(word.Offset, word.Length).ToArray())];
+            return nodes.AreConnected(self, node) && !nodes.Old.Contains(node) && await maps.AnswerAsync(words[1..]) is { } answer
+                ? new RoutedReply(RoutedEnd.Answered, answer, 0)
+                : new RoutedReply(RoutedEnd.NotRun, [], 0);
         }
     }
 
@@ -102,7 +98,7 @@ internal sealed class SharingNodes : IDisposable
 
 internal static class SharedMapWords
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = Eventually.Patience;
 
     /// <summary>Sets a key, or removes it, and waits until the others know.</summary>
     public static Task SetAsync(this ISharedMap map, string key, string? value) => map.Change(

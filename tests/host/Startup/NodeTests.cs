@@ -45,6 +45,7 @@ public sealed class NodeTests
         using RedisConnection blocked = node.Connect();
         idle.Run("PING");
         blocked.Send("TALLY.BPOP k 0");
+        await Eventually.HoldsAsync("it waits", () => node.Server.Clients.BlockedCount == 1);
 
         await node.StopAsync();
 
@@ -192,22 +193,17 @@ public sealed class NodeTests
         for (int i = 0; i < Limits.HttpConnectionsMax + 5; i++)
         {
             idle.Add(new TcpClient(node.Http.BaseAddress!.Host, node.Http.BaseAddress.Port));
+            if (i == 0)
+            {
+                // Connections that come together are taken up in any order; one that was answered is the oldest.
+                idle[0].Client.Send("GET /alive HTTP/1.1\r\nHost: localhost\r\n\r\n"u8);
+                Assert.AreEqual('H', idle[0].GetStream().ReadByte());
+            }
         }
 
         Assert.AreEqual("alive\n", await node.Http.GetStringAsync("/alive"));
-        Assert.AreEqual(0, await ReadAsync(idle[0]), "the oldest had to go");
+        Task end = idle[0].GetStream().CopyToAsync(Stream.Null);
+        await Eventually.HoldsAsync("the oldest has to go", () => end.IsCompleted);
         idle.ForEach(connection => connection.Dispose());
-
-        static async Task<int> ReadAsync(TcpClient connection)
-        {
-            try
-            {
-                return await connection.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(Eventually.Patience);
-            }
-            catch (IOException)
-            {
-                return 0;
-            }
-        }
     }
 }

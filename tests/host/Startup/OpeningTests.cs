@@ -55,7 +55,7 @@ public sealed class OpeningTests
     {
         using var data = new TemporaryDirectory();
         await using TestNode first = await TestNode.StartAsync(
-            ["tally"], ("MAREKVS_DATA_DIR", data.Path));
+            ["tally"], ("MAREKVS_DATA_DIR", data.Path), TestNode.NoCheckpoints);
         using (RedisConnection client = first.Connect())
         {
             client.Run("TALLY.ADD birds wren 3");

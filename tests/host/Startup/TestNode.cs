@@ -14,6 +14,9 @@ namespace Marekvs.Host.Tests.Startup;
 /// <summary>A whole node inside the test, with plugins loaded from a directory and sockets on free ports.</summary>
 internal sealed class TestNode : IAsyncDisposable
 {
+    /// <summary>For tests that would notice a checkpoint: it syncs the journal and lays keys to rest.</summary>
+    public static readonly (string Name, string Value) NoCheckpoints = ("MAREKVS_CHECKPOINT_SECONDS", "86400");
+
     private static readonly TimeSpan Patience = Eventually.Patience;
 
     private readonly TemporaryDirectory _directory = new();

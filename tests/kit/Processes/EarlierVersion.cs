@@ -8,15 +8,16 @@ public static class EarlierVersion
     /// <summary>The version whose clusters, data and plugins every later one works with.</summary>
     public const string First = "42c6c2a";
 
-    private static readonly Lock Gate = new();
-
     /// <summary>Builds a version, or finds it built.</summary>
     /// <param name="commit">Which one.</param>
     /// <returns>The node's assembly, or null where the history is not there: in an archive or a shallow clone.</returns>
     /// <exception cref="InvalidOperationException">It does not build.</exception>
     public static string? Build(string commit)
     {
-        lock (Gate)
+        // Several test assemblies want it, each in a process of its own.
+        using var gate = new Mutex(initiallyOwned: false, $"marekvs-build-{commit}");
+        gate.WaitOne();
+        try
         {
             string artifacts = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(BuiltFiles.HostAssembly)!, "../../.."));
             string sources = Path.Combine(artifacts, "earlier", commit);
@@ -45,6 +46,10 @@ public static class EarlierVersion
 
             Directory.Move(fresh, sources);
             return assembly;
+        }
+        finally
+        {
+            gate.ReleaseMutex();
         }
     }
 

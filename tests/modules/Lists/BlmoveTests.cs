@@ -80,7 +80,11 @@ public sealed class BlmoveTests : ListCommandTests
         Given("RPUSH m old");
         await Keyspace.ReopenAsync();
         Task<string> moving = Start("BLMOVE l m LEFT RIGHT 0");
+
+        // After a start the disk may be asked for the source first.
+        await Eventually.HoldsAsync("one waits", () => Waiting == 1);
         Task<string> behind = Start("BLPOP l 0");
+        await Eventually.HoldsAsync("both wait", () => Waiting == 2);
         Given("RPUSH l a b");
         await ExpectAsync(Resp.Bulk("a"), moving);
         await ExpectAsync(Resp.Bulks("l", "b"), behind);
