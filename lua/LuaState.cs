@@ -22,6 +22,7 @@ public sealed class LuaState
     private const int HostLevelsMax = 195;
 
     private readonly LuaThread _main;
+    private readonly LuaTable _kept = new();
     private int _hostLevels;
     private long _allocatedBefore;
     private volatile int _request;
@@ -92,6 +93,10 @@ public sealed class LuaState
         _allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
         return _main.Start(function, arguments);
     }
+
+    /// <summary>Notes a value that the host keeps: what it holds is no garbage, and counts as memory.</summary>
+    /// <param name="value">The value.</param>
+    public void Keep(LuaValue value) => _kept.Set(_kept.Length + 1, value);
 
     /// <summary>Ends the script that runs, at its next jump or call. Nothing in the script can prevent it.</summary>
     /// <param name="reason">The text of the error.</param>
@@ -175,8 +180,7 @@ public sealed class LuaState
         if (allocated - _allocatedBefore > MemoryMax)
         {
             _allocatedBefore = allocated;
-            long held = HeldMemory.Measure(Globals, thread, _main);
-            if (held > MemoryMax)
+            if (Collect(thread) > MemoryMax)
             {
                 throw new LuaStoppedException(
                     thread.Here + $"not enough memory: the script holds more than {MemoryMax >> 20} MiB");
@@ -185,8 +189,11 @@ public sealed class LuaState
     }
 
     /// <summary>Bytes that it takes with all that scripts have left in it. Nothing may run meanwhile.</summary>
-    public long MeasureMemory() => HeldMemory.Measure(Globals, _main);
+    public long MeasureMemory() => MeasureMemory(_main);
 
     /// <summary>Bytes that scripts hold at the moment.</summary>
-    internal long MeasureMemory(LuaThread thread) => HeldMemory.Measure(Globals, thread, _main);
+    internal long MeasureMemory(LuaThread thread) => HeldMemory.Measure(Globals, _kept, thread, _main);
+
+    /// <summary>The same, once weak tables have let go of what nothing else holds.</summary>
+    internal long Collect(LuaThread thread) => HeldMemory.Collect(Globals, _kept, thread, _main);
 }

@@ -306,26 +306,21 @@ public sealed class LuaTable
         }
     }
 
-    /// <summary>Shows everything the table refers to.</summary>
-    internal void Visit(Action<LuaValue> visit)
+    /// <summary>Shows the keys that are not in the array, and all values.</summary>
+    internal void Visit(Action<LuaValue>? keys, Action<LuaValue>? values)
     {
         foreach (LuaValue value in Elements)
         {
-            visit(value);
+            values?.Invoke(value);
         }
 
         foreach (LuaNode node in _nodes)
         {
             if (!node.Value.IsNil)
             {
-                visit(node.Key);
-                visit(node.Value);
+                keys?.Invoke(node.Key);
+                values?.Invoke(node.Value);
             }
-        }
-
-        if (Metatable is not null)
-        {
-            visit(new LuaValue(Metatable));
         }
     }
 

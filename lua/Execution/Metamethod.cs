@@ -18,5 +18,6 @@ internal static class Metamethod
     public static readonly LuaValue Less = LuaValue.FromText("__lt");
     public static readonly LuaValue LessOrEqual = LuaValue.FromText("__le");
     public static readonly LuaValue ToText = LuaValue.FromText("__tostring");
+    public static readonly LuaValue Mode = LuaValue.FromText("__mode");
     public static readonly LuaValue Protection = LuaValue.FromText("__metatable");
 }

@@ -266,7 +266,16 @@ internal static class BaseLibrary
             throw call.ArgumentError(1, $"invalid option '{option}'");
         }
 
-        return call.Return(option == "count" ? call.State.MeasureMemory(call.Thread) / 1024.0 : 0);
+        if (option is "collect" or "step")
+        {
+            // Above this call lies only what earlier ones have left.
+            call.Thread.Stack.AsSpan(call.First + call.Count).Fill(LuaValue.Nil);
+            call.State.Collect(call.Thread);
+        }
+
+        return option == "step"
+            ? call.Return(LuaValue.FromBoolean(true))
+            : call.Return(option == "count" ? call.State.MeasureMemory(call.Thread) / 1024.0 : 0);
     }
 
     private static int LoadText(HostCall call)

@@ -39,6 +39,11 @@ internal sealed class LibraryLoader(TimeProvider time, ILogger logger, string ve
             globals.Metatable.Set(Index, new LuaValue(lua.Globals));
         }
 
+        foreach (LuaValue callback in registration.Callbacks.Values)
+        {
+            lua.Keep(callback);
+        }
+
         return registration;
     }
 

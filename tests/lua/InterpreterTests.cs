@@ -54,6 +54,24 @@ public sealed class InterpreterTests
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void WeakTable_ValueThatAnotherFunctionHolds_StaysIfTheHostKeepsThat(bool isKept)
+    {
+        LuaState state = Evaluation.NewState();
+        LuaTable functions = state.Execute(LuaChunk.Compile(
+            "local held = {} local weak = setmetatable({held}, {__mode = 'v'}) " +
+            "return {function() return held end, function() collectgarbage() return #weak end}",
+            "user_function")).AsTable()!;
+        if (isKept)
+        {
+            state.Keep(functions.Get(1));
+        }
+
+        Assert.AreEqual(isKept ? 1 : 0, state.Invoke(functions.Get(2)).AsNumber);
+    }
+
+    [TestMethod]
     public void Garbage_IsNotHeld()
     {
         LuaState state = Evaluation.NewState();
