@@ -14,6 +14,7 @@ usage: ./dev.sh pack WHAT
   image              an image from scratch for this machine, with buildah, podman or docker
   native             an archive of the native build for this Linux machine, with clang or gcc: small, but loads no plugins
   native-image       an image of the native build
+  operator           an image of the operator for Kubernetes
   test [WHAT...]     installs what was made in temporary folders, and asks its node; as root
 TEXT
 }
@@ -46,6 +47,12 @@ publish_native() {
   dotnet publish packaging/native -c Release --nologo -v q -o "$made"
   install -D "$made/Marekvs.Native" "$2/marekvs"
   install -m 644 -t "$2" "$made/$library" modules.json
+}
+
+publish_operator() {
+  dotnet publish operator -c Release --nologo -v q -r "$1" --self-contained -o "$2"
+  cp /etc/ssl/certs/ca-certificates.crt "$2"
+  chmod -R u=rwX,go=rX "$2"
 }
 
 make_archive() {
@@ -81,19 +88,20 @@ make_deb() {
   dpkg-deb --root-owner-group -Zgzip --build "$stage" "$dist"
 }
 
+# make_image [NAME DOCKERFILE]
 make_image() {
-  local builder
+  local builder name=${1:-marekvs}
   builder=$(command -v buildah || command -v podman || command -v docker) || fail "an image takes buildah, podman or docker"
   "$publish" "$this_system" "$stage/root/app"
   packaging/image/furnish.sh "$stage/root"
   mkdir "$stage/data"
-  "$builder" build -q -f packaging/image/Dockerfile -t "marekvs:$tag" "$stage"
-  local archive=$dist/marekvs-$tag-image.tar
+  "$builder" build -q -f "${2:-packaging/image/Dockerfile}" -t "$name:$tag" "$stage"
+  local archive=$dist/$name-$tag-image.tar
   rm -f "$archive"
   if [[ $builder == */buildah ]]; then
-    buildah push -q "marekvs:$tag" "docker-archive:$archive:marekvs:$tag"
+    buildah push -q "$name:$tag" "docker-archive:$archive:$name:$tag"
   else
-    "$builder" save -o "$archive" "marekvs:$tag"
+    "$builder" save -o "$archive" "$name:$tag"
   fi
   gzip -f "$archive"
 }
@@ -111,6 +119,7 @@ case "${1:-}" in
   deb) make_deb ;;
   native) make_archive "$this_system" ;;
   image | native-image) make_image ;;
+  operator) publish=publish_operator make_image marekvs-operator operator/Dockerfile ;;
   test) exec packaging/test.sh "$dist" "$version" "$this_system" "${@:2}" ;;
   *)
     usage
