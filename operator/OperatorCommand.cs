@@ -1,6 +1,7 @@
 using System.CommandLine;
 using k8s;
 using k8s.Exceptions;
+using Marekvs.Operator.Archives;
 using Marekvs.Operator.Control;
 using YamlDotNet.Core;
 
@@ -15,7 +16,16 @@ internal static class OperatorCommand
         var inCluster = new Option<bool>("--in-cluster") { Description = "Use the service account of this pod." };
         var space = new Option<string>("--namespace") { Description = "The namespace to look after.", Required = true };
         var identity = new Option<string>("--identity") { Description = "A name that no other running operator has.", Required = true };
-        var command = new RootCommand("Runs clusters of Marekvs on Kubernetes.") { kubeconfig, inCluster, space, identity };
+        var image = new Option<string>("--image")
+        {
+            Description = "The image of this program, for backups and restores.",
+            DefaultValueFactory = _ => $"marekvs-operator:{typeof(OperatorCommand).Assembly.GetName().Version!.ToString(3)}",
+        };
+        var transfers = new TransferCommands();
+        var command = new RootCommand("Runs clusters of Marekvs on Kubernetes.")
+        {
+            kubeconfig, inCluster, space, identity, image, transfers.Backup(), transfers.Restore(), TransferCommands.Hold(time),
+        };
         command.Validators.Add(given =>
         {
             if (given.GetValue(inCluster) == (given.GetResult(kubeconfig) is not null))
@@ -33,8 +43,9 @@ internal static class OperatorCommand
                     : await KubernetesClientConfiguration.BuildConfigFromConfigFileAsync(given.GetRequiredValue(kubeconfig)));
                 string name = given.GetRequiredValue(space);
                 var lease = new LeaderLease(api, name, given.GetRequiredValue(identity), time);
+                var reconciler = new Reconciler(api, NodeClient.Sockets, given.GetRequiredValue(image), time, log);
                 log.WriteLine($"Looking after namespace {name} at {api.BaseUri}");
-                await new ControlLoop(api, name, lease, new Reconciler(api, NodeClient.Sockets, time, log), time, log).RunAsync(stopping);
+                await new ControlLoop(api, name, lease, reconciler, time, log).RunAsync(stopping);
                 return 0;
             }
             catch (Exception e) when (e is KubeConfigException or YamlException or IOException or UnauthorizedAccessException)

@@ -16,6 +16,7 @@ secretName: ""
 # A Secret with tls.crt, tls.key and ca.crt. With it clients, HTTP and nodes speak TLS only. Choose it once.
 tlsSecretName: ""
 
+# Choose it once: Kubernetes refuses a change. To grow volumes, edit their claims.
 storage:
   size: 10Gi
   className: ""

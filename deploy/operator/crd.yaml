@@ -18,6 +18,7 @@ spec:
         - {name: Ready, type: integer, jsonPath: .status.readyNodes}
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Message, type: string, jsonPath: .status.message}
+        - {name: Backup, type: date, jsonPath: .status.backups.last.startedAt}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
@@ -36,6 +37,7 @@ spec:
                 - {rule: self.replicas == oldSelf.replicas, message: replicas cannot be changed}
                 - {rule: self.partial == oldSelf.partial, message: partial cannot be changed}
                 - {rule: has(self.tlsSecretName) == has(oldSelf.tlsSecretName), message: TLS cannot be switched on or off}
+                - {rule: "has(oldSelf.restore) || !has(self.restore)", message: only a new cluster can be restored}
               properties:
                 size: {type: integer, default: 3, minimum: 1, maximum: 1000, description: "Nodes; with autoscaling, the fewest."}
                 replicas: {type: integer, default: 3, minimum: 1, maximum: 16, description: Copies of each partition.}
@@ -63,6 +65,41 @@ spec:
                     diskPercent: {type: integer, minimum: 1, maximum: 99, description: "The store, of storage.size."}
                     commandsPerSecond: {type: integer, minimum: 1, maximum: 1000000000}
                     periodSeconds: {type: integer, default: 300, minimum: 10, maximum: 86400, description: Time between decisions.}
+                backups:
+                  type: object
+                  required: [to]
+                  properties:
+                    to: &store
+                      type: object
+                      x-kubernetes-validations:
+                        - {rule: has(self.claimName) != has(self.s3), message: give either claimName or s3}
+                      properties:
+                        claimName: {type: string, minLength: 1, description: A PersistentVolumeClaim of yours.}
+                        s3:
+                          type: object
+                          required: [url, secretName]
+                          properties:
+                            url:
+                              type: string
+                              pattern: "^https?://[^/@?# ]+(/[-_.A-Za-z0-9]+)+/?$"
+                              description: "Endpoint, bucket and, optionally, a folder."
+                            secretName:
+                              type: string
+                              minLength: 1
+                              description: "A Secret with access-key-id, secret-access-key and, optionally, ca.crt."
+                            region: {type: string, default: us-east-1, pattern: "^[-A-Za-z0-9]+$"}
+                    everyHours: {type: integer, minimum: 1, maximum: 8784}
+                    request: {type: string, pattern: "^[-_.:A-Za-z0-9]{1,63}$", description: Each new value makes one backup.}
+                    beforeDeletion: {type: boolean, description: Deleting the resource waits for a last backup.}
+                    keep: {type: integer, default: 7, minimum: 1, maximum: 100000, description: Older backups are deleted.}
+                    timeoutMinutes: {type: integer, default: 360, minimum: 1, maximum: 10080, description: For each node.}
+                restore:
+                  type: object
+                  description: The backup that a new cluster begins with.
+                  required: [from, backup]
+                  properties:
+                    from: *store
+                    backup: {type: string, pattern: "^[-_A-Za-z0-9]+(/[-_A-Za-z0-9]+)*$", description: Its name.}
                 paused: {type: boolean, description: The operator changes nothing while it is set.}
                 settings: {type: object, additionalProperties: {type: string}, description: Further MAREKVS_ variables.}
                 resources:
@@ -121,3 +158,22 @@ spec:
                       properties:
                         at: {type: string, format: date-time}
                         commands: {type: integer}
+                restore: &transfer
+                  type: object
+                  properties:
+                    name: {type: string}
+                    startedAt: {type: string, format: date-time}
+                    nodes: {type: integer}
+                    done: {type: integer}
+                    request: {type: string}
+                backups:
+                  type: object
+                  properties:
+                    running: *transfer
+                    last: *transfer
+                    failure:
+                      type: object
+                      properties:
+                        at: {type: string, format: date-time}
+                        reason: {type: string}
+                        generation: {type: integer}

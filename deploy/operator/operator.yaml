@@ -8,13 +8,14 @@ kind: Role
 metadata:
   name: marekvs-operator
 rules:
-  - {apiGroups: [marekvs.internal], resources: [marekvsclusters], verbs: [list]}
+  - {apiGroups: [marekvs.internal], resources: [marekvsclusters], verbs: [list, watch, patch]}
   - {apiGroups: [marekvs.internal], resources: [marekvsclusters/status], verbs: [update]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, create, patch]}
+  - {apiGroups: [batch], resources: [jobs], verbs: [list, watch, create, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
   - {apiGroups: [""], resources: [services], verbs: [list, create]}
-  - {apiGroups: [""], resources: [pods], verbs: [list, delete]}
+  - {apiGroups: [""], resources: [pods], verbs: [list, watch, delete]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}
   - {apiGroups: [""], resources: [secrets], verbs: [get]}
   - {apiGroups: [""], resources: [events], verbs: [create]}
@@ -47,13 +48,13 @@ spec:
       containers:
         - name: operator
           image: marekvs-operator:0.1.0
-          args: [--in-cluster, --namespace, $(POD_NAMESPACE), --identity, $(POD_NAME)]
+          # Backups and restores run --image, which is to be the same.
+          args: [--in-cluster, --namespace, $(POD_NAMESPACE), --identity, $(POD_NAME), --image, "marekvs-operator:0.1.0"]
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            - {name: DOTNET_EnableDiagnostics, value: "0"}
           resources:
             requests: {cpu: 50m, memory: 128Mi}
             limits: {memory: 256Mi}

@@ -23,17 +23,20 @@ internal static class ApiAnswers
     }
 
     /// <summary>Why something failed, in the server's words where there are any.</summary>
-    public static string Explain(this Exception failure)
+    public static string Explain(this Exception failure) => failure.Status()?.Message ?? failure.GetBaseException().Message;
+
+    /// <summary>What the server said, as an answer or within a watch.</summary>
+    public static V1Status? Status(this Exception failure)
     {
         try
         {
             return failure is HttpOperationException { Response.Content: string body }
-                ? KubernetesJson.Deserialize<V1Status>(body)?.Message ?? failure.Message
-                : failure.Message;
+                ? KubernetesJson.Deserialize<V1Status>(body)
+                : (failure as KubernetesException)?.Status;
         }
         catch (JsonException)
         {
-            return failure.Message;
+            return null;
         }
     }
 }

@@ -36,12 +36,26 @@ internal sealed class LeaderLease(IKubernetes api, string space, string identity
             (_version, _seenSince) = (lease.ResourceVersion(), time.GetTimestamp());
         }
 
-        if (lease.Spec?.HolderIdentity != identity && time.GetElapsedTime(_seenSince) < Duration)
+        if (lease.Spec?.HolderIdentity is { Length: > 0 } holder && holder != identity && time.GetElapsedTime(_seenSince) < Duration)
         {
             return false;
         }
 
         lease.Spec = own;
+        await api.CoordinationV1.ReplaceNamespacedLeaseAsync(lease, Names.Operator, space, cancellationToken: cancellation);
+        return true;
+    }
+
+    /// <summary>Lets another take over at once; false if this operator does not hold the lease.</summary>
+    public async Task<bool> TryReleaseAsync(CancellationToken cancellation)
+    {
+        V1Lease? lease = await api.CoordinationV1.ReadNamespacedLeaseAsync(Names.Operator, space, cancellationToken: cancellation).OrNullAsync();
+        if (lease?.Spec?.HolderIdentity != identity)
+        {
+            return false;
+        }
+
+        lease.Spec.HolderIdentity = null;
         await api.CoordinationV1.ReplaceNamespacedLeaseAsync(lease, Names.Operator, space, cancellationToken: cancellation);
         return true;
     }

@@ -1,6 +1,4 @@
 using System.Net.Http.Json;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using k8s.Models;
@@ -20,32 +18,13 @@ internal sealed class NodeClient(HttpMessageHandler handler, TimeProvider time) 
 
     private readonly HttpClient _http = new(handler);
 
-    /// <summary>Trusts the authorities of a Secret alone. Names are not checked: no certificate has a pod's address.</summary>
-    public static HttpMessageHandler Sockets(V1Secret? tls)
+    public static HttpMessageHandler Sockets(V1Secret? tls) => new SocketsHttpHandler
     {
-        var trust = new X509ChainPolicy
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        if (tls?.Data?.TryGetValue(Names.AuthoritiesKey, out byte[]? authorities) == true)
-        {
-            trust.CustomTrustStore.ImportFromPem(Encoding.UTF8.GetString(authorities));
-        }
-
-        return new SocketsHttpHandler
-        {
-            UseProxy = false,
-            AllowAutoRedirect = false,
-            SslOptions =
-            {
-                CertificateChainPolicy = trust,
-                RemoteCertificateValidationCallback = (_, _, _, errors) =>
-                    errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch,
-            },
-        };
-    }
+        UseProxy = false,
+        AllowAutoRedirect = false,
+        SslOptions = Trust.InNodes(
+            tls?.Data?.TryGetValue(Names.AuthoritiesKey, out byte[]? authorities) == true ? Encoding.UTF8.GetString(authorities) : ""),
+    };
 
     public async Task<ObservedNode> AskAsync(int id, V1Pod pod, CancellationToken cancellation)
     {

@@ -11,20 +11,23 @@ namespace Marekvs.Operator.Control;
 /// <summary>One pass over one cluster: observes, decides, takes the step and tells of it. It remembers nothing.</summary>
 /// <param name="api">The API server.</param>
 /// <param name="connect">Makes the way to nodes, given their Secret for TLS.</param>
+/// <param name="image">The operator's own.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">Gets a line for each event.</param>
-internal sealed class Reconciler(IKubernetes api, Func<V1Secret?, HttpMessageHandler> connect, TimeProvider time, TextWriter log)
+internal sealed class Reconciler(
+    IKubernetes api, Func<V1Secret?, HttpMessageHandler> connect, string image, TimeProvider time, TextWriter log)
 {
-    public async Task ReconcileAsync(MarekvsCluster cluster, CancellationToken cancellation)
+    /// <returns>Whether the cluster is at rest.</returns>
+    public async Task<bool> ReconcileAsync(MarekvsCluster cluster, CancellationToken cancellation)
     {
-        if (cluster.Metadata.DeletionTimestamp is not null)
+        if (cluster.Metadata.DeletionTimestamp is not null && !cluster.HasFinalizer(Names.Finalizer))
         {
-            return;
+            return true;
         }
 
-        V1Secret? tls = await ReadSecretAsync(cluster, cluster.Spec.TlsSecretName, cancellation);
-        using var nodes = new NodeClient(connect(tls), time);
-        Observation seen = await ObserveAsync(cluster, tls, nodes, cancellation);
+        Dictionary<string, V1Secret> secrets = await ReadSecretsAsync(cluster, cancellation);
+        using var nodes = new NodeClient(connect(secrets.GetValueOrDefault(cluster.Spec.TlsSecretName ?? "")), time);
+        Observation seen = await ObserveAsync(cluster, secrets, nodes, cancellation);
         Decision decision = Planner.Decide(seen);
         try
         {
@@ -36,6 +39,7 @@ internal sealed class Reconciler(IKubernetes api, Func<V1Secret?, HttpMessageHan
         }
 
         await new StatusWriter(api, log).WriteAsync(seen, decision, cancellation);
+        return decision.Phase is Phase.Ready or Phase.Paused;
     }
 
     /// <summary>Whether asking again will not help by itself, as it does after a conflict or an outage.</summary>
@@ -45,11 +49,12 @@ internal sealed class Reconciler(IKubernetes api, Func<V1Secret?, HttpMessageHan
         (failure is HttpOperationException { Response.StatusCode: HttpStatusCode.Conflict } taken && taken.Request.Method == HttpMethod.Post);
 
     /// <summary>Asks the nodes last, so that their word is the freshest.</summary>
-    private async Task<Observation> ObserveAsync(MarekvsCluster cluster, V1Secret? tls, NodeClient nodes, CancellationToken cancellation)
+    private async Task<Observation> ObserveAsync(
+        MarekvsCluster cluster, Dictionary<string, V1Secret> secrets, NodeClient nodes, CancellationToken cancellation)
     {
         (string name, string space) = (cluster.Name(), cluster.Namespace());
-        string own = string.Join(',', Names.Labels(cluster).Select(label => $"{label.Key}={label.Value}"));
-        V1Secret? secret = await ReadSecretAsync(cluster, cluster.Spec.SecretName, cancellation);
+        string own = Selector(Names.Labels(cluster));
+        ObservedJob? job = await ObserveJobAsync(cluster, own, cancellation);
         V1ServiceList services = await api.CoreV1.ListNamespacedServiceAsync(space, labelSelector: own, cancellationToken: cancellation);
         V1PodDisruptionBudgetList budgets =
             await api.PolicyV1.ListNamespacedPodDisruptionBudgetAsync(space, labelSelector: own, cancellationToken: cancellation);
@@ -62,12 +67,40 @@ internal sealed class Reconciler(IKubernetes api, Func<V1Secret?, HttpMessageHan
         // Kubernetes keeps whole seconds.
         DateTime now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
         return new Observation(
-            cluster, now, secret, tls, set, [.. services.Items, .. budgets.Items], answers,
-            Numbered(volumes.Items, $"{Names.DataVolume}-{name}").ToDictionary());
+            cluster, now, image, secrets, set, [.. services.Items, .. budgets.Items], answers,
+            Numbered(volumes.Items, $"{Names.DataVolume}-{name}").ToDictionary(), job);
     }
 
-    private async Task<V1Secret?> ReadSecretAsync(MarekvsCluster cluster, string? name, CancellationToken cancellation) =>
-        name is null ? null : await api.CoreV1.ReadNamespacedSecretAsync(name, cluster.Namespace(), cancellationToken: cancellation).OrNullAsync();
+    private async Task<ObservedJob?> ObserveJobAsync(MarekvsCluster cluster, string own, CancellationToken cancellation)
+    {
+        V1JobList jobs = await api.BatchV1.ListNamespacedJobAsync(cluster.Namespace(), labelSelector: own, cancellationToken: cancellation);
+        if (jobs.Items.FirstOrDefault(found => found.Name() == Names.Job(cluster)) is not { } job)
+        {
+            return null;
+        }
+
+        V1PodList pods = await api.CoreV1.ListNamespacedPodAsync(
+            cluster.Namespace(), labelSelector: Selector(Names.TransferLabels(cluster)), cancellationToken: cancellation);
+        return new ObservedJob(job, [.. pods.Items.OrderBy(pod => pod.CreationTimestamp())]);
+    }
+
+    private async Task<Dictionary<string, V1Secret>> ReadSecretsAsync(MarekvsCluster cluster, CancellationToken cancellation)
+    {
+        ClusterSpec spec = cluster.Spec;
+        string?[] names = [spec.SecretName, spec.TlsSecretName, spec.Backups?.To.S3?.SecretName, spec.Restore?.From.S3?.SecretName];
+        Dictionary<string, V1Secret> secrets = [];
+        foreach (string name in names.OfType<string>().Distinct())
+        {
+            if (await api.CoreV1.ReadNamespacedSecretAsync(name, cluster.Namespace(), cancellationToken: cancellation).OrNullAsync() is { } secret)
+            {
+                secrets[name] = secret;
+            }
+        }
+
+        return secrets;
+    }
+
+    private static string Selector(Dictionary<string, string> labels) => string.Join(',', labels.Select(label => $"{label.Key}={label.Value}"));
 
     private static IEnumerable<(int Id, T Item)> Numbered<T>(IEnumerable<T> items, string prefix)
         where T : IMetadata<V1ObjectMeta> =>

@@ -13,7 +13,9 @@ internal sealed class StatusWriter(IKubernetes api, TextWriter log)
     {
         MarekvsCluster cluster = seen.Cluster;
         MarekvsCluster updated = cluster with { Status = StatusSummary.Of(seen, decision) };
-        if (KubernetesJson.Serialize(updated) != KubernetesJson.Serialize(cluster))
+
+        // That step has outdated the resource, or ended it.
+        if (decision.Step is not Step.SetFinalizer && KubernetesJson.Serialize(updated) != KubernetesJson.Serialize(cluster))
         {
             await api.CustomObjects.ReplaceNamespacedCustomObjectStatusAsync(
                 updated, MarekvsCluster.Group, MarekvsCluster.Version, cluster.Namespace(), MarekvsCluster.Plural, cluster.Name(),
@@ -38,7 +40,9 @@ internal sealed class StatusWriter(IKubernetes api, TextWriter log)
             NamespaceProperty = cluster.Namespace(),
             Uid = cluster.Uid(),
         },
-        Type = (decision.Phase, cluster.Status?.Phase) is (Phase.Paused, _) or (Phase.Waiting, nameof(Phase.Ready)) ? "Warning" : "Normal",
+        Type = (decision.Phase, cluster.Status?.Phase) is (Phase.Paused or Phase.BackupFailed, _) or (Phase.Waiting, nameof(Phase.Ready))
+            ? "Warning"
+            : "Normal",
         Reason = decision.Phase.ToString(),
         Message = decision.Message,
         Source = new() { Component = Names.Operator },

@@ -16,9 +16,10 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
 
     public Task RunAsync(Step? step) => step switch
     {
-        null => Task.CompletedTask,
+        null or Step.NoteBackups or Step.NoteRestore => Task.CompletedTask,
         Step.Create(V1Service service) => api.CoreV1.CreateNamespacedServiceAsync(service, _space, cancellationToken: cancellation),
         Step.Create(V1StatefulSet set) => api.AppsV1.CreateNamespacedStatefulSetAsync(set, _space, cancellationToken: cancellation),
+        Step.Create(V1Job job) => api.BatchV1.CreateNamespacedJobAsync(job, _space, cancellationToken: cancellation),
         Step.Create(V1PodDisruptionBudget budget) =>
             api.PolicyV1.CreateNamespacedPodDisruptionBudgetAsync(budget, _space, cancellationToken: cancellation),
         Step.Scale(int size) => PatchAsync(seen.Set!, ("/spec/replicas", size), Annotation(seen.Set!, Names.Size, $"{size}")),
@@ -26,9 +27,15 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         Step.Expand(var volume, var size) => PatchAsync(volume, ("/spec/resources/requests/storage", size)),
         Step.Mark(var volume, var at) =>
             PatchAsync(volume, Annotation(volume, Names.RetiredAt, at?.ToString("O", CultureInfo.InvariantCulture))),
-        Step.Drain(var node) => nodes.DrainAsync(node.Pod, seen.Secret!.Data[Names.PasswordKey], cancellation),
+        Step.Drain(var node) => nodes.DrainAsync(node.Pod, seen.Secrets[seen.Spec.SecretName].Data[Names.PasswordKey], cancellation),
         Step.Restart(var node) => api.CoreV1.DeleteNamespacedPodAsync(
             node.Pod.Name(), _space, new V1DeleteOptions { Preconditions = new() { Uid = node.Pod.Uid() } }, cancellationToken: cancellation),
+
+        // The Job stays until its pods are gone, so that none of them works beside those of the next.
+        Step.DeleteJob(var job) => api.BatchV1.DeleteNamespacedJobAsync(
+            job.Name(), _space, new V1DeleteOptions { Preconditions = new() { Uid = job.Uid() }, PropagationPolicy = "Foreground" },
+            cancellationToken: cancellation),
+        Step.SetFinalizer(bool isSet) => PatchAsync(seen.Cluster, ("/metadata/finalizers", Finalizers(isSet))),
         _ => throw new UnreachableException(),
     };
 
@@ -37,9 +44,19 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         string operations = KubernetesJson.Serialize(changes.Append((Path: "/metadata/resourceVersion", Value: target.ResourceVersion()))
             .Select(change => new { op = "add", path = change.Path, value = change.Value }).ToArray());
         var patch = new V1Patch(operations, V1Patch.PatchType.JsonPatch);
-        return target is V1StatefulSet
-            ? api.AppsV1.PatchNamespacedStatefulSetAsync(patch, target.Name(), _space, cancellationToken: cancellation)
-            : api.CoreV1.PatchNamespacedPersistentVolumeClaimAsync(patch, target.Name(), _space, cancellationToken: cancellation);
+        return target switch
+        {
+            V1StatefulSet => api.AppsV1.PatchNamespacedStatefulSetAsync(patch, target.Name(), _space, cancellationToken: cancellation),
+            MarekvsCluster => api.CustomObjects.PatchNamespacedCustomObjectAsync(
+                patch, MarekvsCluster.Group, MarekvsCluster.Version, _space, MarekvsCluster.Plural, target.Name(), cancellationToken: cancellation),
+            _ => api.CoreV1.PatchNamespacedPersistentVolumeClaimAsync(patch, target.Name(), _space, cancellationToken: cancellation),
+        };
+    }
+
+    private string[] Finalizers(bool withOwn)
+    {
+        string[] others = [.. seen.Cluster.Finalizers()?.Where(name => name != Names.Finalizer) ?? []];
+        return withOwn ? [.. others, Names.Finalizer] : others;
     }
 
     /// <summary>The change that sets an annotation, or removes it for null.</summary>

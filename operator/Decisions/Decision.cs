@@ -15,6 +15,10 @@ internal enum Phase
     ScalingDown,
     Rolling,
     Resizing,
+    BackingUp,
+    BackupFailed,
+    Restoring,
+    Deleting,
 
     /// <summary>For the nodes to be healthy.</summary>
     Waiting,
@@ -39,4 +43,14 @@ internal abstract record Step
     public sealed record Expand(V1PersistentVolumeClaim Volume, ResourceQuantity Size) : Step;
 
     public sealed record Mark(V1PersistentVolumeClaim Volume, DateTime? RetiredAt) : Step;
+
+    public sealed record DeleteJob(V1Job Job) : Step;
+
+    public sealed record SetFinalizer(bool IsSet) : Step;
+
+    /// <summary>Is written with the status.</summary>
+    public sealed record NoteBackups(BackupsStatus Backups) : Step;
+
+    /// <summary>Is written with the status.</summary>
+    public sealed record NoteRestore(Transfer Restore) : Step;
 }

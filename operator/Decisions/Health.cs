@@ -20,6 +20,11 @@ internal static class Health
             .FirstOrDefault(trouble => trouble is not null);
     }
 
+    /// <summary>Whether all nodes but the last serve together, and none of them is connected to that.</summary>
+    public static bool IsApartFromTheLast(Observation seen) => Enumerable.Range(1, seen.Size - 1).All(id =>
+        OfNode(id, seen.Node(id)) is null && seen.Node(id)!.Report is { } report && OfLinks(report, seen.Size - 1) is null &&
+        !report.Cluster.Members.Any(member => member.Node == seen.Size && member.Connected == 1));
+
     /// <summary>What keeps a node from passing its writes to the nodes from 1 to a number, or null.</summary>
     public static string? OfLinks(NodeReport report, int through)
     {

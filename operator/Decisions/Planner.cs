@@ -8,6 +8,7 @@ namespace Marekvs.Operator.Decisions;
 internal static class Planner
 {
     public static Decision Decide(Observation seen) =>
+        Backups.GuardDeletion(seen) ??
         Pause(seen) ??
         CreateCompanion(seen) ??
         CreateSet(seen) ??
@@ -17,14 +18,20 @@ internal static class Planner
         AwaitKubernetes(seen) ??
         UndoForeignScaling(seen) ??
         Recall(seen) ??
+        DeleteJob(seen) ??
+        Restores.Advance(seen) ??
+        Backups.Conclude(seen) ??
         RestartIdle(seen) ??
+        RestartIsolated(seen) ??
         FinishRemoval(seen) ??
         Await(Health.Trouble(seen, seen.Size)) ??
         Volumes.Retire(seen) ??
+        Backups.Advance(seen) ??
         Roll(seen) ??
         Scale(seen) ??
+        Backups.BeginScheduled(seen) ??
         Volumes.AwaitExpansion(seen) ??
-        new Decision(Phase.Ready, "Every partition has its copies");
+        new Decision(Phase.Ready, "Every partition has its copies" + Backups.Remark(seen));
 
     private static Decision? Pause(Observation seen) =>
         Preconditions.Unmet(seen) is string why ? new(Phase.Paused, why) : null;
@@ -43,13 +50,14 @@ internal static class Planner
         }
 
         int size = Volumes.LastInUse(seen) is > 0 and int earlier ? Math.Max(earlier, seen.Spec.Replicas) : seen.Spec.Size;
-        return Volumes.RefuseStale(seen, size) ??
-            new(Phase.Creating, $"Creating a StatefulSet of size {size}", new Step.Create(ClusterObjects.StatefulSet(seen.Cluster, size)));
+        V1StatefulSet set = ClusterObjects.StatefulSet(seen.Cluster, size, Template(seen));
+        return Restores.RefuseVolumes(seen) ?? Volumes.RefuseStale(seen, size) ??
+            new(Phase.Creating, $"Creating a StatefulSet of size {size}", new Step.Create(set));
     }
 
     private static Decision? UpdateTemplate(Observation seen)
     {
-        V1PodTemplateSpec wanted = NodePod.Template(seen.Cluster);
+        V1PodTemplateSpec wanted = Template(seen);
         return IsCurrent(seen, wanted.Metadata) ? null : new(Phase.Rolling, "Updating the template of pods", new Step.SetTemplate(wanted));
     }
 
@@ -71,8 +79,23 @@ internal static class Planner
             ? new(Phase.ScalingUp, $"Bringing node {last} back: it may have the only copy of a partition", new Step.Scale(last))
             : null;
 
+    /// <summary>Clears away a Job that has done its part or is no longer wanted, so later rules see the wanted one or none.</summary>
+    private static Decision? DeleteJob(Observation seen)
+    {
+        V1Job? wanted = Restores.WantedJob(seen) ?? Backups.WantedJob(seen);
+        Phase phase = seen.Nodes.Any(node => NodePod.IsHeld(node.Pod.Spec)) ? Phase.Restoring : Phase.BackingUp;
+        return seen.Job?.Job switch
+        {
+            null => null,
+            { Metadata.DeletionTimestamp: not null } job => new(phase, $"Deleting the Job {job.Name()}"),
+            var job when wanted is not null && Revision.IsSame(job.Metadata, wanted.Metadata) &&
+                job.GetController()?.Uid == seen.Cluster.Uid() => null,
+            var job => new(phase, $"Deleting the Job {job.Name()}", new Step.DeleteJob(job)),
+        };
+    }
+
     /// <summary>Restarts a node that takes no clients and would not get better by waiting: one that was drained and is to stay,
-    /// or one that does not run with an outdated template, as long as the current template has failed nowhere.</summary>
+    /// or one that does not serve with an outdated template, as long as the current template has failed nowhere.</summary>
     private static Decision? RestartIdle(Observation seen)
     {
         if (seen.Nodes.FirstOrDefault(node => node.IsDraining && !IsToGo(seen, node.Id)) is { } drained)
@@ -80,11 +103,19 @@ internal static class Planner
             return new(Phase.Rolling, $"Restarting node {drained.Id}, which was drained and is to stay", new Step.Restart(drained));
         }
 
-        ObservedNode[] silent = [.. seen.Nodes.Where(node => node is { Report: null, IsReady: false })];
-        return silent is [.., var broken] && seen.Nodes.Count == seen.Size && !silent.Any(node => IsCurrent(seen, node.Pod.Metadata))
-            ? new(Phase.Rolling, $"Replacing node {broken.Id}, which is outdated and does not run", new Step.Restart(broken))
+        ObservedNode[] idle = [.. seen.Nodes.Where(node => node.IsIdle && !NodePod.IsHeld(node.Pod.Spec))];
+        return idle is [.., var broken] && seen.Nodes.Count == seen.Size && !idle.Any(node => IsCurrent(seen, node.Pod.Metadata))
+            ? new(Phase.Rolling, $"Replacing node {broken.Id}, which is outdated and does not serve", new Step.Restart(broken))
             : null;
     }
+
+    /// <summary>Takes back a change, such as another secret, that has cut off the node it reached first: the
+    /// cluster cannot get healthy before that node is replaced.</summary>
+    private static Decision? RestartIsolated(Observation seen) =>
+        seen.Size > 1 && seen.Nodes.Where(node => !IsCurrent(seen, node.Pod.Metadata)).ToArray() is [var outdated] &&
+        outdated.Id == seen.Size && Health.IsApartFromTheLast(seen)
+            ? new(Phase.Rolling, $"Replacing node {outdated.Id}, which is outdated and cut off", new Step.Restart(outdated))
+            : null;
 
     private static Decision? FinishRemoval(Observation seen)
     {
@@ -135,8 +166,10 @@ internal static class Planner
 
     private static Decision? Await(string? trouble) => trouble is null ? null : new(Phase.Waiting, $"Waiting because {trouble}");
 
+    private static V1PodTemplateSpec Template(Observation seen) =>
+        NodePod.Template(seen.Cluster, heldBy: Restores.IsUnderWay(seen) ? seen.OperatorImage : null);
+
     private static bool IsToGo(Observation seen, int id) => id == seen.Size && id > Autoscaler.WantedSize(seen.Cluster);
 
-    private static bool IsCurrent(Observation seen, V1ObjectMeta pod) =>
-        NodePod.RevisionOf(pod) == NodePod.RevisionOf(seen.Set!.Spec.Template.Metadata);
+    private static bool IsCurrent(Observation seen, V1ObjectMeta pod) => Revision.IsSame(pod, seen.Set!.Spec.Template.Metadata);
 }

@@ -10,9 +10,13 @@ internal static class Preconditions
     /// <summary>The first that is not met, or null.</summary>
     public static string? Unmet(Observation seen) =>
         OfSpec(seen.Cluster) ??
-        OfSecret(seen.Spec.SecretName, seen.Secret, Names.PasswordKey, Names.ClusterSecretKey) ??
-        OfSecret(seen.Spec.TlsSecretName, seen.TlsSecret, "tls.crt", "tls.key", Names.AuthoritiesKey) ??
+        OfSecret(seen, seen.Spec.SecretName, Names.PasswordKey, Names.ClusterSecretKey) ??
+        OfSecret(seen, seen.Spec.TlsSecretName, "tls.crt", "tls.key", Names.AuthoritiesKey) ??
         OfSet(seen);
+
+    /// <summary>What only a backup or a restore needs.</summary>
+    public static string? OfStore(Observation seen, StoreSpec store) =>
+        OfSecret(seen, store.S3?.SecretName, Names.AccessKey, Names.SecretAccessKey);
 
     private static string? OfSpec(MarekvsCluster cluster) => cluster.Spec switch
     {
@@ -25,16 +29,18 @@ internal static class Preconditions
             "Autoscaling by memory or disk needs spec.partial: without it every node keeps all data",
         var spec when NodeVariables.Reserved(cluster).Find(own => spec.Settings.ContainsKey(own.Name)) is { } variable =>
             $"spec.settings may not have {variable.Name}: the operator sets it",
+        { Backups: not null } spec when spec.Settings.ContainsKey("MAREKVS_BACKUP_DIR") =>
+            "spec.settings may not have MAREKVS_BACKUP_DIR beside spec.backups",
         _ => null,
     };
 
-    private static string? OfSecret(string? name, V1Secret? secret, params string[] keys) =>
+    private static string? OfSecret(Observation seen, string? name, params string[] keys) =>
         name is null ? null
-        : secret is null ? $"The Secret {name} does not exist"
+        : !seen.Secrets.TryGetValue(name, out V1Secret? secret) ? $"The Secret {name} does not exist"
         : keys.Where(key => secret.Data?.Any(entry => entry.Key == key && entry.Value is { Length: > 0 }) != true)
             .Select(key => $"The Secret {name} has no {key}").FirstOrDefault();
 
     private static string? OfSet(Observation seen) =>
-        seen.Set is null || seen.Set.GetController()?.Uid == seen.Cluster.Uid() ? null
+        seen.Set is null || seen.OwnsSet ? null
         : $"The StatefulSet {seen.Set.Name()} belongs to somebody else";
 }

@@ -8,7 +8,15 @@ internal static class StatusSummary
 {
     public static ClusterStatus Of(Observation seen, Decision decision)
     {
-        string isReady = decision.Phase == Phase.Ready ? "True" : "False";
+        string isReady = decision.Phase switch
+        {
+            Phase.Ready => "True",
+
+            // A backup does not change whether the cluster is as its spec says.
+            Phase.BackingUp or Phase.BackupFailed when seen.Cluster.Status is { Conditions: [var former] } status &&
+                status.ObservedGeneration == seen.Cluster.Generation() => former.Status,
+            _ => "False",
+        };
         var ready = new V1Condition
         {
             Type = "Ready",
@@ -20,6 +28,8 @@ internal static class StatusSummary
         };
         return new ClusterStatus(
             ready.ObservedGeneration, ready.Reason, ready.Message, seen.Size,
-            seen.Nodes.Count(node => Health.OfNode(node.Id, node) is null), [ready], Autoscaler.Advance(seen, decision.Phase));
+            seen.Nodes.Count(node => Health.OfNode(node.Id, node) is null), [ready], Autoscaler.Advance(seen, decision.Phase),
+            (decision.Step as Step.NoteBackups)?.Backups ?? seen.Cluster.Status?.Backups,
+            (decision.Step as Step.NoteRestore)?.Restore ?? seen.Cluster.Status?.Restore);
     }
 }

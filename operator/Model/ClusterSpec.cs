@@ -23,6 +23,10 @@ internal sealed record ClusterSpec
 
     public AutoscalingSpec? Autoscaling { get; init; }
 
+    public BackupsSpec? Backups { get; init; }
+
+    public RestoreSpec? Restore { get; init; }
+
     public bool Paused { get; init; }
 
     public Dictionary<string, string> Settings { get; init; } = [];
@@ -44,3 +48,16 @@ internal sealed record StorageSpec(ResourceQuantity Size, string? ClassName = nu
 /// <summary>How far the cluster may grow by itself, and what the average node should bear at most.</summary>
 internal sealed record AutoscalingSpec(
     int MaxSize, int? MemoryPercent = null, int? DiskPercent = null, int? CommandsPerSecond = null, int PeriodSeconds = 300);
+
+/// <summary>When backups are made, and where they go.</summary>
+internal sealed record BackupsSpec(
+    StoreSpec To, int? EveryHours = null, string? Request = null, bool BeforeDeletion = false, int Keep = 7,
+    int TimeoutMinutes = 360);
+
+/// <summary>The backup that a new cluster begins with.</summary>
+internal sealed record RestoreSpec(StoreSpec From, string Backup);
+
+/// <summary>Where backups lie: on a volume or in a bucket.</summary>
+internal sealed record StoreSpec(string? ClaimName = null, S3Spec? S3 = null);
+
+internal sealed record S3Spec(string Url, string SecretName, string Region = "us-east-1");

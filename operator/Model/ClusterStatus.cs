@@ -5,7 +5,7 @@ namespace Marekvs.Operator.Model;
 /// <summary>What the operator tells of a cluster.</summary>
 internal sealed record ClusterStatus(
     long? ObservedGeneration, string Phase, string Message, int Size, int ReadyNodes, List<V1Condition> Conditions,
-    AutoscalingStatus? Autoscaling);
+    AutoscalingStatus? Autoscaling, BackupsStatus? Backups, Transfer? Restore);
 
 /// <summary>All that autoscaling remembers.</summary>
 /// <param name="Size">The size it has chosen.</param>
@@ -14,3 +14,17 @@ internal sealed record AutoscalingStatus(int Size, LoadSample? Sample = null);
 
 /// <summary>How many commands all nodes had run at a moment.</summary>
 internal sealed record LoadSample(DateTime At, long Commands);
+
+/// <summary>The backup that is under way, the last that succeeded, and one that has failed since.</summary>
+internal sealed record BackupsStatus(Transfer? Running = null, Transfer? Last = null, BackupFailure? Failure = null);
+
+/// <summary>A backup or a restore, which goes from one node to the next.</summary>
+/// <param name="Name">Of the backup.</param>
+/// <param name="StartedAt">When it began.</param>
+/// <param name="Nodes">It takes in the nodes from 1 to this.</param>
+/// <param name="Done">How many of them are done.</param>
+/// <param name="Request">The request that a backup answers.</param>
+internal sealed record Transfer(string Name, DateTime StartedAt, int Nodes, int Done = 0, string? Request = null);
+
+/// <summary>Why a backup failed, and with which generation of the spec.</summary>
+internal sealed record BackupFailure(DateTime At, string Reason, long? Generation);

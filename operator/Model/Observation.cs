@@ -5,21 +5,27 @@ namespace Marekvs.Operator.Model;
 /// <summary>All that a decision depends on.</summary>
 /// <param name="Cluster">The resource.</param>
 /// <param name="Now">The time.</param>
-/// <param name="Secret">The Secret that the resource names, if it exists.</param>
-/// <param name="TlsSecret">The same for TLS.</param>
+/// <param name="OperatorImage">What Jobs run.</param>
+/// <param name="Secrets">Those that the resource names and that exist, by name.</param>
 /// <param name="Set">The StatefulSet, if it exists.</param>
 /// <param name="Companions">The Services and the disruption budget that exist.</param>
 /// <param name="Nodes">Those that have a pod, by number.</param>
 /// <param name="Volumes">By the number of their node.</param>
+/// <param name="Job">That of a backup or a restore, if there is one.</param>
 internal sealed record Observation(
-    MarekvsCluster Cluster, DateTime Now, V1Secret? Secret, V1Secret? TlsSecret, V1StatefulSet? Set,
+    MarekvsCluster Cluster, DateTime Now, string OperatorImage, IReadOnlyDictionary<string, V1Secret> Secrets, V1StatefulSet? Set,
     IReadOnlyList<k8s.IKubernetesObject<V1ObjectMeta>> Companions, IReadOnlyList<ObservedNode> Nodes,
-    IReadOnlyDictionary<int, V1PersistentVolumeClaim> Volumes)
+    IReadOnlyDictionary<int, V1PersistentVolumeClaim> Volumes, ObservedJob? Job)
 {
     public ClusterSpec Spec => Cluster.Spec;
 
     /// <summary>The StatefulSet runs the nodes from 1 to this.</summary>
     public int Size => Set?.Spec.Replicas ?? 0;
+
+    /// <summary>The nodes from 1 to this have all data between them.</summary>
+    public int NodesWithAllData => Spec.Partial ? Size : 1;
+
+    public bool OwnsSet => Set?.GetController()?.Uid == Cluster.Uid();
 
     public ObservedNode? Node(int id) => Nodes.FirstOrDefault(node => node.Id == id);
 }
@@ -30,6 +36,9 @@ internal sealed record ObservedNode(int Id, V1Pod Pod, NodeReport? Report, strin
     public bool IsTerminating => Pod.Metadata.DeletionTimestamp is not null;
 
     public bool IsReady => Pod.Status?.Conditions?.Any(condition => condition is { Type: "Ready", Status: "True" }) == true;
+
+    /// <summary>It has not come to serve, by the word of Kubernetes and, if it answers, by its own.</summary>
+    public bool IsIdle => !IsReady && !IsDraining && Report?.Node is not { State: "serving", Refusal: null };
 
     public bool IsDraining => Report?.Node.State == "draining";
 }

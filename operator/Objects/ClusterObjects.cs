@@ -32,7 +32,7 @@ internal static class ClusterObjects
         }.Initialize(),
     ];
 
-    public static V1StatefulSet StatefulSet(MarekvsCluster cluster, int size) => new V1StatefulSet
+    public static V1StatefulSet StatefulSet(MarekvsCluster cluster, int size, V1PodTemplateSpec template) => new V1StatefulSet
     {
         Metadata = Owned(cluster, cluster.Name(), new() { [Names.Size] = $"{size}" }),
         Spec = new()
@@ -43,7 +43,7 @@ internal static class ClusterObjects
             PodManagementPolicy = "Parallel",
             UpdateStrategy = new() { Type = "OnDelete" },
             Selector = new() { MatchLabels = Names.Labels(cluster) },
-            Template = NodePod.Template(cluster),
+            Template = template,
             VolumeClaimTemplates = [Volume(cluster.Spec.Storage)],
         },
     }.Initialize();
@@ -62,7 +62,7 @@ internal static class ClusterObjects
     private static V1ServicePort ServicePort(V1ContainerPort port) =>
         new() { Name = port.Name, Port = port.ContainerPort, Protocol = port.Protocol };
 
-    private static V1ObjectMeta Owned(MarekvsCluster cluster, string name, Dictionary<string, string>? annotations = null) => new()
+    public static V1ObjectMeta Owned(MarekvsCluster cluster, string name, Dictionary<string, string>? annotations = null) => new()
     {
         Name = name,
         Annotations = annotations,

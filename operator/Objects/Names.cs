@@ -7,7 +7,7 @@ namespace Marekvs.Operator.Objects;
 /// <summary>How the objects of a cluster are named and marked.</summary>
 internal static class Names
 {
-    /// <summary>On a pod: a hash of the template that it was made from.</summary>
+    /// <summary>On a pod or a Job: a hash of what it was made from.</summary>
     public const string Revision = MarekvsCluster.Group + "/revision";
 
     /// <summary>On a volume: since when its node is no member.</summary>
@@ -16,6 +16,11 @@ internal static class Names
     /// <summary>On the StatefulSet: the size that the operator last gave it.</summary>
     public const string Size = MarekvsCluster.Group + "/size";
 
+    /// <summary>On the resource: its deletion waits for a backup.</summary>
+    public const string Finalizer = MarekvsCluster.Group + "/last-backup";
+
+    public const string AccessKey = "access-key-id";
+    public const string SecretAccessKey = "secret-access-key";
     public const string PasswordKey = "password";
     public const string ClusterSecretKey = "cluster-secret";
     public const string AuthoritiesKey = "ca.crt";
@@ -26,11 +31,17 @@ internal static class Names
 
     public static string HeadlessService(MarekvsCluster cluster) => $"{cluster.Name()}-nodes";
 
+    public static string Job(MarekvsCluster cluster) => $"{cluster.Name()}-transfer";
+
     public static Dictionary<string, string> Labels(MarekvsCluster cluster) => new()
     {
         ["app.kubernetes.io/name"] = "marekvs",
         ["app.kubernetes.io/instance"] = cluster.Name(),
     };
+
+    /// <summary>For the pods of Jobs, which no Service and no budget must take for nodes.</summary>
+    public static Dictionary<string, string> TransferLabels(MarekvsCluster cluster) =>
+        new(Labels(cluster)) { ["app.kubernetes.io/name"] = "marekvs-transfer" };
 
     /// <summary>The number behind a prefix and a dash, as a StatefulSet names things; 0 for any other name.</summary>
     public static int Ordinal(string name, string prefix) =>

@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-using k8s;
 using k8s.Models;
 using Marekvs.Operator.Model;
 
@@ -10,8 +7,10 @@ namespace Marekvs.Operator.Objects;
 /// <remarks>Nothing in it depends on the size of the cluster, so scaling restarts nobody.</remarks>
 internal static class NodePod
 {
+    public const string Machine = "kubernetes.io/hostname";
+
     private const int User = 65532;
-    private const string Machine = "kubernetes.io/hostname";
+    private const string Hold = "hold";
 
     public static V1ContainerPort Resp => new() { Name = "resp", ContainerPort = 6379 };
 
@@ -23,47 +22,54 @@ internal static class NodePod
         new() { Name = "gossip", ContainerPort = 7946, Protocol = "UDP" },
     ];
 
-    /// <summary>The template, marked with its hash: the API server adds defaults, so templates cannot be compared.</summary>
-    public static V1PodTemplateSpec Template(MarekvsCluster cluster)
+    public static V1SecurityContext NoRights =>
+        new() { ReadOnlyRootFilesystem = true, AllowPrivilegeEscalation = false, Capabilities = new() { Drop = ["ALL"] } };
+
+    /// <param name="cluster">The resource.</param>
+    /// <param name="heldBy">The operator's image, if the node is not to start yet.</param>
+    public static V1PodTemplateSpec Template(MarekvsCluster cluster, string? heldBy = null)
     {
         var template = new V1PodTemplateSpec
         {
             Metadata = new() { Labels = Names.Labels(cluster), Annotations = cluster.Spec.PodAnnotations.ToDictionary() },
             Spec = Pod(cluster),
         };
-        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes(KubernetesJson.Serialize(template)));
-        template.Metadata.Annotations[Names.Revision] = Convert.ToHexStringLower(hash, 0, 8);
+        template.Spec.InitContainers = heldBy is null ? null : [TransferJob.Container(heldBy, Hold)];
+        template.Metadata.Annotations[Names.Revision] = Revision.For(template);
         return template;
     }
 
-    public static string? RevisionOf(V1ObjectMeta metadata) =>
-        metadata.Annotations?.TryGetValue(Names.Revision, out string? revision) == true ? revision : null;
+    public static bool IsHeld(V1PodSpec pod) => pod.InitContainers?.Any(container => container.Name == Hold) == true;
+
+    /// <summary>What all pods that mount a node's volume have in common.</summary>
+    public static V1PodSpec Confined(ClusterSpec spec, V1Container container) => new()
+    {
+        EnableServiceLinks = false,
+        AutomountServiceAccountToken = false,
+        SecurityContext = new()
+        {
+            RunAsNonRoot = true,
+            RunAsUser = User,
+            RunAsGroup = User,
+            FsGroup = User,
+            FsGroupChangePolicy = "OnRootMismatch",
+            SeccompProfile = new() { Type = "RuntimeDefault" },
+        },
+        ImagePullSecrets = spec.ImagePullSecrets,
+        Tolerations = spec.Tolerations,
+        Containers = [container],
+        Volumes = [],
+    };
 
     private static V1PodSpec Pod(MarekvsCluster cluster)
     {
         var peers = new V1LabelSelector { MatchLabels = Names.Labels(cluster) };
-        var pod = new V1PodSpec
-        {
-            EnableServiceLinks = false,
-            AutomountServiceAccountToken = false,
-            TerminationGracePeriodSeconds = 60,
-            SecurityContext = new()
-            {
-                RunAsNonRoot = true,
-                RunAsUser = User,
-                RunAsGroup = User,
-                FsGroup = User,
-                FsGroupChangePolicy = "OnRootMismatch",
-                SeccompProfile = new() { Type = "RuntimeDefault" },
-            },
-            ImagePullSecrets = cluster.Spec.ImagePullSecrets,
-            NodeSelector = cluster.Spec.NodeSelector,
-            Tolerations = cluster.Spec.Tolerations,
-            TopologySpreadConstraints = [Spread(peers, "topology.kubernetes.io/zone"), Spread(peers, Machine)],
-            Affinity = new() { PodAntiAffinity = Apart(peers) },
-            Containers = [Container(cluster)],
-            Volumes = [new() { Name = "tmp", EmptyDir = new() }],
-        };
+        V1PodSpec pod = Confined(cluster.Spec, Container(cluster));
+        pod.TerminationGracePeriodSeconds = 60;
+        pod.NodeSelector = cluster.Spec.NodeSelector;
+        pod.TopologySpreadConstraints = [Spread(peers, "topology.kubernetes.io/zone"), Spread(peers, Machine)];
+        pod.Affinity = new() { PodAntiAffinity = Apart(peers) };
+        pod.Volumes.Add(new() { Name = "tmp", EmptyDir = new() });
         if (cluster.Spec.TlsSecretName is string secret)
         {
             pod.Volumes.Add(new() { Name = "tls", Secret = new() { SecretName = secret } });
@@ -84,7 +90,7 @@ internal static class NodePod
         ReadinessProbe = Probe(cluster.Spec, "/ready", everySeconds: 2, failures: 2),
         Lifecycle = new() { PreStop = new() { Sleep = new() { Seconds = 5 } } },
         Resources = cluster.Spec.Resources,
-        SecurityContext = new() { ReadOnlyRootFilesystem = true, AllowPrivilegeEscalation = false, Capabilities = new() { Drop = ["ALL"] } },
+        SecurityContext = NoRights,
         VolumeMounts = [new() { Name = Names.DataVolume, MountPath = "/data" }, new() { Name = "tmp", MountPath = "/tmp" }],
     };
 

@@ -37,14 +37,7 @@ public sealed class FailureTests : ModelTest
     [DataRow(3)]
     public async Task Requests_ThatFailAtRandom_OnlyDelay(int seed)
     {
-        var random = new Random(seed);
-        World.Server.Before = World.Server.After = _ =>
-        {
-            if (random.Next(25) == 0)
-            {
-                throw new ApiException(503, "away");
-            }
-        };
+        World.FailAtRandom(seed);
         await AssertEverythingIsDoneAsync();
     }
 
@@ -67,7 +60,7 @@ public sealed class FailureTests : ModelTest
     }
 
     [TestMethod]
-    public async Task SecondOperator_ActsOnlyWhenTheFirstHasStoppedRenewing()
+    public async Task SecondOperator_ActsOnlyWhenTheFirstHasStoppedRenewingOrHasLetGo()
     {
         ControlLoop second = World.Operator("second");
         for (int term = 0; term < 3; term++)
@@ -81,6 +74,12 @@ public sealed class FailureTests : ModelTest
         World.Time.Advance(TimeSpan.FromSeconds(1));
         Assert.IsTrue(await LeadsAsync(second));
         Assert.IsFalse(await LeadsAsync(World.Operator("first")));
+
+        var stopped = new CancellationToken(canceled: true);
+        await World.Operator("third").RunAsync(stopped);
+        Assert.IsFalse(await LeadsAsync(World.Operator("first")));
+        await second.RunAsync(stopped);
+        Assert.IsTrue(await LeadsAsync(World.Operator("first")));
 
         async Task<bool> LeadsAsync(ControlLoop loop) => (await RequestsAsync(loop)).Contains("list marekvsclusters");
     }
@@ -104,7 +103,10 @@ public sealed class FailureTests : ModelTest
     [TestMethod]
     public async Task Cluster_ThatIsBeingDeleted_IsLeftAlone()
     {
-        World.Store.BeginDelete(MarekvsCluster.Plural, World.Name);
+        MarekvsCluster cluster = World.Cluster;
+        cluster.AddFinalizer("of/another");
+        World.Store.Put(cluster);
+        World.Store.Delete(MarekvsCluster.Plural, World.Name);
         Assert.AreEqual("list marekvsclusters", (await RequestsAsync(World.Operator("first")))[^1]);
     }
 
@@ -128,10 +130,11 @@ public sealed class FailureTests : ModelTest
     {
         World.Store.Remove<V1Service>(World.Name);
         await World.SettleAsync(spec => spec with { Size = 3, Storage = new(new("20Gi")) });
-        await World.SettleAsync(spec => spec with { Size = 4, Version = "0.2.0" });
+        await World.SettleAsync(spec => spec with { Size = 4, Version = "0.2.0", Backups = new(new("backups"), Request: "now") });
 
-        Assert.AreEqual("remove 4, stop 3, start 3, stop 2, start 2, stop 1, start 1, start 4", History);
+        Assert.AreEqual(
+            "remove 4, backup 1, backup 2, backup 3 and keep 7, stop 3, start 3, stop 2, start 2, stop 1, start 1, start 4", History);
         Assert.HasCount(2, World.Store.All<V1Service>());
-        Assert.Contains("failed, will try again: away", World.Log.ToString());
+        Assert.Contains("failed: away", World.Log.ToString());
     }
 }

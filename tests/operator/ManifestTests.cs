@@ -41,8 +41,8 @@ public sealed class ManifestTests
     }
 
     [TestMethod]
-    public void Role_CannotDeleteVolumes() =>
-        Assert.AreEqual("pods", Deploy.Role.Rules.Where(rule => rule.Verbs.Contains("delete")).SelectMany(rule => rule.Resources).Single());
+    public void Role_CannotDeleteVolumes() => Assert.AreEqual(
+        "jobs pods", string.Join(' ', Deploy.Role.Rules.Where(rule => rule.Verbs.Contains("delete")).SelectMany(rule => rule.Resources)));
 
     [TestMethod]
     public async Task Chart_WithItsDefaults_IsCleanAndMakesTheManifests()

@@ -1,8 +1,9 @@
+using Marekvs.Operator.Model;
 using Marekvs.Operator.Tests.Doubles;
 
 namespace Marekvs.Operator.Tests;
 
-/// <summary>Begins with a cluster of four model nodes that is ready.</summary>
+/// <summary>Begins with a cluster of four model nodes that is ready, or with one that is yet to be restored.</summary>
 public abstract class ModelTest
 {
     internal ModelKubelet Nodes { get; } = new();
@@ -11,12 +12,17 @@ public abstract class ModelTest
 
     internal string History => string.Join(", ", Nodes.History);
 
+    private protected virtual ClusterSpec Spec => World.Usual with { Size = 4, Partial = true };
+
     [TestInitialize]
     public async Task StartAsync()
     {
-        World = await World.CreateAsync(Nodes, World.Usual with { Size = 4, Partial = true });
-        await World.SettleAsync();
-        Nodes.History.Clear();
+        World = await World.CreateAsync(Nodes, Spec);
+        if (Spec.Restore is null)
+        {
+            await World.SettleAsync();
+            Nodes.History.Clear();
+        }
     }
 
     [TestCleanup]

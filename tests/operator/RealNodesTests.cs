@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using k8s.Models;
 using Marekvs.Operator.Control;
 using Marekvs.Operator.Model;
@@ -14,36 +15,60 @@ public sealed class RealNodesTests
 
     private static readonly TimeProvider Time = TimeProvider.System;
 
-    /// <summary>With one copy of each partition, whatever is not handed over is missed.</summary>
+    /// <summary>With one copy of each partition, whatever is not handed over or not backed up is missed.</summary>
+    private static readonly ClusterSpec OneCopy = World.Usual with
+    {
+        Size = 1,
+        Replicas = 1,
+        Partial = true,
+        TlsSecretName = "tls",
+        Settings = new() { ["MAREKVS_DROP_SECONDS"] = "1", ["DOTNET_TieredPGO"] = "0", ["DOTNET_EnableWriteXorExecute"] = "0" },
+    };
+
+    private readonly ConcurrentQueue<string> _acknowledged = [];
+
     [TestMethod]
-    public async Task Cluster_ScaledUpAndDownAndRolled_LosesNothing()
+    public async Task Cluster_ScaledUnderWritesRolledAndRestored_LosesNothing()
     {
         using var authority = new TestAuthority();
+        await using var bucket = new Bucket();
+        await bucket.StartAsync();
+        var store = new StoreSpec(S3: new(bucket.Url, "s3"));
         using var kubelet = new ProcessKubelet(TlsSecret(authority));
-        await using World world = await World.CreateAsync(kubelet, World.Usual with
-        {
-            Size = 1,
-            Replicas = 1,
-            Partial = true,
-            TlsSecretName = "tls",
-            Settings = new() { ["MAREKVS_DROP_SECONDS"] = "1", ["DOTNET_TieredPGO"] = "0", ["DOTNET_EnableWriteXorExecute"] = "0" },
-        });
-        world.Store.Add(TlsSecret(authority));
+        await using World world = await CreateAsync(kubelet, authority, OneCopy);
 
-        await ReachAsync(world, spec => spec);
-        Write(kubelet.Nodes[1], from: 0);
-        await ReachAsync(world, spec => spec with { Size = 3 });
-        Write(kubelet.Nodes[3], from: KeysPerStage);
-        await ReachAsync(world, spec => spec with { Size = 1 });
-        await ReachAsync(world, spec => spec with { Version = "0.2.0" });
-
-        using RespClient client = LogIn(kubelet.Nodes.Values.Single());
-        for (int key = 0; key < 2 * KeysPerStage; key++)
+        string[] beforeBackup;
+        await WriteAsync(kubelet.Nodes[1], "first");
+        await using (new SteadyWriter(LogIn(kubelet.Nodes[1]), _acknowledged))
         {
-            Assert.AreEqual($"value {key}", client.Call("GET", $"key:{key}").TextOrNull);
+            await ReachAsync(world, spec => spec with { Size = 3 });
+            await WriteAsync(kubelet.Nodes[3], "third");
+            await ReachAsync(world, spec => spec with { Size = 2 });
+            beforeBackup = [.. _acknowledged];
+            await ReachAsync(world, spec => spec with { Backups = new(store, Request: "now") });
+            await ReachAsync(world, spec => spec with { Size = 1 });
         }
 
+        await ReachAsync(world, spec => spec with { Version = "0.2.0" });
+        await AssertHasAsync(kubelet.Nodes[1], _acknowledged);
         await AssertStrangersAreRefusedAsync(world, authority);
+
+        // The copy has the name and the secret of the original, which still runs, and must stay apart from it.
+        using var others = new ProcessKubelet(TlsSecret(authority));
+        await using World copy = await CreateAsync(
+            others, authority, OneCopy with { Size = 2, Restore = new(store, world.Cluster.Status!.Backups!.Last!.Name) });
+        await AssertHasAsync(others.Nodes[2], beforeBackup);
+        using RespClient original = LogIn(kubelet.Nodes[1]);
+        Assert.DoesNotContain($":{others.Nodes[2].Resp.Port}@", original.Call("CLUSTER", "NODES").Text);
+    }
+
+    private static async Task<World> CreateAsync(ProcessKubelet kubelet, TestAuthority authority, ClusterSpec spec)
+    {
+        World world = await World.CreateAsync(kubelet, spec);
+        world.Store.Add(TlsSecret(authority));
+        world.Store.Add(World.Secret("s3", ("access-key-id", Bucket.AccessKey), ("secret-access-key", "secret")));
+        await ReachAsync(world, same => same);
+        return world;
     }
 
     private static async Task AssertStrangersAreRefusedAsync(World world, TestAuthority authority)
@@ -72,12 +97,23 @@ public sealed class RealNodesTests
         world.Log.WriteLine($"--- ready after {Time.GetElapsedTime(start).TotalSeconds:F1} s");
     }
 
-    private static void Write(NodeProcess node, int from)
+    private async Task WriteAsync(NodeProcess node, string prefix)
     {
         using RespClient client = LogIn(node);
-        foreach (int key in Enumerable.Range(from, KeysPerStage))
+        foreach (string key in Enumerable.Range(0, KeysPerStage).Select(number => $"{prefix}:{number}"))
         {
-            Assert.AreEqual("OK", client.Call("SET", $"key:{key}", $"value {key}").Text);
+            await Eventually.HoldsAsync($"{key} is taken", () => client.Call("SET", key, key).Text == "OK");
+            _acknowledged.Enqueue(key);
+        }
+    }
+
+    /// <summary>An owner that stands still is out of reach for a while, so only what never comes is lost.</summary>
+    private static async Task AssertHasAsync(NodeProcess node, IEnumerable<string> keys)
+    {
+        using RespClient client = LogIn(node);
+        foreach (string key in keys)
+        {
+            await Eventually.HoldsAsync($"{key} is there", () => client.Call("GET", key).TextOrNull == key);
         }
     }
 

@@ -29,6 +29,17 @@ public sealed class RollingTests : ModelTest
     }
 
     [TestMethod]
+    [DataRow(ModelKubelet.HangingVersion, "node 4 is loading")]
+    [DataRow(ModelKubelet.LonelyVersion, "node 1 is not connected to node 4")]
+    public async Task Version_ThatStartsAndNeverJoins_CanBeTakenBack(string version, string said)
+    {
+        World.Ask(spec => spec with { Version = version });
+        await AssertStaysAsync(said);
+        await World.SettleAsync(spec => spec with { Version = "0.1.0" });
+        Assert.AreEqual("stop 4, start 4, stop 4, start 4", History);
+    }
+
+    [TestMethod]
     public async Task Nodes_ThatOnlyTheOperatorCannotReach_AreLeftAlone()
     {
         Nodes.Distort = _ => throw new HttpRequestException("No route to host");

@@ -1,8 +1,8 @@
-using System.Net;
+using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
+using System.Threading.Channels;
 using k8s;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 
 namespace Marekvs.Operator.Tests.Doubles;
@@ -11,17 +11,13 @@ namespace Marekvs.Operator.Tests.Doubles;
 internal sealed class ApiServer : IAsyncDisposable
 {
     private readonly WebApplication _server;
-    private readonly Lock _lock = new();
 
-    public ApiServer()
-    {
-        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        _server = builder.Build();
-        _server.Run(ServeAsync);
-    }
+    public ApiServer(ObjectStore store) => (Store, _server) = (store, Loopback.Server(ServeAsync));
 
-    public ObjectStore Store { get; } = new();
+    public ObjectStore Store { get; }
+
+    /// <summary>The watches that were asked for, with their versions.</summary>
+    public ConcurrentQueue<(string Resource, string Since)> Watched { get; } = [];
 
     /// <summary>Told of each request, such as "patch statefulsets", before it takes effect; may throw an <see cref="ApiException"/>.</summary>
     public Action<string>? Before { get; set; }
@@ -40,30 +36,35 @@ internal sealed class ApiServer : IAsyncDisposable
         });
     }
 
-    public ValueTask DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        Store.EndWatches();
+        return _server.DisposeAsync();
+    }
 
     private async Task ServeAsync(HttpContext context)
     {
         using var reader = new StreamReader(context.Request.Body);
         JsonNode? body = await reader.ReadToEndAsync() is { Length: > 0 } text ? JsonNode.Parse(text) : null;
-        string answer;
+        Func<Task> answer;
         try
         {
-            lock (_lock)
+            lock (Store.Lock)
             {
-                answer = Answer(context.Request, body).ToJsonString();
+                answer = Answer(context.Request, body);
             }
         }
         catch (ApiException e)
         {
             context.Response.StatusCode = e.Code;
-            answer = new JsonObject { ["kind"] = "Status", ["code"] = e.Code, ["message"] = e.Message }.ToJsonString();
+            answer = () => context.Response.WriteAsync(e.Status.ToJsonString());
         }
 
-        await context.Response.WriteAsync(answer);
+        await answer();
     }
 
-    private JsonNode Answer(HttpRequest request, JsonNode? body)
+    /// <summary>Carries a request out, and returns what sends the answer.</summary>
+    private Func<Task> Answer(HttpRequest request, JsonNode? body)
     {
         string[] halves = request.Path.Value!.Split($"/namespaces/{ObjectStore.Namespace}/");
         string group = halves[0].Split('/') is [_, "apis", string named, _] ? named : "";
@@ -71,6 +72,7 @@ internal sealed class ApiServer : IAsyncDisposable
         string resource = path is [_, _, string part] ? $"{path[0]}/{part}" : path[0];
         string verb = request.Method switch
         {
+            "GET" when request.Query["watch"] == "true" => "watch",
             "GET" when path.Length == 1 => "list",
             "POST" => "create",
             "PUT" => "update",
@@ -81,18 +83,50 @@ internal sealed class ApiServer : IAsyncDisposable
             throw new ApiException(403, $"the operator may not {verb} {resource}");
         }
 
+        if (verb == "watch")
+        {
+            return Watch(resource, request);
+        }
+
         Before?.Invoke($"{verb} {resource}");
         JsonNode answer = verb switch
         {
-            "list" => new JsonObject { ["items"] = new JsonArray([.. Store.List(resource).Where(item => IsSelected(item, request))]) },
+            "list" => new JsonObject
+            {
+                ["metadata"] = new JsonObject { ["resourceVersion"] = $"{Store.Version}" },
+                ["items"] = new JsonArray([.. Store.List(resource).Where(item => IsSelected(item, request))]),
+            },
             "get" => Store.Get(resource, path[1]),
             "create" => Store.Create(resource, body!),
             "update" => Store.Update(path[0], path[1], body!, isStatus: path.Length == 3),
             "patch" => Store.Patch(resource, path[1], body!.AsArray()),
-            _ => Store.BeginDelete(resource, path[1], (string?)body?["preconditions"]?["uid"]),
+            _ => Store.Delete(resource, path[1], body),
         };
         After?.Invoke($"{verb} {resource}");
-        return answer;
+        string text = answer.ToJsonString();
+        return () => request.HttpContext.Response.WriteAsync(text);
+    }
+
+    private Func<Task> Watch(string resource, HttpRequest request)
+    {
+        string since = $"{request.Query["resourceVersion"]}";
+        Watched.Enqueue((resource, since));
+        Before?.Invoke($"watch {resource}");
+        ChannelReader<JsonNode> events = int.TryParse(since, out int version) && version > 0
+            ? Store.Watch(resource, version)
+            : throw new ApiException(500, "this etcd is too old for a watch without a version");
+        return async () =>
+        {
+            HttpContext context = request.HttpContext;
+            await context.Response.Body.FlushAsync();
+            await foreach (JsonNode told in events.ReadAllAsync(context.RequestAborted))
+            {
+                if ($"{told["type"]}" == "ERROR" || IsSelected(told["object"]!, request))
+                {
+                    await context.Response.WriteAsync(told.ToJsonString() + "\n");
+                }
+            }
+        };
     }
 
     private static bool IsSelected(JsonNode item, HttpRequest request) =>

@@ -17,7 +17,8 @@ internal sealed class Controllers(ObjectStore store, IKubelet kubelet)
         }
 
         Assert.AreEqual("OnDelete", set.Spec.UpdateStrategy.Type, "Kubernetes would roll by itself");
-        Dictionary<int, V1Pod> pods = store.All<V1Pod>().ToDictionary(pod => Names.Ordinal(pod.Name(), set.Name()));
+        Dictionary<int, V1Pod> pods = store.All<V1Pod>().Where(pod => !set.Spec.Selector.MatchLabels.Except(pod.Labels()).Any())
+            .ToDictionary(pod => Names.Ordinal(pod.Name(), set.Name()));
         int[] wanted = [.. Enumerable.Range(set.Spec.Ordinals?.Start ?? 0, set.Spec.Replicas!.Value)];
         foreach ((int id, V1Pod pod) in pods)
         {
@@ -41,17 +42,17 @@ internal sealed class Controllers(ObjectStore store, IKubelet kubelet)
 
     private async Task TendAsync(int id, V1Pod pod, bool isWanted)
     {
-        bool isScheduled = pod.Status.PodIP is not null;
+        bool isRunning = pod.Status.PodIP is not null;
         if (pod.DeletionTimestamp() is not null)
         {
-            await (isScheduled ? kubelet.StopAsync(id, !isWanted) : Task.CompletedTask);
+            await (isRunning ? kubelet.StopAsync(id, !isWanted) : Task.CompletedTask);
             store.Remove<V1Pod>(pod.Name());
         }
         else if (!isWanted)
         {
-            store.BeginDelete("pods", pod.Name());
+            store.Delete("pods", pod.Name());
         }
-        else if (isScheduled)
+        else if (isRunning)
         {
             pod.Status.Conditions = [new() { Type = "Ready", Status = await kubelet.ProbeAsync(id) ? "True" : "False" }];
             store.Put(pod, isStatus: true);
@@ -72,7 +73,11 @@ internal sealed class Controllers(ObjectStore store, IKubelet kubelet)
             store.Add(new V1PersistentVolumeClaim { Metadata = volume, Spec = claim.Spec });
         }
 
-        if (id <= Room)
+        if (NodePod.IsHeld(pod.Spec))
+        {
+            pod.Status = new() { Phase = "Pending" };
+        }
+        else if (id <= Room)
         {
             await kubelet.StartAsync(id, pod, store);
             pod.Status = new() { PodIP = "127.0.0.1" };

@@ -15,5 +15,8 @@ internal interface IKubelet
     /// <summary>Whether the pod is ready; asked once in each round.</summary>
     Task<bool> ProbeAsync(int id);
 
+    /// <summary>Runs the pod of a Job beside a node; returns its last words if it fails.</summary>
+    Task<string?> RunAsync(int id, V1Pod pod, ObjectStore store);
+
     HttpMessageHandler Connect(V1Secret? tls);
 }

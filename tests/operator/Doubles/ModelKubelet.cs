@@ -10,6 +10,8 @@ namespace Marekvs.Operator.Tests.Doubles;
 internal sealed class ModelKubelet : IKubelet
 {
     public const string BrokenVersion = "broken";
+    public const string HangingVersion = "hanging";
+    public const string LonelyVersion = "lonely";
 
     private const int RoundsToCopy = 2;
 
@@ -27,11 +29,14 @@ internal sealed class ModelKubelet : IKubelet
     /// <summary>Whether somebody else stops nodes, of whom no care is expected.</summary>
     public bool IsCareless { get; set; }
 
+    /// <summary>What Jobs fail with.</summary>
+    public string? JobFailure { get; set; }
+
     public Task StartAsync(int id, V1Pod pod, ObjectStore store)
     {
         V1Container container = pod.Spec.Containers[0];
         container.Ports.Single(port => port.Name == "http").ContainerPort = id;
-        _nodes[id] = new Node { IsBroken = container.Image.EndsWith(BrokenVersion, StringComparison.Ordinal) };
+        _nodes[id] = new Node { Version = container.Image.Split(':')[1] };
         return Changed($"start {id}");
     }
 
@@ -56,11 +61,21 @@ internal sealed class ModelKubelet : IKubelet
         return Task.FromResult(IsServing(id));
     }
 
+    public Task<string?> RunAsync(int id, V1Pod pod, ObjectStore store)
+    {
+        IList<string> arguments = pod.Spec.Containers[0].Args;
+        Assert.IsTrue(arguments[0] == "backup" ? IsServing(id) : _nodes.Count == 0, $"{arguments[0]} {id} at the wrong time");
+        History.Add($"{arguments[0]} {id}{(arguments[^1].Split('=') is ["--keep", string keep] ? $" and keep {keep}" : "")}");
+        return Task.FromResult(JobFailure);
+    }
+
     public HttpMessageHandler Connect(V1Secret? tls) => new Handler(this);
 
-    private bool IsUp(int id) => _nodes.GetValueOrDefault(id) is { IsBroken: false } && !Lost.Contains(id);
+    private bool IsUp(int id) => _nodes.GetValueOrDefault(id) is { Version: not BrokenVersion } && !Lost.Contains(id);
 
-    private bool IsServing(int id) => IsUp(id) && _nodes[id].Drains == 0;
+    private bool IsServing(int id) => IsUp(id) && _nodes[id] is { Drains: 0, Version: not HangingVersion };
+
+    private bool AreConnected(int id, int peer) => IsUp(peer) && _nodes[id].Version != LonelyVersion && _nodes[peer].Version != LonelyVersion;
 
     private Task Changed(string what)
     {
@@ -77,15 +92,17 @@ internal sealed class ModelKubelet : IKubelet
     {
         Node node = IsUp(id) ? _nodes[id] : throw new HttpRequestException("Connection refused");
         node.Drains += isDrain ? 1 : 0;
-        MemberFacts[] members = [.. _nodes.Keys.Select(peer => new MemberFacts(peer, IsServing(peer) ? "active" : "leaving", IsUp(peer) ? 1 : 0))];
+        MemberFacts[] members =
+            [.. _nodes.Keys.Select(peer => new MemberFacts(peer, IsServing(peer) ? "active" : "leaving", AreConnected(id, peer) ? 1 : 0))];
         return Distort(new NodeReport(
-            new(id, IsServing(id) ? "serving" : "draining", UptimeSeconds: 100_000), new(node.Copying, 2, members),
+            new(id, IsServing(id) ? "serving" : node.Drains > 0 ? "draining" : "loading", UptimeSeconds: 100_000),
+            new(node.Copying, 2, members),
             new(IsServing(id) ? "none" : "done", node.IsHandedOver), new(Writable: 1), new(0, MaxBytes: 100), new(0), new(0)));
     }
 
     private sealed class Node
     {
-        public bool IsBroken { get; init; }
+        public required string Version { get; init; }
 
         public int Copying { get; set; }
 

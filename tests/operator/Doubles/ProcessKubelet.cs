@@ -29,9 +29,8 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
 
         variables["MAREKVS_SEEDS"] = $"{Address("MAREKVS_GOSSIP_ADDR", 1)},{Address("MAREKVS_GOSSIP_ADDR", 2)}";
         variables["MAREKVS_ADVERTISE"] = "127.0.0.1";
-        variables["MAREKVS_PORT_TLS"] = "auto";
+        variables["MAREKVS_PORT_TLS"] = TlsPort(id);
         variables["MAREKVS_PLAIN"] = "true";
-        Mount(pod);
 
         Nodes[id] = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = pod.Name(), Environment = variables });
         container.Ports.Single(port => port.Name == "http").ContainerPort = Nodes[id].Http.Port;
@@ -65,6 +64,21 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
         }
     }
 
+    public async Task<string?> RunAsync(int id, V1Pod pod, ObjectStore store)
+    {
+        string[] arguments = [.. pod.Spec.Containers[0].Args.Select(argument => argument.Split('=') switch
+        {
+            ["--host", _] => "--host=127.0.0.1",
+            ["--port", _] => $"--port={TlsPort(id)}",
+            [string option, ['/', ..] path] => $"{option}={Mount(path, pod, store)}",
+            _ => argument,
+        })];
+        using var output = new StringWriter();
+        int status = await OperatorCommand.Create(TimeProvider.System).Parse(arguments)
+            .InvokeAsync(new() { Error = output, ProcessTerminationTimeout = null });
+        return status == 0 ? null : output.ToString();
+    }
+
     public HttpMessageHandler Connect(V1Secret? tls) => NodeClient.Sockets(tls);
 
     public void Dispose()
@@ -75,22 +89,30 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
         _volumes.Dispose();
     }
 
+    private string TlsPort(int id) => Address("TLS", id).Split(':')[1];
+
     private string Address(string name, int id) =>
         _addresses.GetValueOrDefault(name + id) ?? (_addresses[name + id] = $"127.0.0.1:{_ports.Next()}");
 
-    private void Mount(V1Pod pod)
+    /// <summary>The folder that stands for a path in a pod.</summary>
+    private string Mount(string path, V1Pod pod, ObjectStore store)
     {
-        Directory.CreateDirectory(_volumes.Combine($"{pod.Name()}/data/lost+found"));
-        string secret = Directory.CreateDirectory(_volumes.Combine($"{pod.Name()}/tls")).FullName;
-        foreach ((string name, byte[] content) in tls.Data)
+        V1VolumeMount mount = pod.Spec.Containers[0].VolumeMounts.Single(found => $"/{path.Split('/')[1]}" == found.MountPath);
+        V1Volume? volume = pod.Spec.Volumes.SingleOrDefault(found => found.Name == mount.Name);
+        string folder = _volumes.Combine(volume?.Secret?.SecretName ?? volume?.PersistentVolumeClaim.ClaimName ?? $"{mount.Name}-{pod.Name()}");
+        if (!Directory.Exists(folder))
         {
-            File.WriteAllBytes(Path.Combine(secret, name), content);
+            Directory.CreateDirectory(Path.Combine(folder, "lost+found"));
+            store.All<V1Secret>().Where(secret => secret.Name() == volume?.Secret?.SecretName).SelectMany(secret => secret.Data).ToList()
+                .ForEach(file => File.WriteAllBytes(Path.Combine(folder, file.Key), file.Value));
         }
+
+        return folder + path[mount.MountPath.Length..];
     }
 
     private string? Resolve(V1EnvVar variable, V1Pod pod, ObjectStore store) => variable switch
     {
-        { Value: ['/', ..] } => _volumes.Combine(pod.Name() + variable.Value),
+        { Value: ['/', ..] } => Mount(variable.Value, pod, store),
         { ValueFrom.FieldRef: { } field } when field.FieldPath.Split('\'') is [_, string label, _] => pod.GetLabel(label) ?? "",
         { ValueFrom.SecretKeyRef: { } key } => store.All<V1Secret>().Single(secret => secret.Name() == key.Name).Data
             .TryGetValue(key.Key, out byte[]? value) ? Encoding.UTF8.GetString(value) : null,

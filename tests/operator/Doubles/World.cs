@@ -9,7 +9,7 @@ namespace Marekvs.Operator.Tests.Doubles;
 
 /// <summary>A namespace with one cluster, in which Kubernetes and the operator take turns in virtual time. The operator is a
 /// new one in every round, as if it had been killed after the last.</summary>
-internal sealed class World(ApiServer server, Kubernetes api, IKubelet kubelet) : IAsyncDisposable
+internal sealed class World(ApiServer server, Kubernetes api, IKubelet kubelet, FakeTimeProvider time) : IAsyncDisposable
 {
     public const string Name = "marekvs";
     public const string Password = "open sesame";
@@ -24,7 +24,11 @@ internal sealed class World(ApiServer server, Kubernetes api, IKubelet kubelet) 
 
     public Controllers Controllers { get; } = new(server.Store, kubelet);
 
-    public FakeTimeProvider Time { get; } = new();
+    public JobController Jobs { get; } = new(server.Store, kubelet);
+
+    public Kubernetes Api => api;
+
+    public FakeTimeProvider Time => time;
 
     public StringWriter Log { get; } = new();
 
@@ -37,10 +41,11 @@ internal sealed class World(ApiServer server, Kubernetes api, IKubelet kubelet) 
 
     public static async Task<World> CreateAsync(IKubelet kubelet, ClusterSpec spec)
     {
-        var server = new ApiServer();
+        var time = new FakeTimeProvider();
+        var server = new ApiServer(new ObjectStore(time));
         server.Store.Add(Secret(Name, ("password", Password), ("cluster-secret", "long and random")));
         server.Store.Add(new MarekvsCluster { Metadata = new() { Name = Name }, Spec = spec });
-        return new World(server, await server.StartAsync(), kubelet);
+        return new World(server, await server.StartAsync(), kubelet, time);
     }
 
     public static V1Secret Secret(string name, params (string Key, string Value)[] data) =>
@@ -50,16 +55,36 @@ internal sealed class World(ApiServer server, Kubernetes api, IKubelet kubelet) 
     {
         var log = TextWriter.Synchronized(Log);
         var lease = new LeaderLease(api, ObjectStore.Namespace, identity, Time);
-        return new ControlLoop(api, ObjectStore.Namespace, lease, new Reconciler(api, kubelet.Connect, Time, log), Time, log);
+        return new ControlLoop(api, ObjectStore.Namespace, lease, new Reconciler(api, kubelet.Connect, "operator", Time, log), Time, log);
     }
 
-    public void Ask(Func<ClusterSpec, ClusterSpec> change) => Store.Put(Cluster with { Spec = change(Cluster.Spec) });
+    public void Ask(Func<ClusterSpec, ClusterSpec> change)
+    {
+        lock (Store.Lock)
+        {
+            Store.Put(Cluster with { Spec = change(Cluster.Spec) });
+        }
+    }
+
+    /// <summary>Lets some requests fail before they take effect, and some after.</summary>
+    public void FailAtRandom(int seed)
+    {
+        var random = new Random(seed);
+        server.Before = server.After = _ =>
+        {
+            if (random.Next(30) == 0)
+            {
+                throw new ApiException(503, "away");
+            }
+        };
+    }
 
     public async Task RunAsync(int rounds = 1)
     {
         for (int round = 0; round < rounds; round++)
         {
             await Controllers.StepAsync();
+            await Jobs.StepAsync();
             await Operator("first").RunRoundAsync(CancellationToken.None);
             Time.Advance(ControlLoop.Interval);
         }

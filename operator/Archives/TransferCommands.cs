@@ -1,0 +1,94 @@
+using System.CommandLine;
+
+namespace Marekvs.Operator.Archives;
+
+/// <summary>What the operator's Jobs run beside a node. They know nothing of the API server.</summary>
+internal sealed class TransferCommands
+{
+    private readonly Option<string> _name = Required<string>("--name", "The name of the backup.");
+    private readonly Option<string> _layout = Required<string>("--layout", "What original and copy must have in common.");
+    private readonly Option<int> _node = Required<int>("--node", "The number of the node.");
+    private readonly Option<string> _data = Required<string>("--data", "Its data directory.");
+    private readonly Option<string> _store = Required<string>("--store", "A folder, or the URL of a bucket.");
+    private readonly Option<string> _s3Secret = new("--s3-secret") { Description = "A folder with the keys of the bucket." };
+    private readonly Option<string> _region = new("--region") { Description = "The region of the bucket." };
+
+    public Command Backup()
+    {
+        Option<string> host = Required<string>("--host", "Where the node is.");
+        Option<int> port = Required<int>("--port", "Its port for clients.");
+        Option<string> secret = Required<string>("--secret", "A folder with its password.");
+        Option<string> tls = new("--tls") { Description = "A folder with certificate, key and authorities." };
+        Option<int> keep = new("--keep") { Description = "This is the last node: complete the backup, and keep so many." };
+        return Transfer(new("backup", "Stores the data of one node.") { host, port, secret, tls, keep }, async (given, backup, stopping) =>
+        {
+            var node = new NodeBackup(
+                given.GetRequiredValue(host), given.GetValue(port), new(given.GetRequiredValue(secret)),
+                given.GetValue(tls) is string files ? new(files) : null);
+            try
+            {
+                string folder = Path.Combine(given.GetRequiredValue(_data), "backupdir");
+                await backup.WriteAsync(given.GetValue(_node), folder, await node.SealAsync(stopping), stopping);
+            }
+            finally
+            {
+                // What stays is discarded before the next backup.
+                await node.DiscardAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (given.GetValue(keep) > 0)
+            {
+                await backup.CompleteAsync(given.GetValue(_node), stopping);
+                await backup.PruneAsync(given.GetValue(keep), stopping);
+            }
+        });
+    }
+
+    public Command Restore() => Transfer(
+        new("restore", "Fills the empty volume of one node."),
+        (given, backup, stopping) => backup.RestoreAsync(given.GetValue(_node), given.GetRequiredValue(_data), stopping));
+
+    /// <summary>Never succeeds, for then the node would start.</summary>
+    public static Command Hold(TimeProvider time)
+    {
+        var command = new Command("hold", "Waits until it is stopped, while a volume is restored.");
+        command.SetAction(async (_, stopping) =>
+        {
+            await Task.Delay(Timeout.InfiniteTimeSpan, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return 1;
+        });
+        return command;
+    }
+
+    private Command Transfer(Command command, Func<ParseResult, StoredBackup, CancellationToken, Task> run)
+    {
+        Array.ForEach<Option>([_name, _layout, _node, _data, _store, _s3Secret, _region], command.Add);
+        command.SetAction(async (given, stopping) =>
+        {
+            try
+            {
+                IBackupStore store = Open(given);
+                using var connection = store as IDisposable;
+                await run(given, new StoredBackup(store, given.GetRequiredValue(_name), given.GetRequiredValue(_layout)), stopping);
+                return 0;
+            }
+            catch (Exception e)
+            {
+                // This line becomes the message of the cluster.
+                given.InvocationConfiguration.Error.WriteLine((e is HttpRequestException ? e.GetBaseException() : e).Message);
+                return 1;
+            }
+        });
+        return command;
+    }
+
+    private IBackupStore Open(ParseResult given) =>
+        (given.GetRequiredValue(_store), given.GetValue(_s3Secret), given.GetValue(_region)) switch
+        {
+            (string url, string secret, string region) => new S3Store(new Uri(url), region, new MountedSecret(secret)),
+            (string folder, null, null) when Directory.Exists(folder) => new FolderStore(folder),
+            _ => throw new IOException("--store must be a folder, or a URL with --s3-secret and --region"),
+        };
+
+    private static Option<T> Required<T>(string name, string meaning) => new(name) { Description = meaning, Required = true };
+}
