@@ -131,6 +131,9 @@ public static class Limits
     /// <summary>Arguments at which such a command is sent: others wait while it runs.</summary>
     public const int ImportedArguments = 256;
 
+    /// <summary>Bytes of small keys of an RDB file that are sorted by partition before they are sent.</summary>
+    public const int SortedImportBytes = 8_000_000;
+
     /// <summary>Bytes of a value of an RDB file that has to come in one RESTORE, as a stream does.</summary>
     public const int RestoredBytesMax = 500 * 1024 * 1024;
 

@@ -13,12 +13,13 @@ internal sealed class RdbCommands
     private readonly RdbFileReader _file;
     private readonly CommandBuilder _command;
     private readonly ElementCommands _elements;
+    private readonly SortedCommands _sorted;
 
-    /// <summary>Strings without a deadline wait for each other, to go in one MSET.</summary>
-    private readonly CommandBuilder _strings;
+    /// <summary>For commands that make a whole key, whose order does not matter.</summary>
+    private readonly CommandBuilder _whole;
 
     private long _items;
-    private long _firstString;
+    private (long Item, long Position) _firstWaiting;
     private int _selected = -1;
 
     /// <param name="file">One that can seek.</param>
@@ -26,12 +27,16 @@ internal sealed class RdbCommands
     public RdbCommands(Stream file, CommandReceiver receiver)
     {
         _file = new RdbFileReader(file);
-        (_command, _strings) = (new CommandBuilder(receiver), new CommandBuilder(receiver));
+        _sorted = new SortedCommands(receiver);
+        (_command, _whole) = (new CommandBuilder(receiver), new CommandBuilder(_sorted.Add));
         _elements = new ElementCommands(_file, _command);
     }
 
+    /// <summary>How much is gathered and sorted; less where several files are read at once.</summary>
+    public int SortedBytes { get; init; } = Limits.SortedImportBytes;
+
     /// <summary>How many items from the first on the receiver has taken whole.</summary>
-    public long ItemsSent => _strings.IsEmpty ? _items : _firstString;
+    public long ItemsSent => _sorted.IsEmpty ? _items : _firstWaiting.Item;
 
     /// <summary>How far the file is read.</summary>
     public long Position => _file.Input.Position;
@@ -51,7 +56,7 @@ internal sealed class RdbCommands
                 }
             }
 
-            _strings.Send();
+            _sorted.Send();
         }
         catch (RecordFormatException e)
         {
@@ -63,10 +68,11 @@ internal sealed class RdbCommands
     {
         if (_file.Database != _selected)
         {
-            _strings.Send();
+            _sorted.Send();
             _command.Add("SELECT"u8).Add(_selected = _file.Database).Send();
         }
 
+        _firstWaiting = _sorted.IsEmpty ? (_items, _file.ValueStart) : _firstWaiting;
         RdbInput input = _file.Input;
         input.Position = _file.ValueStart;
         long bytes = _file.ValueEnd - _file.ValueStart;
@@ -76,10 +82,10 @@ internal sealed class RdbCommands
                 _command.Add("FUNCTION"u8).Add("LOAD"u8).Add("REPLACE"u8).Add(input.ReadString()).Send();
                 break;
             case RdbValueType.String when _file.Deadline == Cell.NoDeadline:
-                AddString(input.ReadString());
+                _whole.Add("SET"u8).Add(_file.Name).Add(input.ReadString()).Send();
                 break;
             case RdbValueType.String:
-                _command.Add("SET"u8).Add(_file.Name).Add(input.ReadString()).Add("PXAT"u8).Add(_file.Deadline).Send();
+                _whole.Add("SET"u8).Add(_file.Name).Add(input.ReadString()).Add("PXAT"u8).Add(_file.Deadline).Send();
                 break;
             case byte type when bytes > Limits.ImportedBytes ? ElementCommands.CanSplit(type) : ElementCommands.MustSplit(type):
                 SendInParts();
@@ -89,21 +95,11 @@ internal sealed class RdbCommands
                 break;
         }
 
-        if (_strings.IsFull || _items - _firstString > Limits.ImportedArguments)
+        // Between large keys a few small ones must not wait for long: an import would be resumed at them.
+        if (_sorted.Bytes >= SortedBytes || _file.ValueEnd - _firstWaiting.Position > 2 * SortedBytes)
         {
-            _strings.Send();
+            _sorted.Send();
         }
-    }
-
-    private void AddString(ReadOnlySpan<byte> value)
-    {
-        if (_strings.IsEmpty)
-        {
-            _strings.Add("MSET"u8);
-            _firstString = _items;
-        }
-
-        _strings.Add(_file.Name).Add(value);
     }
 
     private void SendInParts()
@@ -118,8 +114,8 @@ internal sealed class RdbCommands
 
     private void SendWhole(ReadOnlySpan<byte> value)
     {
-        _command.Add("RESTORE"u8).Add(_file.Name).Add(_file.Deadline == Cell.NoDeadline ? 0 : _file.Deadline);
-        RdbPayload.Seal(_file.ValueType, value, _file.Version, _command.Reserve(RdbPayload.SealedLength(value.Length)));
-        _command.Add("REPLACE"u8).Add("ABSTTL"u8).Send();
+        _whole.Add("RESTORE"u8).Add(_file.Name).Add(_file.Deadline == Cell.NoDeadline ? 0 : _file.Deadline);
+        RdbPayload.Seal(_file.ValueType, value, _file.Version, _whole.Reserve(RdbPayload.SealedLength(value.Length)));
+        _whole.Add("REPLACE"u8).Add("ABSTTL"u8).Send();
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Host.Import;
 using Marekvs.Host.RdbReading;
@@ -109,16 +110,48 @@ public sealed class ImportTests : IDisposable
         await using TestNode node = await AclNode.StartAsync();
         using RedisConnection client = node.Connect();
         object[] list = [List, "list", 30_000, .. Enumerable.Repeat("element", 30_000)];
-        byte[] file = HandMadeRdb.File("REDIS0009", [Set, "first", 1, "m", Text, "waits", "v", Deadline, Later, .. list, Text, "last", "v"]);
+        byte[] file = HandMadeRdb.File(
+            "REDIS0009", [SelectDatabase, 1, Set, "first", 1, "m", SelectDatabase, 0, Text, "waits", "v", Deadline, Later, .. list, Text, "last", "v"]);
         client.Do("ACL SETUSER default -pexpireat -mset");
 
         string told = Run(1, file, [.. ImportTo(node), "-"]);
         Assert.Contains("The first 1 of its 4 keys", told);
         Assert.Contains("[####", told);
-        client.Do("ACL SETUSER default +@all", "DEL first");
+        client.Do("ACL SETUSER default +@all", "SELECT 1", "DEL first");
         Run(0, file, [.. ImportTo(node), "-", "--resume"]);
-        Assert.AreEqual(":0\r\n:2\r\n:30000\r\n", client.Run("EXISTS first") + client.Run("EXISTS waits last") + client.Run("LLEN list"));
+        Assert.AreEqual(":0\r\n", client.Run("EXISTS first"));
+        client.Do("SELECT 0");
+        Assert.AreEqual(":2\r\n:30000\r\n", client.Run("EXISTS waits last") + client.Run("LLEN list"));
         Assert.IsEmpty(Directory.GetFiles(_directory.Path));
+    }
+
+    [TestMethod]
+    public void SmallKeys_SortedInManyRounds_ComeOnce_AndCountAsSentOnlyThen()
+    {
+        const int Keys = 1000;
+        using var file = new MemoryStream(HandMadeRdb.File("REDIS0009", [
+            .. Enumerable.Range(0, Keys).SelectMany(key => key % 3 == 0 ? new object[] { Set, $"{key}", 1, "m" } : [Text, $"{key}", "v"]),
+        ]));
+        SortedSet<int> missing = [.. Enumerable.Range(0, Keys)];
+        HashSet<long> marks = [];
+        RdbCommands commands = null!;
+        commands = new RdbCommands(file, Take) { SortedBytes = 6000 };
+        commands.Send();
+
+        Assert.IsEmpty(missing);
+        Assert.AreEqual(Keys, commands.ItemsSent);
+        Assert.IsInRange(3, 10, marks.Count);
+
+        void Take(CommandArgs args)
+        {
+            Assert.IsLessThanOrEqualTo(missing.Min, commands.ItemsSent);
+            marks.Add(commands.ItemsSent);
+            int end = args[0].SequenceEqual("MSET"u8) ? args.Count : args[0].SequenceEqual("RESTORE"u8) ? 2 : 0;
+            for (int i = 1; i < end; i += 2)
+            {
+                Assert.IsTrue(missing.Remove(int.Parse(args[i], CultureInfo.InvariantCulture)));
+            }
+        }
     }
 
     [TestMethod]
