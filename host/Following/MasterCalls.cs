@@ -41,7 +41,7 @@ internal sealed class MasterCalls : IDisposable
     public void Run(int database, CommandSpec command, CommandArgs args)
     {
         _session.Database = database;
-        while (!HasEnded(_keyspace.Execute(command, args, _session, _reply, _ticket), args, command))
+        while (!HasEnded(_ticket.TakesLong ? ExecuteInPool(command, new KeptArguments(args)) : Execute(command, args), args, command))
         {
         }
     }
@@ -49,7 +49,8 @@ internal sealed class MasterCalls : IDisposable
     public void Run(int database, Transaction transaction)
     {
         _session.Database = database;
-        while (!HasEnded(_keyspace.Execute(transaction, _session, _reply, _ticket), transaction.ArgsAt(0), command: null))
+        ExecuteOutcome execute() => _keyspace.Execute(transaction, _session, _reply, _ticket);
+        while (!HasEnded(_ticket.TakesLong ? InPool(execute) : execute(), transaction.ArgsAt(0), command: null))
         {
         }
 
@@ -70,6 +71,13 @@ internal sealed class MasterCalls : IDisposable
         _revoking.Dispose();
         _ticket.Abandon();
     }
+
+    /// <summary>A script that takes long runs on no other thread.</summary>
+    private static ExecuteOutcome InPool(Func<ExecuteOutcome> execute) => Task.Run(execute).GetAwaiter().GetResult();
+
+    private ExecuteOutcome ExecuteInPool(CommandSpec command, KeptArguments args) => InPool(() => Execute(command, args.Value));
+
+    private ExecuteOutcome Execute(CommandSpec command, CommandArgs args) => _keyspace.Execute(command, args, _session, _reply, _ticket);
 
     private bool HasEnded(ExecuteOutcome outcome, CommandArgs args, CommandSpec? command)
     {
