@@ -40,6 +40,9 @@ public sealed class MessageHub
         }
     }
 
+    /// <summary>Is told of what clients publish, here or on other nodes, before anybody gets it; or null.</summary>
+    public Action<SubscriptionKind, ReadOnlySpan<byte>, ReadOnlySpan<byte>>? Propagate { get; set; }
+
     /// <summary>How many different channels or patterns are listened to.</summary>
     /// <param name="kind">Channels, patterns, or shard channels.</param>
     public int Count(SubscriptionKind kind) => kind == SubscriptionKind.Pattern
@@ -154,10 +157,17 @@ public sealed class MessageHub
     public long Deliver(SubscriptionKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message) =>
         Route(kind, channel, message, relay: null);
 
+    /// <summary>Brings a message to who listens on this node, and to no replica: that makes its own.</summary>
+    /// <param name="channel">The channel.</param>
+    /// <param name="message">The message.</param>
+    public void Notify(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message) =>
+        StripeOf(SubscriptionKind.Channel, channel).Deliver(channel, message, _patterns, relay: null);
+
     private long Route(
         SubscriptionKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message, IMessageRelay? relay)
     {
         Invariant.That(kind != SubscriptionKind.Pattern, "messages are published on channels");
+        Propagate?.Invoke(kind, channel, message);
         return StripeOf(kind, channel).Deliver(
             channel, message, kind == SubscriptionKind.Channel ? _patterns : null, relay);
     }

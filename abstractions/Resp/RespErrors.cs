@@ -42,6 +42,15 @@ public static class RespErrors
     public static ReadOnlySpan<byte> SyncFailed =>
         "MISCONF Marekvs could not sync its journal. What was just written may be lost, and commands that may modify the data set are refused until the disk keeps them again. Look at the log for the details."u8;
 
+    /// <summary>The data is but a part of what it will be.</summary>
+    public static ReadOnlySpan<byte> Loading => "LOADING Redis is loading the dataset in memory"u8;
+
+    /// <summary>Only the master that is followed may write.</summary>
+    public static ReadOnlySpan<byte> ReadOnly => "READONLY You can't write against a read only replica."u8;
+
+    /// <summary>The master is not reached, and stale data is not served.</summary>
+    public static ReadOnlySpan<byte> MasterDown => "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."u8;
+
     /// <summary>There is no memory for what a command needs; the other commands go on.</summary>
     public static ReadOnlySpan<byte> OutOfMemory => "OOM command not allowed when used memory > 'maxmemory'."u8;
 

@@ -39,6 +39,9 @@ public sealed class ScriptStatus
     /// <summary>Takes commands that make a replica's functions what they are here, in the order of the changes.</summary>
     public Action<ReplicaCommands> Propagate { get; set; } = static _ => { };
 
+    /// <summary>What following a master forbids now.</summary>
+    public ReplicaBans Bans { get; set; }
+
     /// <summary>Refuses others, or no longer.</summary>
     /// <param name="error">An error with its code, or null.</param>
     public void Refuse(byte[]? error)
@@ -49,6 +52,23 @@ public sealed class ScriptStatus
             RefusalChanged();
         }
     }
+}
+
+/// <summary>What clients may not do at a node that follows a master.</summary>
+[Flags]
+public enum ReplicaBans
+{
+    /// <summary>They may do everything.</summary>
+    None = 0,
+
+    /// <summary>Only the master writes.</summary>
+    Writes = 1,
+
+    /// <summary>The link is down, and stale data is not served.</summary>
+    StaleData = 2,
+
+    /// <summary>The master's file is being loaded.</summary>
+    AllData = 4,
 }
 
 /// <summary>Figures about scripts, for INFO and MEMORY STATS.</summary>

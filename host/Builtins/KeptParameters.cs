@@ -111,7 +111,6 @@ internal static class KeptParameters
         .. Switch("yes", "replica-ignore-maxmemory", "slave-ignore-maxmemory"),
         .. Switch("no", "replica-lazy-flush", "slave-lazy-flush"),
         .. Count(100, least: 0, int.MaxValue, "replica-priority", "slave-priority"),
-        .. Switch("yes", "replica-serve-stale-data", "slave-serve-stale-data"),
         .. Count(0, least: -1, long.MaxValue, "slot-migration-max-failover-repl-bytes"),
 
         // How it ends, and what it tells the system.
@@ -128,7 +127,6 @@ internal static class KeptParameters
         .. Word("ignore", ["ignore", "panic", "panic-on-replicas"], "propagation-error-behavior"),
         WayToStop("shutdown-on-sigint"),
         WayToStop("shutdown-on-sigterm"),
-        .. Count(0, least: 0, int.MaxValue, "shutdown-timeout"),
     ];
 
     private static ConfigParameter Text(string name, string atFirst = "", Func<string, string?>? check = null)

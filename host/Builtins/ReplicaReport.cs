@@ -75,6 +75,11 @@ internal static class ReplicaReport
         text.Add("master_sync_in_progress", link.Transfer is not null);
         text.Add("slave_repl_offset", link.Offset);
         text.Add("master_left_out", link.LeftOut);
+        if (link.Masters is [MasterStatus only])
+        {
+            text.Add("master_link_replid", only.History);
+        }
+
         if (link.Transfer is { } transfer)
         {
             text.Add("master_sync_total_bytes", transfer.TotalBytes ?? -1);
@@ -98,7 +103,7 @@ internal static class ReplicaReport
 
         for (int i = 0; link.Masters.Count > 1 && i < link.Masters.Count; i++)
         {
-            (Settings.ServerAddress address, long offset, _) = link.Masters[i];
+            (Settings.ServerAddress address, _, long offset, _) = link.Masters[i];
             text.Add($"master{i}", $"ip={address.Host},port={address.Port},offset={offset}");
         }
     }

@@ -1,3 +1,7 @@
+using System.Text;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Scripts;
 using Marekvs.Host.Settings;
 using static Marekvs.Host.Builtins.ConfigParameter;
 
@@ -18,13 +22,24 @@ internal sealed class ReplicaRole(NodeSettings settings)
     /// <summary>How long a master may be silent.</summary>
     public TimeSpan Timeout { get; private set; } = TimeSpan.FromMinutes(1);
 
-    public Action? ReadOnlyChanged { get; set; }
+    public bool ServesStaleData { get; private set; } = true;
+
+    /// <summary>Is told when clients are allowed more, or less.</summary>
+    public Action? Changed { get; set; }
 
     /// <summary>Null while no master is followed.</summary>
     public ReplicaStatus? Status { get; set; }
 
     /// <summary>Why clients must not be served now: an error with its code, or null.</summary>
-    public string? Refusal => Status is { IsLoading: true } ? "LOADING Redis is loading the dataset in memory" : null;
+    public static string? RefusalOf(ReplicaBans bans) =>
+        bans.HasFlag(ReplicaBans.AllData) ? Encoding.ASCII.GetString(RespErrors.Loading)
+        : bans.HasFlag(ReplicaBans.StaleData) ? Encoding.ASCII.GetString(RespErrors.MasterDown)
+        : null;
+
+    public ReplicaBans FindBans(ICluster cluster) => Status is not { } status ? ReplicaBans.None :
+        (IsReadOnly ? ReplicaBans.Writes : ReplicaBans.None) |
+        (ServesStaleData || IsLinked(status, cluster) ? ReplicaBans.None : ReplicaBans.StaleData) |
+        (status.IsLoading ? ReplicaBans.AllData : ReplicaBans.None);
 
     public IEnumerable<ConfigParameter> Parameters() =>
     [
@@ -35,14 +50,26 @@ internal sealed class ReplicaRole(NodeSettings settings)
         Number("masterdb", () => Database, v => Database = v, -1, int.MaxValue) with { Kept = SettingTable.MasterDatabase },
         Number("repl-timeout", () => (long)Timeout.TotalSeconds, v => Timeout = TimeSpan.FromSeconds(v), 1, int.MaxValue),
         YesNo("replica-read-only", () => IsReadOnly, SetReadOnly) with { Alias = "slave-read-only", Kept = SettingTable.IsReplicaReadOnly },
+        YesNo("replica-serve-stale-data", () => ServesStaleData, SetStaleData) with { Alias = "slave-serve-stale-data" },
     ];
+
+    /// <summary>A node that is lost cannot say that its link is too.</summary>
+    private static bool IsLinked(ReplicaStatus status, ICluster cluster) => status.ReadLink is { } read
+        ? read().Phase == LinkPhase.Following
+        : status.WasLinked && cluster.View.Members.Any(member => member.Origin.Node == status.Node && member.State == MemberState.Active);
 
     private string MasterText() => Status is { Master: var master } ? $"{master.Host} {master.Port}" : "";
 
     private void SetReadOnly(bool isReadOnly)
     {
         IsReadOnly = isReadOnly;
-        ReadOnlyChanged?.Invoke();
+        Changed?.Invoke();
+    }
+
+    private void SetStaleData(bool isServed)
+    {
+        ServesStaleData = isServed;
+        Changed?.Invoke();
     }
 
     private static ConfigParameter Secret(string name, Func<string> get, Action<string> set) => new(

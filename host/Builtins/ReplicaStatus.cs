@@ -6,8 +6,9 @@ namespace Marekvs.Host.Builtins;
 /// <param name="Master">As REPLICAOF named it.</param>
 /// <param name="Node">The node that has the link.</param>
 /// <param name="IsLoading">Whether the data is but a part of the master's.</param>
+/// <param name="WasLinked">Whether that node has last said that its link is up.</param>
 /// <param name="ReadLink">How the link is; null at other nodes.</param>
-internal sealed record ReplicaStatus(ServerAddress Master, int Node, bool IsLoading, Func<LinkStatus>? ReadLink);
+internal sealed record ReplicaStatus(ServerAddress Master, int Node, bool IsLoading, bool WasLinked, Func<LinkStatus>? ReadLink);
 
 /// <summary>How the link to a master is, or those to all masters of a cluster together.</summary>
 /// <param name="Phase">What it does.</param>
@@ -22,8 +23,8 @@ internal sealed record LinkStatus(
     public long Offset => Masters.Sum(master => master.Offset);
 }
 
-/// <summary>One master, how much of its stream is applied, and for how long it has been silent.</summary>
-internal sealed record MasterStatus(ServerAddress Address, long Offset, long SilentSeconds);
+/// <summary>One master, the id of its stream, how much of that is applied, and for how long it has been silent.</summary>
+internal sealed record MasterStatus(ServerAddress Address, string History, long Offset, long SilentSeconds);
 
 internal enum LinkPhase
 {

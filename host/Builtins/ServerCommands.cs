@@ -130,7 +130,8 @@ internal sealed class ServerCommands(ServerContext server)
         bool isForced = words.Remove("FORCE");
         bool isSafe = words.Remove("SAFE");
         bool isFailover = words.Remove("FAILOVER");
-        bool hasOther = words.Remove("NOW") || isForced || isSafe || isFailover;
+        bool isNow = words.Remove("NOW");
+        bool hasOther = isNow || isForced || isSafe || isFailover;
         if (words.Count > 0 || (isSave && isNoSave) || (isAbort && (isSave || isNoSave || hasOther)))
         {
             return Reply.SyntaxError;
@@ -138,7 +139,7 @@ internal sealed class ServerCommands(ServerContext server)
 
         if (isAbort)
         {
-            return Reply.Error("ERR No shutdown in progress."u8);
+            return Reply.Error(server.Lifetime.IsStopping ? "ERR A shutdown cannot be aborted."u8 : "ERR No shutdown in progress."u8);
         }
 
         if (isFailover && !server.Cluster.IsDistributed)
@@ -149,6 +150,11 @@ internal sealed class ServerCommands(ServerContext server)
         if (isSafe && !isForced && server.Cluster.IsDistributed && SlotRanges.OfSelf(server.Cluster.View).Any())
         {
             return Reply.Error("ERR Errors trying to SHUTDOWN. This node owns slots: drain it first, or leave out SAFE."u8);
+        }
+
+        if (isNow)
+        {
+            server.Live.ShutdownSeconds = 0;
         }
 
         server.Lifetime.RequestStop();

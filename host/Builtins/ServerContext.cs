@@ -161,7 +161,8 @@ internal sealed class ServerContext
         // Whoever has looked last has the last word.
         lock (_refusing)
         {
-            string? refusal = Cluster.Refusal ?? Replica.Refusal;
+            Clients.Scripts.Bans = Replica.FindBans(Cluster);
+            string? refusal = Cluster.Refusal ?? ReplicaRole.RefusalOf(Clients.Scripts.Bans);
             string? writeRefusal = Cluster.WriteRefusal;
             Lifetime.IsRefusing = refusal is not null || writeRefusal is not null;
             Clients.Refuse(refusal);

@@ -35,7 +35,11 @@ internal sealed class WaitCommands(ServerContext server)
             return Reply.Integer(having);
         }
 
-        RunAgainAfter(call, growth is null || acknowledged is null ? growth ?? acknowledged : Task.WhenAny(growth, acknowledged));
+        Task? recounted = call.Session is Session { Routing.Acknowledgements: { WaitsHere: true } elsewhere }
+            ? elsewhere.Recount((ICommandRouter)server.Cluster, server.Time)
+            : null;
+        Task[] changes = [.. new[] { growth, acknowledged, recounted }.OfType<Task>()];
+        RunAgainAfter(call, changes.Length > 1 ? Task.WhenAny(changes) : changes.FirstOrDefault());
         return Reply.WaitForKeys(milliseconds);
     }
 
@@ -109,7 +113,10 @@ internal sealed class WaitCommands(ServerContext server)
 
     /// <summary>What was written through other nodes may have yet to arrive here.</summary>
     private int CountRedisReplicas(in CommandCall call) =>
-        call.Session is Session { Routing.Acknowledgements: null } session ? server.Replicas.CountHaving(session) : 0;
+        call.Session is Session session && server.Replicas.History.Backlog is not null &&
+        session.Routing.Acknowledgements?.HaveArrived(server.Keyspace.Streams) != false
+            ? server.Replicas.CountHaving(session, isNew: call.Retry == CallRetry.None)
+            : 0;
 
     private Safety Count(in CommandCall call)
     {

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Scripts;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Connections;
@@ -334,10 +335,10 @@ internal sealed class Dispatcher
             return Reject(session, entry, denial.Refusal(session.User, entry, args));
         }
 
-        CommandFlags allowed = _keyspace is null ? CommandFlags.Loading : CommandFlags.Loading | CommandFlags.Stale;
-        if (!_clients.Refusal.IsEmpty && !entry.Spec.Has(allowed))
+        if (_clients.Refusal is { IsEmpty: false } refusal && NeedsData(session, entry))
         {
-            return Reject(session, entry, _clients.Refusal);
+            bool isReadOnly = entry.Spec.Has(CommandFlags.Write) && _clients.Scripts.Bans == (ReplicaBans.Writes | ReplicaBans.StaleData);
+            return Reject(session, entry, isReadOnly ? RespErrors.ReadOnly : refusal);
         }
 
         if (session is { IsSubscribed: true, ProtocolVersion: 2 } && !entry.Spec.Has(CommandFlags.AllowedWhenSubscribed))
@@ -350,7 +351,8 @@ internal sealed class Dispatcher
             return Reject(session, entry, busy);
         }
 
-        if (_clients.Pause.Holds(entry.Spec) || _transactions.IsHeld(session, entry))
+        if ((_clients.Pause.Holds(entry.Spec) && !(session.IsReplica && entry.Spec.Name == "REPLCONF")) ||
+            _transactions.IsHeld(session, entry))
         {
             return Step.Held;
         }
@@ -362,6 +364,14 @@ internal sealed class Dispatcher
         }
 
         return error.IsEmpty ? Finish(session, entry, session.Writer.Length) : Reject(session, entry, error);
+    }
+
+    /// <summary>Whether a node that must not serve refuses a command, or one that was queued while it still did.</summary>
+    private bool NeedsData(Session session, CommandEntry entry)
+    {
+        CommandFlags allowed = _keyspace is null ? CommandFlags.Loading : CommandFlags.Loading | CommandFlags.Stale;
+        return !entry.Spec.Has(allowed) ||
+            (entry.Spec.Name == TransactionQueue.Exec && session.Transaction.Entries.Any(queued => !queued.Spec.Has(allowed)));
     }
 
     /// <summary>The error a command gets because a script has run for too long; empty when it may run.</summary>

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Scripts;
 using Marekvs.Host.Access;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
@@ -25,6 +26,7 @@ internal sealed class SessionCalls : NestedCalls
     private readonly List<int> _keys = [];
     private ILeadSeeker? _seeker;
     private CommandEntry? _entry;
+    private bool _isStale;
 
     // The one partition whose keys may be used here; one that there is not, when there may be none yet.
     private int? _partition;
@@ -45,6 +47,7 @@ internal sealed class SessionCalls : NestedCalls
     {
         Begin(call);
         _client = call.Session as Session;
+        _isStale = Clients.Scripts.Bans.HasFlag(ReplicaBans.StaleData) && !call.Keyspace.IsOfMaster;
         _seeker = call.Session as ILeadSeeker;
         if (_seeker is not null)
         {
@@ -87,6 +90,11 @@ internal sealed class SessionCalls : NestedCalls
     /// <inheritdoc/>
     protected override ReadOnlySpan<byte> FindDenial(CommandSpec command, CommandArgs args)
     {
+        if (_isStale && !command.Has(CommandFlags.Stale))
+        {
+            return "ERR Can not execute the command on a stale replica"u8;
+        }
+
         if (_seeker?.RestrictedUser is not { } user)
         {
             return default;

@@ -101,6 +101,6 @@ internal static class KeyspaceEventChannels
         Suffix.CopyTo(channel[at..]);
         at += Suffix.Length;
         name.CopyTo(channel[at..]);
-        messages.Deliver(SubscriptionKind.Channel, channel[..(at + name.Length)], message);
+        messages.Notify(channel[..(at + name.Length)], message);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class FollowControl
         ISharedMap map = maps.Open(FollowOrders.MapName);
         (_server, _orders, _logger) = (server, new FollowOrders(server, map, Obey), logger);
         map.OnChange(Obey);
-        server.Replica.ReadOnlyChanged = Obey;
+        server.Replica.Changed = Obey;
     }
 
     private int Node => _server.Settings.Get(SettingTable.NodeId);
@@ -138,18 +138,40 @@ internal sealed class FollowControl
             _server.Clients.Role = order is null ? "master" : "replica";
             _server.Replica.Status = order is null
                 ? null
-                : new ReplicaStatus(order.Master, order.Node, _orders.IsLoading, _job is null ? null : _job.Monitor.Read);
+                : new ReplicaStatus(order.Master, order.Node, _orders.IsLoading, _orders.IsLinked(order), _job is null ? null : _job.Monitor.Read);
         }
 
         if (_hasBegun)
         {
             _server.FollowCluster();
         }
+
+        if (_server.Replica.Status is { IsLoading: true })
+        {
+            // They keep what they have until all is here, and are not emptied with this node.
+            _server.Replicas.History.Backlog?.End("this node loads the data of its master");
+        }
+    }
+
+    private void SetLinked(FollowOrder order, bool isLinked)
+    {
+        _server.FollowCluster();
+        try
+        {
+            if (_server.Cluster.IsDistributed && _orders.IsLinked(order) != isLinked)
+            {
+                _ = _orders.SetLinked(order, isLinked);
+            }
+        }
+        catch (SharedMapException e)
+        {
+            _logger.LogWarning("Other nodes are not told how the link to the master is: {Reason}", e.Message);
+        }
     }
 
     private Job Start(FollowOrder order, Job? former)
     {
-        var monitor = new LinkMonitor(_server.Time, _logger);
+        var monitor = new LinkMonitor(_server.Time, _logger) { SetLinked = isLinked => SetLinked(order, isLinked) };
         var stop = new CancellationTokenSource();
         return new Job(order, monitor, stop, _server.Jobs.Run(async shutdown =>
         {
@@ -168,6 +190,8 @@ internal sealed class FollowControl
 
     private async Task<FollowState?> RunAsync(FollowOrder order, Task<FollowState?>? former, LinkMonitor monitor, CancellationToken stop)
     {
+        SetLinked(order, isLinked: false);
+
         // A master that has taken another's place may know where that one was.
         string directory = _server.Settings.DataDirectory;
         FollowState? from = former is not null ? await former

@@ -20,6 +20,7 @@ internal sealed record FollowOrder(string Id, ServerAddress Master, long? OnlyDa
 /// <code>
 /// order     the FollowOrder in force, as JSON
 /// loading   there while the data is but a part of the master's
+/// linked    the id of the order, while its link is up
 /// setting   the master that was last followed because a setting named it
 /// </code>
 /// </summary>
@@ -29,6 +30,7 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
 
     private static readonly byte[] OrderKey = [.. "order"u8];
     private static readonly byte[] LoadingKey = [.. "loading"u8];
+    private static readonly byte[] LinkedKey = [.. "linked"u8];
     private static readonly byte[] SettingKey = [.. "setting"u8];
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
@@ -52,6 +54,8 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
             return null;
         }
     }
+
+    public bool IsLinked(FollowOrder order) => Ascii.Equals(map.Entries.GetValueOrDefault(LinkedKey), order.Id);
 
     public bool WasSetTo(ServerAddress master) => map.Entries.GetValueOrDefault(SettingKey).AsSpan().SequenceEqual(BytesOf(master));
 
@@ -88,6 +92,9 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
 
     public Task SetLoading(FollowOrder order, bool isLoading) =>
         ChangeIfInForce(order, new() { [LoadingKey] = isLoading ? LoadingKey : null });
+
+    public Task SetLinked(FollowOrder order, bool isLinked) =>
+        ChangeIfInForce(order, new() { [LinkedKey] = isLinked ? Encoding.ASCII.GetBytes(order.Id) : null });
 
     private static byte[] BytesOf(ServerAddress master) => Encoding.UTF8.GetBytes(master.ToString());
 

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Marekvs.Abstractions;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.RdbReading;
 using Microsoft.Extensions.Logging;
@@ -37,11 +38,7 @@ internal sealed class FollowRound(
         }
 
         OnEachLink(i => _links[i].Begin(mayContinue ? Positions[masters[i].Slots] : null, server.RespEndPoint?.Port ?? 0));
-        if (_links.Exists(link => link.Start.History == server.Replicas.History.Id))
-        {
-            throw new IOException("the master is this node itself, or a replica of it");
-        }
-
+        LoopCheck.Run(server, [.. _links.Select(link => link.Start.History)], nodes: []);
         if (HasAskedForFiles)
         {
             CopyAll();
@@ -160,7 +157,7 @@ internal sealed class FollowRound(
         OnEachLink(i =>
         {
             using MasterCalls calls = NewCalls();
-            (loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply)).Send();
+            (loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply) { SortedBytes = Limits.SortedImportBytes / files.Length }).Send();
         });
     }
 

@@ -66,11 +66,7 @@ internal sealed class Follower(ServerContext server, FollowOrders orders, Follow
         // Another node may have ended it while this one was away.
         orders.CatchUpAsync(cancellation).GetAwaiter().GetResult();
         IReadOnlyList<Master> masters = _search.Find(Access, cancellation);
-        if (server.Cluster.View.Members.Any(member => _search.MarekvsNodes.Contains($"{member.Id} {member.Host}:{member.RespPort}")))
-        {
-            throw new IOException("the master is a node of this cluster");
-        }
-
+        LoopCheck.Run(server, _search.Histories, _search.MarekvsNodes);
         using var round = new FollowRound(server, masters, order.OnlyDatabase, monitor, cancellation)
         {
             Positions = positions,

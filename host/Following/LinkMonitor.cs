@@ -17,6 +17,9 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
 
     public ILogger Logger => logger;
 
+    /// <summary>Is told when the link has come up, and when it has gone down.</summary>
+    public Action<bool>? SetLinked { get; init; }
+
     public IReadOnlyList<MasterLink> Links { get; set; } = [];
 
     public long LeftOut
@@ -34,7 +37,7 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
             stage.Progress?.Invoke(time.GetElapsedTime(stage.Since)),
             [
                 .. Links.Select(link => new MasterStatus(
-                    link.Connection.Address, Math.Max(0, link.Applied), (long)link.Connection.Silence.TotalSeconds)),
+                    link.Connection.Address, link.Start.History, Math.Max(0, link.Applied), (long)link.Connection.Silence.TotalSeconds)),
             ],
             LeftOut,
             _trouble);
@@ -44,12 +47,17 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
     /// <param name="progress">Tells how far that is after some time.</param>
     public void Enter(LinkPhase phase, Func<TimeSpan, TransferProgress>? progress = null)
     {
-        if (phase == LinkPhase.Following || _stage.Phase == LinkPhase.Following)
+        bool isTurning = phase == LinkPhase.Following || _stage.Phase == LinkPhase.Following;
+        if (isTurning)
         {
             (_upOrDownSince, _trouble) = (time.GetTimestamp(), null);
         }
 
         _stage = new Stage(phase, time.GetTimestamp(), progress);
+        if (isTurning)
+        {
+            SetLinked?.Invoke(phase == LinkPhase.Following);
+        }
     }
 
     /// <summary>Says why nothing goes on, or with null that it does again. The same is logged once.</summary>

@@ -35,6 +35,9 @@ internal sealed class MasterSearch(ServerAddress named)
     /// <summary>Id and address of each node of that server's cluster, where it is a Marekvs: each speaks for all data.</summary>
     public IReadOnlyList<string> MarekvsNodes { get; private set; } = [];
 
+    /// <summary>That server's replication id, and where it is a Marekvs that of the master which it follows.</summary>
+    public IReadOnlyList<string> Histories { get; private set; } = [];
+
     /// <returns>Masters in an order that depends on their slots alone.</returns>
     /// <exception cref="IOException">One does not answer, or slots are on their way from one to another.</exception>
     public IReadOnlyList<Master> Find(ServerAccess access, CancellationToken cancellation)
@@ -80,6 +83,11 @@ internal sealed class MasterSearch(ServerAddress named)
         Doubt = info[0] == '-' && nodes[0] == '-' && !nodes.Contains("disabled", StringComparison.Ordinal)
             ? $"{asked} answers neither INFO nor CLUSTER NODES: if it is in a Redis Cluster, only its own slots are taken"
             : null;
+        Histories =
+        [
+            .. info.Split("\r\n").Select(line => line.Split(':'))
+                .Where(field => field is ["master_replid" or "master_link_replid", _]).Select(field => field[1]),
+        ];
         MarekvsNodes = isMarekvs ? [.. lines.Select(line => line.Name)] : [];
         return isMarekvs ? [] : lines;
     }

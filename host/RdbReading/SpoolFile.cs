@@ -1,6 +1,6 @@
 namespace Marekvs.Host.RdbReading;
 
-/// <summary>Where an RDB file that arrives as a stream waits until it is known to be whole.</summary>
+/// <summary>Where an RDB file, or a part of one, waits until it is whole.</summary>
 internal static class SpoolFile
 {
     /// <summary>Makes one that has no name, so that nothing is left of it however the process ends.</summary>

@@ -15,5 +15,6 @@ internal static class MasterParameters
         Number("repl-backlog-ttl", () => live.BacklogSeconds, v => live.BacklogSeconds = v, 0, long.MaxValue),
         Number("repl-ping-replica-period", () => live.ReplicaPingSeconds, v => live.ReplicaPingSeconds = (int)v, 1, int.MaxValue)
             with { Alias = "repl-ping-slave-period" },
+        Number("shutdown-timeout", () => live.ShutdownSeconds, v => live.ShutdownSeconds = v, 0, int.MaxValue),
     ];
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.RdbReading;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 
@@ -18,8 +19,6 @@ internal sealed class RdbExport(string directory, ScriptStatus scripts, Backgrou
     public const string HasPartOnly =
         "this node keeps only a part of the data, and hands out all or nothing: add a node with MAREKVS_PARTIAL=false " +
         "and an empty directory, and ask that one";
-
-    private long _scratchFiles;
 
     /// <summary>Runs work that waits for disks and for its reader, on a thread of its own.</summary>
     /// <param name="work">Is told when to give up.</param>
@@ -54,12 +53,5 @@ internal sealed class RdbExport(string directory, ScriptStatus scripts, Backgrou
         }
     }
 
-    /// <summary>Makes a file without a name, which not even a crash leaves behind.</summary>
-    public FileStream OpenScratch()
-    {
-        string path = Path.Combine(directory, $"scratch-{Interlocked.Increment(ref _scratchFiles)}");
-        var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 0);
-        File.Delete(path);
-        return file;
-    }
+    public FileStream OpenScratch() => SpoolFile.Create(directory);
 }

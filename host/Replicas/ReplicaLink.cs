@@ -29,6 +29,7 @@ internal sealed class ReplicaLink(Session session, bool isPsync, ReplicationHist
     private long _acknowledged = -1;
     private long _heardAt = session.Clients.Time.GetTimestamp();
     private long _heardBytes;
+    private long _sent;
 
     public Session Session => session;
 
@@ -43,6 +44,10 @@ internal sealed class ReplicaLink(Session session, bool isPsync, ReplicationHist
 
     /// <summary>Whether it has all that happened before an offset. In a history that has ended offsets stand still.</summary>
     public bool Has(long offset) => Acknowledged >= offset && _cursor is { Ending: null };
+
+    /// <summary>Whether it is on its way to an offset. One that acknowledges nothing is there once it was sent that.</summary>
+    public bool IsShortOf(long offset) =>
+        _cursor is { Ending: null } && (isPsync ? Acknowledged : Volatile.Read(ref _sent)) < offset;
 
     public TimeSpan Silence => _time.GetElapsedTime(Volatile.Read(ref _heardAt));
 
@@ -194,9 +199,11 @@ internal sealed class ReplicaLink(Session session, bool isPsync, ReplicationHist
     private async Task SendChangesAsync(ReplicationBacklog.Cursor cursor, ReplicaOutput output, CancellationToken closed)
     {
         byte[] part = new byte[ClientOutput.PartBytes];
+        Volatile.Write(ref _sent, cursor.Offset);
         while (await cursor.ReadAsync(part, closed) is > 0 and int count)
         {
             await output.SendAsync(part.AsSpan(0, count));
+            Volatile.Write(ref _sent, cursor.Offset);
         }
 
         Drop(cursor.Ending!);

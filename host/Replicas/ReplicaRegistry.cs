@@ -13,8 +13,8 @@ namespace Marekvs.Host.Replicas;
 /// <summary>The Redis replicas of this node. Changes are recorded from the first one on, until the last has been gone for
 /// <c>repl-backlog-ttl</c>.</summary>
 internal sealed class ReplicaRegistry(
-    ReplicationHistory history, RdbExport export, LiveSettings settings, ReplicaRole role, TimeProvider time, ILogger logger)
-    : IDisposable
+    ReplicationHistory history, MessageFeed messages, RdbExport export, LiveSettings settings, ReplicaRole role, TimeProvider time,
+    ILogger logger) : IDisposable
 {
     private static readonly TimeSpan TendInterval = TimeSpan.FromSeconds(1);
 
@@ -54,6 +54,7 @@ internal sealed class ReplicaRegistry(
                 ? (Syncs.Full + 1, Syncs.Partial, Syncs.PartialRefused + (known is null or ("?", _) ? 0 : 1))
                 : Syncs with { Partial = Syncs.Partial + 1 };
             _links = _links.Add(link);
+            SwitchMessages();
             _timer ??= time.CreateTimer(_ => Tend(data), null, TendInterval, TendInterval);
             _ = ServeAsync(link, data, resumed);
             return true;
@@ -87,34 +88,41 @@ internal sealed class ReplicaRegistry(
         return (Interlocked.CompareExchange(ref _acknowledged, fresh, null) ?? fresh).Task;
     }
 
-    /// <summary>How many replicas have all that a connection wrote on this node. The others are asked how far they are.
-    /// </summary>
-    public int CountHaving(Session session)
+    /// <summary>How many replicas have all that a connection wrote, which has arrived at this node. The others are asked how
+    /// far they are.</summary>
+    /// <param name="session">The connection.</param>
+    /// <param name="isNew">False when it has waited since it last asked.</param>
+    public int CountHaving(Session session, bool isNew)
     {
-        IReadOnlyList<ReplicaLink> links = Links;
-        if (links.Count == 0)
-        {
-            return 0;
-        }
-
         // Writes note no offset: what it is when their writer first asks lies behind them all.
-        long position = session.Ticket.JournalPosition;
-        if (session.State.GetValueOrDefault(typeof(Written)) is not Written written || written.Position != position)
+        long positions = session.Ticket.JournalPosition + (session.Routing.Writes?.Values.Sum(static write => write.Position) ?? 0);
+        if (session.State.GetValueOrDefault(typeof(Written)) is not Written written || written.Positions != positions ||
+            (isNew && written.Appended != history.Appended))
         {
-            session.State = session.State.SetItem(typeof(Written), written = new Written(position, history.Offset));
+            session.State = session.State.SetItem(typeof(Written), written = new Written(positions, history.Appended, history.Offset));
         }
 
+        IReadOnlyList<ReplicaLink> links = Links;
         int having = links.Count(link => link.Has(written.Offset));
-        lock (_lock)
+        if (having < links.Count)
         {
-            if (having < links.Count && _askedAt < written.Offset)
-            {
-                _askedAt = written.Offset;
-                history.Append(new ReplicaCommands().Begin("REPLCONF").Add("GETACK"u8).Add("*"u8));
-            }
+            AskAbout(written.Offset);
         }
 
         return having;
+    }
+
+    /// <summary>Lets replicas say how far they are once they have reached an offset.</summary>
+    public void AskAbout(long offset)
+    {
+        lock (_lock)
+        {
+            if (_askedAt < offset)
+            {
+                _askedAt = offset;
+                history.Backlog?.Append(new ReplicaCommands().Begin("REPLCONF").Add("GETACK"u8).Add("*"u8).End());
+            }
+        }
     }
 
     public void ResetStatistics() => Syncs = default;
@@ -146,13 +154,17 @@ internal sealed class ReplicaRegistry(
             else if (_secondsSincePing >= settings.ReplicaPingSeconds)
             {
                 _secondsSincePing = 0;
-                history.Append(new ReplicaCommands().Begin("PING"));
+                history.Backlog?.Append(new ReplicaCommands().Begin("PING").End());
             }
 
             _links.ForEach(link => link.Tend(role.Timeout));
+            SwitchMessages();
         }
     }
 
-    /// <summary>An offset of the history that lies behind a position of the journal.</summary>
-    private sealed record Written(long Position, long Offset);
+    private void SwitchMessages() => messages.Switch(history.Backlog is not null || _links.Exists(static link => link.Wishes.WantsChanges));
+
+    /// <summary>An offset of the history that lies behind positions of journals, which are summed up, and behind so many
+    /// messages and changes of functions.</summary>
+    private sealed record Written(long Positions, long Appended, long Offset);
 }

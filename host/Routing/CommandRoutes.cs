@@ -48,6 +48,9 @@ internal sealed class CommandRoutes
     /// <summary>Is told too that soft owners may have changed, and so other nodes may be connected.</summary>
     public Action OwnersChanged { get; init; } = () => { };
 
+    /// <summary>Tells whether this node records its changes for Redis replicas.</summary>
+    public Func<bool> HasReplicas { get; init; } = static () => false;
+
     /// <summary>Sends a command that has just come, if its soft owner is another node.</summary>
     /// <param name="session">Who sent it.</param>
     /// <param name="entry">The command; it may be routed.</param>
@@ -59,7 +62,7 @@ internal sealed class CommandRoutes
         {
             session.Routing.Begin(_clients.Time.GetTimestamp());
             session.Routing.Acknowledgements = session.Routing.Writes is { } writes
-                ? new AcknowledgementCount(writes)
+                ? new AcknowledgementCount(writes) { WaitsHere = entry.Spec.Name == "WAIT" && HasReplicas() }
                 : null;
             return TryAskNext(session, args);
         }
@@ -286,7 +289,7 @@ internal sealed class CommandRoutes
             return false;
         }
 
-        routing.Follow(_router.Send(node, new RoutedCommand(RoutedArguments.Write(args))
+        routing.Follow(_router.Send(node, new RoutedCommand(routing.Acknowledgements.QuestionFor(args))
         {
             LastWrite = write.Position,
             LastPartition = write.Partition,

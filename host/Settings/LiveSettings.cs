@@ -34,6 +34,9 @@ internal sealed class LiveSettings
     /// </summary>
     public long BacklogSeconds { get; set; } = 3600;
 
+    /// <summary>Seconds that a node which stops waits for its Redis replicas (<c>shutdown-timeout</c>).</summary>
+    public long ShutdownSeconds { get; set; } = 10;
+
     /// <summary>Seconds between two signs of life for replicas (<c>repl-ping-replica-period</c>).</summary>
     public int ReplicaPingSeconds { get; set; } = 10;
 

@@ -118,6 +118,7 @@ internal sealed class Listeners : IAsyncDisposable
             server.Clients, server.Table)
         {
             OwnersChanged = blueprint.Shared.Compare,
+            HasReplicas = () => server.Replicas.History.Backlog is not null,
         };
         if (executor.Runs is not null)
         {

@@ -6,6 +6,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Following;
+using Marekvs.Host.Replicas;
 using Marekvs.Host.Routing;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
@@ -104,6 +105,7 @@ internal sealed class Node : IAsyncDisposable
     {
         _listeners.Sentinel?.View.Follow();
         bool arePeersInStep = await Server.LeaveClusterAsync();
+        await new ReplicaHandover(Server, _logger).RunAsync();
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
         await _listeners.DisposeAsync();
         await Server.Jobs.EndAsync();

@@ -157,7 +157,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
             Lifetime = lifetime,
             Jobs = jobs,
-            Replicas = new ReplicaRegistry(history, export, live, role, time, replicas),
+            Replicas = new ReplicaRegistry(history, new MessageFeed(messages, history), export, live, role, time, replicas),
             Saves = settings.RdbFile is { } rdbFile ? new RdbSaves(rdbFile, export, time, logs.CreateLogger("backup")) : null,
             Drain = new NodeDrain(lifetime, logs.CreateLogger("Marekvs")),
             Errors = errors,
@@ -173,6 +173,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         server.Cluster = new AwaitedCluster(
             (ushort)settings.Get(SettingTable.NodeId), plugins.Cluster is { IsDistributed: true });
         server.Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
+        history.ReadName = () => ReplicationHistory.NameOf(server.Cluster.View.Self);
         scripts.RefusalChanged = server.FollowScripts;
         lifetime.StopRequested.Register(() => scripts.Stop());
         DiagnosticParameters.Begin(settings, server.Clients.CallTimes, server.Clients.Accounts);

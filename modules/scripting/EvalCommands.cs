@@ -62,7 +62,7 @@ internal sealed class EvalCommands(
 
     private Reply Run(in CommandCall call, NestedCalls calls, Script script, int keyCount, bool isReadOnly)
     {
-        if (ScriptRunner.FindMistake(script.Flags, isReadOnly, call.Keyspace.IsAlone) is { IsEmpty: false } mistake)
+        if (runner.FindMistake(script.Flags, isReadOnly, call.Keyspace) is { IsEmpty: false } mistake)
         {
             return Reply.Error(mistake);
         }

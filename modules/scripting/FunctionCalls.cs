@@ -32,7 +32,7 @@ internal sealed class FunctionCalls(
             ? "ERR Bad number of keys provided"u8
             : mistake;
         mistake = mistake.IsEmpty
-            ? ScriptRunner.FindMistake(function.Flags, isReadOnly, call.Keyspace.IsAlone)
+            ? runner.FindMistake(function.Flags, isReadOnly, call.Keyspace)
             : mistake;
         return mistake.IsEmpty ? Run(call, calls, function, keys, isReadOnly) : Reply.Error(mistake);
     }

@@ -1,23 +1,27 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Scripts;
 using Marekvs.Lua;
 
 namespace Marekvs.Modules.Scripting;
 
 /// <summary>Runs scripts and functions within the call of a client, and answers what they return.</summary>
-internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch)
+internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch, ScriptStatus status)
 {
     /// <summary>Checks what a script says of itself against how it was called.</summary>
     /// <param name="flags">What it says.</param>
     /// <param name="isReadOnly">Whether it was called by a command that only reads.</param>
-    /// <param name="isAlone">Whether there are no other nodes.</param>
+    /// <param name="keyspace">Where it is to run.</param>
     /// <returns>An error with its code; empty when it may run.</returns>
-    public static ReadOnlySpan<byte> FindMistake(ScriptFlags flags, bool isReadOnly, bool isAlone) =>
-        (flags & ScriptFlags.NoCluster) != 0 && !isAlone
+    public ReadOnlySpan<byte> FindMistake(ScriptFlags flags, bool isReadOnly, KeyspaceCall keyspace) =>
+        (flags & ScriptFlags.NoCluster) != 0 && !keyspace.IsAlone
             ? "ERR Can not run script on cluster, 'no-cluster' flag is set."u8
         : isReadOnly && (flags & (ScriptFlags.NoWrites | ScriptFlags.Unsaid)) == 0
             ? "ERR Can not execute a script with write flag using *_ro command."u8
-        : default;
+        : status.Bans == ReplicaBans.None || keyspace.IsOfMaster ? default
+        : FindBan(flags, status.Bans);
 
     /// <summary>Reads how many arguments are keys.</summary>
     /// <param name="args">The call: a script, the number, keys, arguments.</param>
@@ -28,7 +32,7 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch)
         bool isNumber = RedisNumber.TryParseInt64(args[2], out long number);
         int most = args.Count - 3;
         count = (int)Math.Clamp(number, 0, most);
-        return !isNumber ? Abstractions.Resp.RespErrors.NotInteger
+        return !isNumber ? RespErrors.NotInteger
             : number > most ? "ERR Number of keys can't be greater than number of args"u8
             : number < 0 ? "ERR Number of keys can't be negative"u8
             : default;
@@ -168,4 +172,10 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch)
                 .. Encoding.Latin1.GetBytes($", on {error.Source}:{error.Line}."),
             ];
     }
+
+    private static ReadOnlySpan<byte> FindBan(ScriptFlags flags, ReplicaBans bans) =>
+        bans.HasFlag(ReplicaBans.AllData) ? RespErrors.Loading
+        : bans.HasFlag(ReplicaBans.Writes) && (flags & (ScriptFlags.NoWrites | ScriptFlags.Unsaid)) == 0 ? RespErrors.ReadOnly
+        : bans.HasFlag(ReplicaBans.StaleData) && (flags & ScriptFlags.AllowStale) == 0 ? RespErrors.MasterDown
+        : default;
 }

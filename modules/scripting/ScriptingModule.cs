@@ -51,7 +51,7 @@ public sealed class ScriptingModule : IModule, IDisposable
         InterpreterPool scripts = PoolFor(isEval: true);
         InterpreterPool functions = PoolFor(isEval: false);
         _watch = new ScriptWatch(time, status, scripts, functions);
-        var runner = new ScriptRunner(time, _watch);
+        var runner = new ScriptRunner(time, _watch, status);
         _eval = new EvalCommands(_cache, scripts, runner, nested);
         _scripts = new ScriptCommands(_cache, scripts, _watch);
         var loader = new LibraryLoader(time, logger, version);

@@ -145,7 +145,7 @@ internal sealed class CallRunner(
 
         if (refusals.IsReadOnly && command.Has(CommandFlags.Write) && !ticket.IsOfMaster)
         {
-            return Refuse(WriteRefusals.ReadOnly, writer, ticket);
+            return Refuse(RespErrors.ReadOnly, writer, ticket);
         }
 
         int mark = writer.Length;

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Journal;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -8,8 +9,6 @@ internal sealed class WriteRefusals(JournalLog journal)
 {
     private byte[]? _reason;
     private volatile bool _isReadOnly;
-
-    public static ReadOnlySpan<byte> ReadOnly => "READONLY You can't write against a read only replica."u8;
 
     /// <summary>Whether only the master that is followed may write.</summary>
     public bool IsReadOnly
@@ -23,7 +22,7 @@ internal sealed class WriteRefusals(JournalLog journal)
     /// room.</param>
     /// <param name="ticket">Who asks; null for any client.</param>
     public ReadOnlySpan<byte> Find(bool onlyDeletes, CallTicket? ticket = null) =>
-        _isReadOnly && ticket?.IsOfMaster != true ? ReadOnly
+        _isReadOnly && ticket?.IsOfMaster != true ? RespErrors.ReadOnly
         : journal.IsWritable || (onlyDeletes && !journal.HasFailed) ? Volatile.Read(ref _reason)
         : journal.Refusal;
 

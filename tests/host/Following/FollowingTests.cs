@@ -5,6 +5,7 @@ using Marekvs.Host.Tests.Cluster;
 using Marekvs.Host.Tests.Plugins;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Testing;
+using ScriptedReplica = Marekvs.Host.Tests.Replicas.ScriptedReplica;
 
 namespace Marekvs.Host.Tests.Following;
 
@@ -13,6 +14,7 @@ namespace Marekvs.Host.Tests.Following;
 public sealed class FollowingTests : IDisposable
 {
     private const string ReadOnly = "-READONLY You can't write against a read only replica.\r\n";
+    private const string MasterDown = "-MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.\r\n";
 
     private static readonly byte[] Counter = HandMadeRdb.With("n", "1");
 
@@ -110,13 +112,67 @@ public sealed class FollowingTests : IDisposable
         await using TestNode node = await AclNode.StartAsync(("MAREKVS_REPLICAOF", _master.Address));
         using RedisConnection client = node.Connect();
         await _master.SynchronizeAsync(Counter);
+        using var replica = new ScriptedReplica(node);
+        client.Do("CONFIG SET repl-timeout 90000", "MULTI", "GET n");
         _master.Cut();
         await _master.AcceptAsync();
         _master.SendFile(HandMadeRdb.File("REDIS0015", RdbValueType.HashTemplateListpackReference, "h", "no listpack"));
 
         Assert.AreEqual(ScriptedMaster.Everything, await _master.AcceptAsync());
+        Assert.StartsWith("-EXECABORT Transaction discarded because of: LOADING", client.Run("EXEC"));
         Assert.StartsWith("-LOADING", client.Run("GET n"));
+        Assert.StartsWith("-LOADING", client.Run("EVAL \"return redis.call('get','n')\" 0"));
+        await client.AwaitInfoAsync("connected_slaves", "0");
         client.Do("REPLICAOF NO ONE", "INCR n");
+    }
+
+    [TestMethod]
+    public async Task StaleData_WhereItIsNotToBeServed_IsRefusedWhileTheLinkIsDown()
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        client.Do("CONFIG SET replica-serve-stale-data no", $"REPLICAOF {_master.Address}");
+        Assert.AreEqual(MasterDown, client.Run("GET n"));
+        await _master.SynchronizeAsync(Counter);
+        Assert.AreEqual(":1\r\n", client.Run("EXISTS n"));
+        Assert.AreEqual(ReadOnly, client.RunArguments("EVAL", "#!lua\nreturn 1", "0"));
+
+        _master.Cut();
+        await _master.AcceptAsync();
+        const string MayBeStale = "#!lua flags=no-writes,allow-stale\nreturn ";
+        Assert.AreEqual((MasterDown, ReadOnly), (client.Run("GET n"), client.Run("DEL n")));
+        Assert.AreEqual(MasterDown, client.RunArguments("EVAL", "return 1", "0"));
+        Assert.AreEqual(":1\r\n", client.RunArguments("EVAL", MayBeStale + "1", "0"));
+        Assert.Contains("on a stale replica", client.RunArguments("EVAL", MayBeStale + "redis.call('get','n')", "0"));
+        client.Do("CONFIG SET replica-serve-stale-data yes", "GET n", "CONFIG SET slave-serve-stale-data no", "REPLICAOF NO ONE", "GET n");
+    }
+
+    [TestMethod]
+    public async Task Master_ThatCopiesAnotherNodeOfTheCluster_IsRefused()
+    {
+        await using TestNode first = await GossipNode.ServeAsync(1);
+        await using TestNode second = await GossipNode.ServeAsync(2, GossipNode.SeedOf(first));
+        await Eventually.HoldsAsync("they know each other", () => new[] { first, second }.All(
+            node => node.Server.Cluster.View.Members.Count(member => member.RespPort > 0) == 2));
+        using RedisConnection client = second.Connect();
+        using var replica = new ScriptedReplica(first);
+        client.Do("SET old v", $"REPLICAOF {_master.Address}");
+        await _master.AcceptAsync();
+        _master.SendFile(Counter, history: replica.Answer.Split(' ')[1]);
+
+        await client.AwaitInfoAsync("master_link_trouble", "node 1 of this cluster, or a replica of it");
+        Assert.AreEqual(":1\r\n", client.Run("EXISTS old"));
+    }
+
+    [TestMethod]
+    public async Task Scripts_AsRedisSendsThemBefore7_RunOnce_AlsoWhenTheyTakeLong()
+    {
+        const string Slow = "EVAL redis.call('incr','n');for\ti=1,3e6\tdo\tend 0";
+        await using TestNode node = await AclNode.StartAsync(("MAREKVS_REPLICAOF", _master.Address));
+        using RedisConnection client = node.Connect();
+        await _master.SynchronizeAsync(Counter);
+        await _master.RunAsync(Slow, Slow, "MULTI", "INCR n", Slow, "EXEC");
+        await Eventually.HoldsAsync("all have run", () => client.Run("GET n") == "$1\r\n5\r\n");
     }
 
     [TestMethod]
@@ -199,10 +255,13 @@ public sealed class FollowingTests : IDisposable
         linked.Do($"REPLICAOF {_master.Address}");
         await other.AwaitInfoAsync("master_link_node", "1");
         Assert.AreEqual(ReadOnly, other.Run("SET n 0"));
+        other.Do("CONFIG SET replica-serve-stale-data no");
+        Assert.AreEqual(MasterDown, other.Run("GET old"));
 
         await _master.SynchronizeAsync(Counter);
         await _master.RunAsync([.. Doomed, "INCR n"]);
         await Eventually.HoldsAsync("the other node has it", () => other.Run("GET n") == "$1\r\n2\r\n");
+        other.Do("CONFIG SET replica-serve-stale-data yes");
         Assert.AreEqual(":0\r\n", other.Run("EXISTS old h gone"));
         await _master.RunAsync(Saved);
         await Eventually.HoldsAsync("the other node has that too", () => other.Run("EXISTS h") == ":1\r\n");
@@ -213,7 +272,7 @@ public sealed class FollowingTests : IDisposable
     }
 
     [TestMethod]
-    public async Task ReplicaOf_AnotherNode_CopiesIt_AndItself_Nothing()
+    public async Task ReplicaOf_AnotherNode_CopiesIt_AndItselfOrItsReplica_Nothing()
     {
         await using TestNode source = await AclNode.StartAsync(), node = await AclNode.StartAsync();
         using RedisConnection master = source.Connect(), client = node.Connect();
@@ -228,6 +287,11 @@ public sealed class FollowingTests : IDisposable
         await client.CatchUpAsync(master);
         Dataset.AssertSame(master, client);
         Assert.AreEqual("0", client.Info("master_left_out"));
+
+        master.Do($"REPLICAOF 127.0.0.1 {node.Server.RespEndPoint!.Port}");
+        await master.AwaitInfoAsync("master_link_trouble", "or a replica of it");
+        client.Do("REPLICAOF NO ONE");
+        await master.AwaitInfoAsync("master_link_status", "up");
     }
 
     private static async Task AssertSavedAsync(RedisConnection client)

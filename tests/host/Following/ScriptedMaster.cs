@@ -52,11 +52,11 @@ internal sealed class ScriptedMaster : IDisposable
         await RunAsync();
     }
 
-    public void SendFile(byte[] file)
+    public void SendFile(byte[] file, string history = "history")
     {
         string mark = new('m', 40);
         Offset = 1000;
-        Send($"\n+FULLRESYNC history {Offset}\r\n\n$EOF:{mark}\r\n{Encoding.Latin1.GetString(file)}{mark}");
+        Send($"\n+FULLRESYNC {history} {Offset}\r\n\n$EOF:{mark}\r\n{Encoding.Latin1.GetString(file)}{mark}");
     }
 
     /// <summary>Sends commands, and ends when they are acknowledged.</summary>

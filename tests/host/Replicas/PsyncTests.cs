@@ -1,5 +1,6 @@
 using System.Globalization;
-using System.Text;
+using Marekvs.Host.Tests.Access;
+using Marekvs.Host.Tests.Cluster;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Testing;
 using static Marekvs.Host.Tests.Replicas.TestMaster;
@@ -11,6 +12,7 @@ namespace Marekvs.Host.Tests.Replicas;
 public sealed class PsyncTests
 {
     private const string NoPings = "CONFIG SET repl-ping-replica-period 90000 repl-timeout 90000";
+    private const string Question = "REPLCONF GETACK *";
 
     [TestMethod]
     public async Task Changes_ArriveAsTheirEffects_AndCostByWhatChanged()
@@ -20,7 +22,7 @@ public sealed class PsyncTests
         string many = string.Join(' ', Enumerable.Range(0, 1000));
         client.RunAll(NoPings, $"RPUSH l {many}", $"HSET h {many}", $"ZADD z {many}", $"SET b {new string('x', 2048)}", "SETRANGE b 0 y");
         await node.Server.Keyspace.ReloadAsync();
-        using var replica = new Replica(node, "?", -1);
+        using var replica = new ScriptedReplica(node);
         (string Written, string Sent)[] story =
         [
             ("INCRBY n 5", "SELECT 0; SET n 5"),
@@ -53,14 +55,14 @@ public sealed class PsyncTests
         await using TestNode node = await TestNode.StartAsync(Families, ("MAREKVS_REPL_BACKLOG", "16kb"));
         using RedisConnection client = node.Connect();
         client.RunAll(NoPings);
-        using var first = new Replica(node, "?", -1);
+        using var first = new ScriptedReplica(node);
         string id = client.Info("master_replid");
         Assert.AreEqual($"+FULLRESYNC {id} 0", first.Answer);
         client.RunAll("SET a 1");
         long offset = long.Parse(client.Info("master_repl_offset"), CultureInfo.InvariantCulture);
         client.RunAll("SET b 2");
 
-        using var resumed = new Replica(node, id, offset + 1);
+        using var resumed = new ScriptedReplica(node, id, offset + 1);
         Assert.AreEqual(("+CONTINUE", "SET b 2"), (resumed.Answer, resumed.Next()));
 
         // One change that is more than may wait for a replica.
@@ -70,7 +72,7 @@ public sealed class PsyncTests
             "the backlog lets go", () => int.Parse(client.Info("repl_backlog_histlen"), CultureInfo.InvariantCulture) < 50_000);
         foreach ((string known, long next) in new[] { (id, offset + 1), (id, long.MaxValue), (id, long.MinValue), ("other", 100_000) })
         {
-            using var late = new Replica(node, known, next);
+            using var late = new ScriptedReplica(node, known, next);
             Assert.StartsWith("+FULLRESYNC", late.Answer);
         }
 
@@ -85,13 +87,13 @@ public sealed class PsyncTests
         client.RunAll(NoPings);
         client.Send("WAIT 1 0");
         await Eventually.HoldsAsync("a wait before there is a replica", () => node.Server.Clients.BlockedCount == 1);
-        using var replica = new Replica(node, "?", -1);
+        using var replica = new ScriptedReplica(node);
         replica.Acknowledge("0");
         Assert.AreEqual(":1\r\n", client.ReadReply());
         client.RunAll("SET a 1");
         string offset = client.Info("master_repl_offset");
         Assert.AreEqual(":0\r\n", client.Run("WAIT 1 10"));
-        Assert.AreEqual(("SELECT 0", "SET a 1", "REPLCONF GETACK *"), (replica.Next(), replica.Next(), replica.Next()));
+        Assert.AreEqual(("SELECT 0", "SET a 1", Question), (replica.Next(), replica.Next(), replica.Next()));
 
         client.Send("WAIT 1 0");
         replica.Acknowledge(offset);
@@ -103,6 +105,100 @@ public sealed class PsyncTests
 
         client.RunAll("CONFIG SET repl-timeout 1 repl-backlog-ttl 1");
         await Eventually.HoldsAsync("the silent one is given up, then the backlog", () => client.Info("repl_backlog_active") == "0");
+    }
+
+    [TestMethod]
+    public async Task Wait_AgainAfterAFunction_WaitsForThatToo()
+    {
+        await using TestNode node = await TestNode.StartAsync(Families);
+        using RedisConnection client = node.Connect();
+        client.RunAll(NoPings);
+        using var replica = new ScriptedReplica(node);
+        replica.Acknowledge("0");
+        Assert.AreEqual(":1\r\n", client.Run("WAIT 1 0"));
+        client.RunArguments("FUNCTION", "LOAD", Library);
+        Assert.AreEqual(":0\r\n", client.Run("WAIT 1 10"));
+    }
+
+    [TestMethod]
+    public async Task Pause_OfAllClients_HoldsNoAcknowledgement()
+    {
+        await using TestNode node = await TestNode.StartAsync(Families);
+        using RedisConnection client = node.Connect();
+        using var replica = new ScriptedReplica(node);
+        client.RunAll(NoPings, "CLIENT PAUSE 90000000 ALL");
+        replica.Acknowledge("0");
+        await Eventually.HoldsAsync("it is heard", () => node.Server.Replicas.Links[0].Acknowledged == 0);
+    }
+
+    [TestMethod]
+    public async Task Messages_ArriveBehindTheirTransaction_AndNotificationsDoNot()
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        client.RunAll(NoPings, "CONFIG SET notify-keyspace-events KEA");
+        using var replica = new ScriptedReplica(node);
+        client.RunAll("MULTI", "SET a 1", "PUBLISH news 1", "EXEC", "SPUBLISH shard 2", "DEL a");
+        foreach (string sent in new[] { "SELECT 0", "SET a 1", "PUBLISH news 1", "SPUBLISH shard 2", "DEL a" })
+        {
+            Assert.AreEqual(sent, replica.Next());
+        }
+    }
+
+    [TestMethod]
+    public async Task OtherNodes_TheirMessagesArrive_AndWaitCountsTheReplicaForWhatRanThere()
+    {
+        await using TestNode first = await GossipNode.ServeAsync(1);
+        await using TestNode second = await GossipNode.ServeAsync(2, GossipNode.SeedOf(first));
+        using RedisConnection client = first.Connect(), other = second.Connect();
+        client.RunAll(NoPings);
+        using var replica = new ScriptedReplica(first);
+        await Eventually.HoldsAsync(
+            "a message is passed on", () => other.Run("PUBLISH news 1") == ":0\r\n" && client.Info("master_repl_offset") != "0");
+        Assert.AreEqual("PUBLISH news 1", replica.Next());
+
+        int keys = 0;
+        await Eventually.HoldsAsync("a write has run at the other node", () =>
+            client.Run($"SET k{keys++} v NX") == Ok && first.Server.Clients.Sessions.Any(session => session.Routing.Writes is not null));
+        Assert.AreEqual(":1\r\n", client.Run("WAIT 1 0"));
+        client.Send("WAIT 2 0");
+        replica.SkipThrough(Question);
+        replica.Acknowledge($"{long.MaxValue}");
+        Assert.AreEqual(":2\r\n", client.ReadReply());
+    }
+
+    [TestMethod]
+    public async Task Shutdown_WaitsForTheReplica_AndServesReadersMeanwhile()
+    {
+        await using TestNode node = await TestNode.StartAsync(Families);
+        using RedisConnection client = node.Connect();
+        client.RunAll(NoPings, "CONFIG SET shutdown-timeout 90000");
+        using var replica = new ScriptedReplica(node);
+        client.RunAll("SET a 1");
+        Assert.AreEqual("SELECT 0", replica.Next());
+
+        Task stopped = node.StopAsync();
+        replica.SkipThrough(Question);
+        Assert.AreEqual("write", client.Info("paused_actions"));
+        Assert.AreEqual("$1\r\n1\r\n", client.Run("GET a"));
+        replica.Acknowledge(client.Info("master_repl_offset"));
+        await stopped.WaitAsync(Eventually.Patience);
+    }
+
+    [TestMethod]
+    [DataRow(90000, "SHUTDOWN NOW")]
+    [DataRow(1, "SHUTDOWN")]
+    public async Task Shutdown_NowOrOutOfTime_LeavesTheReplicaBehind(int seconds, string command)
+    {
+        await using TestNode node = await TestNode.StartAsync(Families);
+        using RedisConnection client = node.Connect();
+        client.RunAll(NoPings, $"CONFIG SET shutdown-timeout {seconds}");
+        using var replica = new ScriptedReplica(node);
+        client.RunAll("SET a 1");
+        Assert.AreEqual("SELECT 0", replica.Next());
+        client.Send(command);
+        await node.Lifetime.WhenStopRequested.WaitAsync(Eventually.Patience);
+        await node.StopAsync().WaitAsync(Eventually.Patience);
     }
 
     [TestMethod]
@@ -119,41 +215,5 @@ public sealed class PsyncTests
         client.RunAll("REPLCONF rdb-filter-only functions");
         Assert.StartsWith("-ERR rdb-filter-only needs", client.Run("SYNC"));
         Assert.AreEqual("0", client.Info("connected_slaves"));
-    }
-
-    private sealed class Replica : IDisposable
-    {
-        private readonly RespClient _link;
-
-        public Replica(TestNode node, string id, long next)
-        {
-            _link = RespClient.Connect(node.Server.RespEndPoint!);
-            _link.Call("REPLCONF", "listening-port", "7");
-            _link.Send("PSYNC", id, $"{next}");
-            Answer = ReadLine();
-            if (Answer != "+CONTINUE")
-            {
-                _link.ReadExactly(int.Parse(ReadLine()[1..], CultureInfo.InvariantCulture));
-            }
-        }
-
-        public string Answer { get; }
-
-        public string Next() => string.Join(' ', _link.Read().Items.Select(word => word.Text));
-
-        public void Acknowledge(string offset) => _link.Send("REPLCONF", "ACK", offset);
-
-        public void Dispose() => _link.Dispose();
-
-        private string ReadLine()
-        {
-            var line = new StringBuilder();
-            while (line is not [.., '\r', '\n'])
-            {
-                line.Append((char)_link.ReadExactly(1)[0]);
-            }
-
-            return line.ToString().Trim();
-        }
     }
 }

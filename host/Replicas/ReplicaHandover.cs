@@ -1,0 +1,56 @@
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Host.Replicas;
+
+/// <summary>A node that stops lets its Redis replicas have its last write, within <c>shutdown-timeout</c>: one of them may be
+/// about to take over.</summary>
+internal sealed class ReplicaHandover(ServerContext server, ILogger logger)
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
+
+    private readonly long _began = server.Time.GetTimestamp();
+
+    /// <summary>SHUTDOWN NOW takes the time away, also while it runs.</summary>
+    private bool HasTime => server.Time.GetElapsedTime(_began).TotalSeconds < server.Live.ShutdownSeconds;
+
+    public async Task RunAsync()
+    {
+        if (server.Replicas.Links.Count == 0 || !HasTime)
+        {
+            return;
+        }
+
+        logger.LogInformation("Writers wait until the replicas have everything");
+        server.Clients.BeginPause(TimeSpan.MaxValue, PauseKind.Write);
+        await CatchUpAsync();
+
+        // A pause does not hold what was under way, such as a write that waits for the disk.
+        List<Session> clients = [.. server.Clients.Sessions.Where(static session => !session.IsReplica)];
+        clients.ForEach(static client => client.CloseWhenIdle());
+        await WaitWhileAsync(() => clients.Exists(client => server.Clients.Find(client.Id) is not null));
+        foreach (ReplicaLink link in await CatchUpAsync())
+        {
+            logger.LogWarning("Replica {Address} has not confirmed the last changes", link.Session.RemoteAddress);
+        }
+    }
+
+    /// <returns>Those for which there was no time.</returns>
+    private async Task<List<ReplicaLink>> CatchUpAsync()
+    {
+        long offset = server.Replicas.History.Offset;
+        List<ReplicaLink> findLagging() => [.. server.Replicas.Links.Where(link => link.IsShortOf(offset))];
+        server.Replicas.AskAbout(offset);
+        await WaitWhileAsync(() => findLagging().Count > 0);
+        return findLagging();
+    }
+
+    private async Task WaitWhileAsync(Func<bool> holds)
+    {
+        while (HasTime && holds())
+        {
+            await Task.Delay(LookEvery, server.Time);
+        }
+    }
+}
