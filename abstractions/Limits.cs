@@ -159,6 +159,10 @@ public static class Limits
     /// </summary>
     public const int KeysFetchedAheadMax = 256;
 
+    /// <summary>Keys that KEYS or SCAN has listed for a script, and that are fetched together with one that it uses.
+    /// </summary>
+    public const int ListedKeysFetchedAheadMax = 8192;
+
     /// <summary>Connections that HTTP has at one time.</summary>
     public const int HttpConnectionsMax = 256;
 

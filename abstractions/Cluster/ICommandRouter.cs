@@ -89,7 +89,11 @@ public sealed record RoutedCommand(byte[] Arguments)
 /// <param name="End">How.</param>
 /// <param name="Bytes">The whole reply, when there is one.</param>
 /// <param name="JournalPosition">Where in the other node's journal its write is, 0 when it wrote nothing.</param>
-public readonly record struct RoutedReply(RoutedEnd End, byte[] Bytes, long JournalPosition);
+public readonly record struct RoutedReply(RoutedEnd End, byte[] Bytes, long JournalPosition)
+{
+    /// <summary>Where the other node's journal ended when it answered: the reply may tell of all before it.</summary>
+    public long Reach { get; init; }
+}
 
 /// <summary>How a routed command ended.</summary>
 public enum RoutedEnd : byte

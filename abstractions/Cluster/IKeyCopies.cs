@@ -61,6 +61,36 @@ public interface IKeyCopies
     /// <param name="name">The key.</param>
     bool IsAwaited(ushort partition, ReadOnlySpan<byte> name);
 
+    /// <summary>Lets another thread list the keys that are here, or counts them at once.</summary>
+    /// <param name="query">Which keys.</param>
+    /// <param name="arrived">Called by any thread when they are listed.</param>
+    /// <returns>Null when the store failed.</returns>
+    Task<KeyListing?> ListAsync(KeyQuery query, Action arrived) => Task.FromResult<KeyListing?>(null);
+
+    /// <summary>Lets the calls of a node that keeps everything raise and respect fences, as its peers do that keep a part.
+    /// </summary>
+    /// <param name="fences">Raises them; null when there are no such peers any more.</param>
+    void UseFences(IKeyLeases? fences)
+    {
+    }
+
+    /// <summary>What clients of this node want to hear of keys that are not held here.</summary>
+    KeyEventKinds WantedEvents => KeyEventKinds.None;
+
+    /// <summary>Tells them what a holder has reported.</summary>
+    /// <param name="happened">The event.</param>
+    void Notify(KeyEvent happened)
+    {
+    }
+
+    /// <summary>Says what other nodes want to hear of keys that are held here.</summary>
+    /// <param name="kinds">Which events.</param>
+    /// <param name="report">Takes each, with the number of the peer whose write it was or 0. It is called while others wait.
+    /// </param>
+    void ReportEvents(KeyEventKinds kinds, Action<KeyEvent, ushort> report)
+    {
+    }
+
     /// <summary>The keys there are copies of.</summary>
     /// <param name="partition">A partition that is not held.</param>
     IReadOnlyList<byte[]> ListCopies(ushort partition);

@@ -26,6 +26,12 @@ public interface IKeyLeases
     /// <param name="done">Called once, by any thread, while the caller may hold locks.</param>
     void Bring(IReadOnlyList<KeyName> keys, Action done);
 
+    /// <summary>Asks a holder of each of some partitions for its keys. The answer knows of all that clients of this node
+    /// have written.</summary>
+    /// <param name="query">Which keys.</param>
+    /// <param name="done">Called once, by the thread of the cluster; with null when nobody answers for a partition.</param>
+    void Survey(KeyQuery query, Action<KeyListing?> done) => done?.Invoke(null);
+
     /// <summary>Every owner of a partition has what this node wrote there under its present origin up to here.</summary>
     /// <param name="partition">0 to 4095.</param>
     Stamp SeenThrough(ushort partition);

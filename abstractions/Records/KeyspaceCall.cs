@@ -295,6 +295,21 @@ public abstract class KeyspaceCall
     /// <returns>The next cursor, 0 at the end.</returns>
     public abstract ulong ScanKeys(ulong cursor, long count, KeyVisitor visit);
 
+    /// <summary>As <see cref="ScanKeys"/>, and where this node keeps a part, also over the keys that others hold. Its
+    /// cursors then count at all such nodes.</summary>
+    /// <param name="cursor">0 to begin, then what the last visit returned.</param>
+    /// <param name="count">About how many keys to look at; <see cref="long.MaxValue"/> for all.</param>
+    /// <param name="pattern">Keys that do not match it may be left out.</param>
+    /// <param name="visit">Called for each key.</param>
+    /// <returns>The next cursor, 0 at the end.</returns>
+    public virtual ulong ScanCluster(ulong cursor, long count, ReadOnlySpan<byte> pattern, KeyVisitor visit) =>
+        ScanKeys(cursor, count, visit);
+
+    /// <summary>As <see cref="CountKeys"/>, with the keys that only other nodes hold. A row without keys must carry
+    /// <see cref="Commands.CommandFlags.ReadOnly"/>.</summary>
+    /// <param name="database">Its number.</param>
+    public virtual long CountClusterKeys(int database) => CountKeys(database);
+
     /// <summary>How many keys exist on this node, those past their deadline but not yet reaped included, as in Redis.
     /// </summary>
     public abstract long KeyCount { get; }
@@ -326,7 +341,7 @@ public abstract class KeyspaceCall
     /// <returns>Null when the call misses data and will run again; open all keys before watching the first.</returns>
     public abstract KeyWatch? Watch(Key key);
 
-    /// <summary>A key chosen at random among the existing ones.</summary>
+    /// <summary>A key chosen at random among the existing ones, whichever node holds it.</summary>
     /// <returns>Its name, or null when there is none.</returns>
     public abstract byte[]? RandomKey();
 

@@ -14,7 +14,7 @@ namespace Marekvs.Host.Builtins;
 internal sealed class ServerCommands(ServerContext server)
 {
     public static Reply KeyCount(in CommandCall call) =>
-        Reply.Integer(call.Keyspace.CountKeys(call.Database));
+        Reply.Integer(call.Keyspace.CountClusterKeys(call.Database));
 
     public static Reply FlushAll(in CommandCall call) => Flush(call, static keyspace => keyspace.FlushAll());
 

@@ -146,10 +146,10 @@ internal sealed class Dispatcher
         switch (reply.End)
         {
             case RoutedEnd.Answered:
-                if (node != 0 && reply.JournalPosition > 0)
+                // Also what it only saw there: who is refused a lock must not read next that there is none.
+                if (node != 0 && Math.Max(reply.JournalPosition, reply.Reach) is > 0 and long seen)
                 {
-                    _keyspace!.NoteWriteElsewhere(
-                        session.Ticket, node, reply.JournalPosition, RoutingRules.OnlyPartitionOf(entry.Spec, args));
+                    _keyspace!.NoteWriteElsewhere(session.Ticket, node, seen, RoutingRules.OnlyPartitionOf(entry.Spec, args));
                 }
 
                 session.Writer.Raw(reply.Bytes);

@@ -54,8 +54,8 @@ internal sealed class SessionCalls : NestedCalls
             _seeker.SeeksLead = false;
         }
 
-        _partition = _owner.Lead is { IsAgreed: false } && call.Command.Routing is not null && !call.IsNested &&
-            _seeker is { MayUseAnyKey: false }
+        _partition = _owner.Lead is { IsAgreed: false } lead && !lead.IsSuspended() && call.Command.Routing is not null &&
+            !call.IsNested && _seeker is { MayUseAnyKey: false }
             ? PartitionOf(call.Command, call.Args)
             : null;
         if (_client is not null && Clients.Monitors.HasAny)

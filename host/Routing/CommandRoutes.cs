@@ -161,7 +161,7 @@ internal sealed class CommandRoutes
             return true;
         }
 
-        bool isLed = Lead is not null && (keys.IsSeveral || Lead.IsAgreed);
+        bool isLed = Lead is not null && ((keys.IsSeveral && !Lead.IsSuspended()) || Lead.IsAgreed);
         if (keys.IsSeveral && !isLed)
         {
             return false;

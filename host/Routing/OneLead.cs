@@ -75,13 +75,17 @@ internal sealed class OneLead : IPeerQuestions
     string IPeerQuestions.Name => "@lead";
 
     /// <summary>Whether one node leads for all partitions.</summary>
-    public bool IsAgreed => _isAgreed;
+    public bool IsAgreed => _isAgreed && !IsSuspended();
+
+    /// <summary>Tells whether a node is connected that keeps a part. It follows no lead, so all use fences instead.
+    /// </summary>
+    public Func<bool> IsSuspended { get; init; } = static () => false;
 
     /// <summary>Whether this node has heard from all others since nodes came or went.</summary>
     public bool IsReady => Volatile.Read(ref _readyRound) == Volatile.Read(ref _round);
 
     /// <summary>The partition whose soft owner runs what looks at another one.</summary>
-    public ushort For(ushort partition) => _isAgreed ? Partition : partition;
+    public ushort For(ushort partition) => IsAgreed ? Partition : partition;
 
     /// <summary>Soft owners may have changed.</summary>
     public void Reconsider() => Interlocked.Increment(ref _round);
@@ -112,7 +116,7 @@ internal sealed class OneLead : IPeerQuestions
     {
         lock (_beginning)
         {
-            return _isAgreed && IsReady && _router.SoftOwnerOf(Partition) == _self ? Task.FromResult(LeadClaim.Won)
+            return IsAgreed && IsReady && _router.SoftOwnerOf(Partition) == _self ? Task.FromResult(LeadClaim.Won)
                 : _preparing.IsCompleted ? (_preparing = Task.Run(BeginAsync))
                 : _preparing;
         }
@@ -163,7 +167,7 @@ internal sealed class OneLead : IPeerQuestions
     private async Task<LeadClaim> ClaimAsync(CancellationToken patience)
     {
         long began = _time.GetTimestamp();
-        while (_router.SoftOwnerOf(Partition) == _self)
+        while (_router.SoftOwnerOf(Partition) == _self && !IsSuspended())
         {
             int round = Volatile.Read(ref _round);
             Consent consent = _isAgreed

@@ -302,6 +302,11 @@ internal static class SettingTable
         "What XREAD sees among several nodes: stable (an entry once no older one can still arrive from a connected " +
         "node, which takes a moment) or fast (what is here; readers miss entries when several nodes write).");
 
+    public static readonly Setting<bool> ReadsWhole = new(
+        "copies.read", "MAREKVS_COPIES_READ", "whole", OneOf(("fast", false), ("whole", true)),
+        "What MGET, SINTER and their like see of keys held elsewhere: whole (each transaction whole or not at all, for " +
+        "a round trip to all nodes) or fast (each copy as it is).");
+
     public static readonly Setting<int> IdempotencySeconds = new(
         "streams.idempotencySeconds", "MAREKVS_STREAM_IDMP_DURATION", "100",
         Number(1, Abstractions.Limits.IdempotencySecondsMax),
@@ -468,7 +473,7 @@ internal static class SettingTable
         SentinelNames, SentinelPassword,
         LogFile, PidFile, Daemonizes,
         Users, AclFile, RenamedCommands, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
-        RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable,
+        RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable, ReadsWhole,
         IdempotencySeconds, IdempotentIdsMax,
         ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,

@@ -107,7 +107,10 @@ internal sealed class Listeners : IAsyncDisposable
             executor.Runs = new RunsHere(server.Clients);
             executor.Lead = new OneLead(
                 router, self, blueprint.Shared.Open("routing"), executor.Runs, server.Time,
-                blueprint.Logs.CreateLogger("routing"));
+                blueprint.Logs.CreateLogger("routing"))
+            {
+                IsSuspended = () => server.Keyspace.UsesFences,
+            };
             executor.Questions = [.. executor.Questions, executor.Lead];
             server.Nested.Lead = executor.Lead;
         }

@@ -231,6 +231,7 @@ internal sealed class Node : IAsyncDisposable
         }
 
         knowledge.Ask(cluster, awaitsWriters: settings.Get(SettingTable.ReadsStable));
+        knowledge.ReadsWhole = settings.Get(SettingTable.ReadsWhole);
         knowledge.AskWriters = settings.Get(SettingTable.ReadsStable) && cluster is ICommandRouter router
             ? new ArrivalQuestions(keyspace, router).Ask
             : null;

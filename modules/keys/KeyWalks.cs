@@ -14,7 +14,7 @@ internal static class KeyWalks
         ulong cursor = 0;
         do
         {
-            cursor = call.Keyspace.ScanKeys(cursor, long.MaxValue, matches.Visit);
+            cursor = call.Keyspace.ScanCluster(cursor, long.MaxValue, call.Args[1], matches.Visit);
         }
         while (cursor != 0);
         matches.WriteTo(call.Writer);
@@ -39,7 +39,7 @@ internal static class KeyWalks
 
         string? typeName = options.TypeName.IsEmpty ? null : Encoding.UTF8.GetString(options.TypeName);
         var matches = new KeyMatches(options.Pattern, typeName);
-        cursor = call.Keyspace.ScanKeys(cursor, options.Count, matches.Visit);
+        cursor = call.Keyspace.ScanCluster(cursor, options.Count, options.Pattern, matches.Visit);
         call.Writer.Array(2);
         call.Writer.Bulk(cursor.ToString(CultureInfo.InvariantCulture));
         matches.WriteTo(call.Writer);

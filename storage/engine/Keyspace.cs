@@ -102,7 +102,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         };
 
         // Calls.
-        _notifications = new Notifications(options.EventSink, options.SubkeySink);
+        _notifications = new Notifications(options.EventSink, options.SubkeySink, types, presence);
         _tombstones = new Tombstones(_data, _context, _reader);
         _refusals = new WriteRefusals(journal);
         _waits = new CallWaits(_data, counts, journal);
@@ -133,7 +133,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, peerLock);
         _exchange = new PartitionExchange(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, peerLock);
-        _copies = new KeyCopies(_data, _context, journal, _reader, _tombstones, _changes, _copyStamps, peerLock);
+        _copies = new KeyCopies(_data, _context, journal, _reader, _tombstones, _changes, _copyStamps, _notifications.Peers, peerLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes);
         _holdings = new PartitionHoldings(
             _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, peerLock);
@@ -252,8 +252,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         set => _upkeep.ActiveExpiry = value;
     }
 
-    /// <summary>Existing keys of the partitions held (DBSIZE): copies of others are not counted.</summary>
+    /// <summary>Existing keys of the partitions held: copies of others are not counted.</summary>
     public long KeyCount => _context.Presence.CountKeys(_data);
+
+    /// <inheritdoc cref="ClusterKnowledge.UsesFences"/>
+    public bool UsesFences => _context.Cluster.UsesFences;
 
     /// <summary>Whether the journal takes writes; it does not when the disk is full or has refused a sync.</summary>
     public bool IsWritable => _journal.IsWritable;

@@ -30,5 +30,5 @@ public sealed class FlushModule : IModule
         return Reply.Ok;
     }
 
-    private static Reply Size(in CommandCall call) => Reply.Integer(call.Keyspace.CountKeys(call.Database));
+    private static Reply Size(in CommandCall call) => Reply.Integer(call.Keyspace.CountClusterKeys(call.Database));
 }

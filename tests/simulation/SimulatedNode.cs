@@ -65,6 +65,9 @@ internal sealed class SimulatedNode : IDisposable
     /// <summary>Whether it keeps everything from its next start on, whatever the others do.</summary>
     public bool KeepsAll { get; set; }
 
+    /// <summary>What subscribers would hear, once a test has switched that on.</summary>
+    public List<(string Key, string Event)> Notifications { get; } = [];
+
     /// <summary>Whether the disk was replaced since the last start.</summary>
     public bool HasOldDisk { get; set; }
 
@@ -116,6 +119,7 @@ internal sealed class SimulatedNode : IDisposable
             RunsInline = true,
             StagesEagerly = Number % 2 == 0,
             Cluster = cluster,
+            EventSink = (_, name, key) => Notifications.Add((System.Text.Encoding.Latin1.GetString(key), name)),
             Faults = _options.Faults & ReplicationFault.ForgetCopyWrites,
         };
         _keyspace = Keyspace.Open(

@@ -17,6 +17,7 @@ internal sealed class LeaseTable : IKeyLeases
     private readonly ConcurrentDictionary<byte[], KeyLease> _keys;
     private readonly ConcurrentDictionary<byte[], KeyLease>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
     private readonly ConcurrentQueue<BringRequest> _requests = new();
+    private readonly ConcurrentQueue<(KeyQuery, Action<KeyListing?>)> _surveys = new();
     private readonly Grant?[] _wholes = new Grant?[Limits.Partitions];
     private readonly int[] _counts = new int[Limits.Partitions];
     private readonly ulong[] _seen = new ulong[Limits.Partitions];
@@ -41,8 +42,8 @@ internal sealed class LeaseTable : IKeyLeases
 
     public long KeptMilliseconds => _options.DropAfterMilliseconds;
 
-    /// <summary>Whether calls have asked for keys or fences since the last turn.</summary>
-    public bool HasRequests => !_requests.IsEmpty || _fences.HasRequests;
+    /// <summary>Whether calls have asked for keys, surveys or fences since the last turn.</summary>
+    public bool HasRequests => !_requests.IsEmpty || !_surveys.IsEmpty || _fences.HasRequests;
 
     public WriteMarks Marks { get; } = new();
 
@@ -55,6 +56,12 @@ internal sealed class LeaseTable : IKeyLeases
     public void Bring(IReadOnlyList<KeyName> keys, Action done)
     {
         _requests.Enqueue(new BringRequest(keys, done));
+        _wake();
+    }
+
+    public void Survey(KeyQuery query, Action<KeyListing?> done)
+    {
+        _surveys.Enqueue((query, done));
         _wake();
     }
 
@@ -78,6 +85,8 @@ internal sealed class LeaseTable : IKeyLeases
     public void SetSeen(ushort partition, Stamp seen) => Volatile.Write(ref _seen[partition], seen.Value);
 
     public bool TryTakeRequest(out BringRequest? request) => _requests.TryDequeue(out request);
+
+    public bool TryTakeSurvey(out (KeyQuery Query, Action<KeyListing?> Done) survey) => _surveys.TryDequeue(out survey);
 
     public KeyLease? Find(ReadOnlySpan<byte> name) => _lookup.TryGetValue(name, out KeyLease? lease) ? lease : null;
 

@@ -16,4 +16,7 @@ internal enum ReadFault
 
     /// <summary>A copy is read whatever its client has written elsewhere.</summary>
     IgnoreMarks,
+
+    /// <summary>A survey is answered whether its partitions are held or not.</summary>
+    ListUnheld,
 }

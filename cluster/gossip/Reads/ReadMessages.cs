@@ -91,26 +91,31 @@ internal sealed record UpdateMessage(long Mark, IReadOnlyList<(ushort Node, long
         var writer = new RecordWriter(64);
         writer.WriteByte((byte)MessageKind.Update);
         writer.WriteInt64(Mark);
-        writer.WriteUInt16((ushort)Writes.Count);
-        foreach ((ushort node, long position) in Writes)
+        WriteWrites(writer, Writes);
+        return writer.ToArray();
+    }
+
+    public static UpdateMessage Read(ref RecordReader reader) => new(reader.ReadInt64(), ReadWrites(ref reader));
+
+    public static void WriteWrites(RecordWriter writer, IReadOnlyList<(ushort Node, long Position)> writes)
+    {
+        writer.WriteUInt16((ushort)writes.Count);
+        foreach ((ushort node, long position) in writes)
         {
             writer.WriteUInt16(node);
             writer.WriteInt64(position);
         }
-
-        return writer.ToArray();
     }
 
-    public static UpdateMessage Read(ref RecordReader reader)
+    public static List<(ushort Node, long Position)> ReadWrites(ref RecordReader reader)
     {
-        long mark = reader.ReadInt64();
         var writes = new List<(ushort, long)>();
         for (int n = reader.ReadUInt16(); n > 0; n--)
         {
             writes.Add((reader.ReadUInt16(), reader.ReadInt64()));
         }
 
-        return new UpdateMessage(mark, writes);
+        return writes;
     }
 }
 

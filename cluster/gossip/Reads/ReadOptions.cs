@@ -90,6 +90,15 @@ internal sealed record ReadOptions
     /// <summary>Fences that one peer may ask for at one time.</summary>
     public int FencesMax { get; init; } = 512;
 
+    /// <summary>Surveys that may wait for this node's answer; more are taken when they are asked again.</summary>
+    public int SurveysMax { get; init; } = 1024;
+
+    /// <summary>Readers of the store that list keys at one time; calls need the others.</summary>
+    public int ListingsAtOnce { get; init; } = 2;
+
+    /// <summary>Events are dropped while so many bytes wait to be told, or to be sent to their listener.</summary>
+    public long EventBytesMax { get; init; } = 8 * 1024 * 1024;
+
     /// <summary>A mistake that a test plants.</summary>
     public ReadFault Fault { get; init; }
 }

@@ -9,11 +9,18 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// <summary>Reads keys of partitions this node does not hold from those who do, and lets others read from here.</summary>
 internal sealed class ReadThrough : IPeerProtocol
 {
+    private readonly IKeyCopies _copies;
     private readonly ReadOptions _options;
     private readonly PartitionKeeper _partitions;
     private readonly PeerJournals _journals;
+    private readonly Surveyor _surveyor;
+    private readonly SurveyServer _surveyServer;
+    private readonly EventListener _listener;
+    private readonly Queue<Outgoing> _outbox;
+    private readonly ushort _self;
     private readonly Action _wake;
     private long _seenAt;
+    private bool _isBesidePartial;
 
     /// <param name="replica">This node.</param>
     /// <param name="options">Times and bounds.</param>
@@ -26,13 +33,18 @@ internal sealed class ReadThrough : IPeerProtocol
         IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, PartitionKeeper partitions,
         IStreamProgress streams, Action wake)
     {
-        (_options, _partitions, _wake) = (options, partitions, wake);
+        (_options, _partitions, _outbox, _self, _wake) = (options, partitions, outbox, replica.Origin.Node, wake);
+        _copies = replica.Copies;
         _journals = new PeerJournals(streams, outbox, wake);
         var fences = new FenceTable(replica.Copies, wake);
         Table = new LeaseTable(options, seed, fences, wake);
         Fences = new FenceKeeper(replica, options, outbox, fences, Table.Marks, _journals);
         Holder = new LeaseHolder(replica, options, outbox, Table, partitions, _journals, wake);
         Giver = new LeaseGiver(replica, options, outbox, seed, _journals, wake);
+        _surveyor = new Surveyor(replica, options, Table, partitions, Send);
+        _surveyServer = new SurveyServer(replica, options, partitions, _journals, Send, wake);
+        _listener = new EventListener(replica, partitions, outbox);
+        Teller = new EventTeller(replica.Copies, options, outbox, wake);
     }
 
     /// <summary>What may be answered from here.</summary>
@@ -44,11 +56,13 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public FenceKeeper Fences { get; }
 
+    public EventTeller Teller { get; }
+
     /// <summary>Whether a call waits for other nodes.</summary>
-    public bool IsAwaited => Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0;
+    public bool IsAwaited => Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited;
 
     public bool Takes(MessageKind kind) =>
-        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.Lift);
+        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.Events);
 
     public void Follow(ClusterView view, long now) => Holder.Follow(view);
 
@@ -63,6 +77,12 @@ internal sealed class ReadThrough : IPeerProtocol
         {
             Fences.Connect(node);
         }
+
+        if (version >= MessageVersions.Of(MessageKind.Survey))
+        {
+            _surveyor.Connect(node);
+            _listener.Connect(node);
+        }
     }
 
     public void Disconnect(ushort node)
@@ -71,6 +91,10 @@ internal sealed class ReadThrough : IPeerProtocol
         Fences.Disconnect(node);
         Giver.Disconnect(node);
         Holder.Disconnect(node);
+        _surveyor.Disconnect(node);
+        _surveyServer.Disconnect(node);
+        _listener.Disconnect(node);
+        Teller.Disconnect(node);
     }
 
     public void Receive(ushort node, ReadOnlySpan<byte> message, long now)
@@ -103,6 +127,18 @@ internal sealed class ReadThrough : IPeerProtocol
             case MessageKind.Lift:
                 Fences.TakeLift(node, FenceSignal.Read(ref reader));
                 break;
+            case MessageKind.Survey:
+                _surveyServer.Take(node, SurveyMessage.Read(ref reader), now);
+                break;
+            case MessageKind.Surveyed:
+                _surveyor.Take(node, SurveyedMessage.Read(ref reader), now);
+                break;
+            case MessageKind.EventInterest:
+                Teller.Take(node, EventInterest.Read(ref reader));
+                break;
+            case MessageKind.Events:
+                _listener.Take(node, ref reader);
+                break;
             default:
                 Holder.Take(node, kind, ref reader, message, now);
                 break;
@@ -118,9 +154,23 @@ internal sealed class ReadThrough : IPeerProtocol
             _partitions.FindSeen(now, Table.SetSeen);
         }
 
+        if (!_partitions.IsPartial && _isBesidePartial != _partitions.Peers.Any(KeepsPart))
+        {
+            // Before a fence is granted: a peer says what it holds first.
+            _isBesidePartial = !_isBesidePartial;
+            _copies.UseFences(_isBesidePartial ? Table : null);
+        }
+
         Fences.Tick(now);
         Holder.Tick(now);
+        Teller.Gather();
         Giver.Tick(now);
+
+        // Behind the changes of copies, which a client may read as soon as it hears of them.
+        Teller.Tell();
+        _listener.Tick();
+        _surveyor.Tick(now);
+        _surveyServer.Tick(now);
         if (Giver.HasMore)
         {
             _wake();
@@ -139,5 +189,35 @@ internal sealed class ReadThrough : IPeerProtocol
         new("fences_total", "Calls for which all nodes were asked not to write in their partitions.", Fences.Raised),
         new("fences_waiting", "Calls that wait for a fence to stand, or for one of another node to be lifted.", Fences.Waiting),
         new("fences_lapsed_total", "Calls that were refused since that took too long.", Fences.Lapsed),
+        new("surveys_total", "Times that holders were asked to list or count keys for a call.", _surveyor.Begun),
+        new("key_events_dropped_total", "Events of keys that other nodes were not told because too much waited.", Teller.Dropped),
     ];
+
+    /// <summary>Only such a peer says what it holds.</summary>
+    private static bool KeepsPart(PeerHoldings peer) => peer.IsConnected && !ReferenceEquals(peer.Holding, Holding.Everything);
+
+    private void Send(ushort node, SurveyMessage question)
+    {
+        if (node == _self)
+        {
+            _surveyServer.Take(node, question, Table.Now);
+            _wake();
+        }
+        else
+        {
+            _outbox.Enqueue(new Outgoing(node, Lane.Prompt, question.Write()));
+        }
+    }
+
+    private void Send(ushort node, SurveyedMessage answer)
+    {
+        if (node == _self)
+        {
+            _surveyor.Take(node, answer, Table.Now);
+        }
+        else
+        {
+            _outbox.Enqueue(new Outgoing(node, Lane.Prompt, answer.Write()));
+        }
+    }
 }

@@ -194,7 +194,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         _calls.Remove(call.Id);
         _arrived.Remove(call);
         call.Caller.Complete(end == RoutedEnd.Answered
-            ? new RoutedReply(end, [.. call.Reply!], call.Written)
+            ? new RoutedReply(end, [.. call.Reply!], call.Written) { Reach = call.Reach }
             : new RoutedReply(end, [], 0));
     }
 

@@ -89,6 +89,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _acknowledgements = new JournalAcknowledgements(() => Volatile.Read(ref _nextView), Wake);
         _reads = new ReadThrough(
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, Wake);
+        _reads.Teller.Backlog = node => _mesh!.QueuedBytes(node, (byte)Lane.Prompt);
         _clocks = new ClockWatch(ReadClock, outbox, () => Now);
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks);

@@ -113,6 +113,18 @@ internal enum MessageKind : byte
 
     /// <summary>The receiver may write there again.</summary>
     Lift = 75,
+
+    /// <summary>Asks which keys there are in partitions that the receiver holds, or how many.</summary>
+    Survey = 76,
+
+    /// <summary>The answer.</summary>
+    Surveyed = 77,
+
+    /// <summary>What the sender wants to hear of keys that the receiver holds, in place of what was said before.</summary>
+    EventInterest = 78,
+
+    /// <summary>What has happened to such keys.</summary>
+    Events = 79,
 }
 
 /// <summary>Two kinds of traffic, so that one never waits for the other.</summary>

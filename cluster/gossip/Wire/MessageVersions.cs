@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 2;
+    public const byte Own = 3;
 
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
@@ -18,6 +18,10 @@ internal static class MessageVersions
         [MessageKind.Fenced] = 2,
         [MessageKind.Lift] = 2,
         [MessageKind.AtRest] = 2,
+        [MessageKind.Survey] = 3,
+        [MessageKind.Surveyed] = 3,
+        [MessageKind.EventInterest] = 3,
+        [MessageKind.Events] = 3,
     };
 
     /// <summary>The version that brought a kind.</summary>

@@ -43,7 +43,20 @@ public sealed class ClusterKnowledge
     public Action? AskWriters { get; set; }
 
     /// <summary>What may be answered from of partitions that are not held; null while all are.</summary>
-    public IKeyLeases? Leases { get; set; }
+    public IKeyLeases? Leases
+    {
+        get;
+        set => (field, Fences, UsesFences) = (value, value, value is not null);
+    }
+
+    /// <summary>Whether calls raise and respect fences: this node keeps a part, or a connected one does.</summary>
+    public bool UsesFences { get; internal set; }
+
+    /// <summary>Raises them; it stays when they are used no more, for calls that are under way.</summary>
+    internal IKeyLeases? Fences { get; set; }
+
+    /// <summary>Whether a plain command that reads several keys, copies among them, raises a fence.</summary>
+    public bool ReadsWhole { get; set; } = true;
 
     /// <summary>Whether this node is the soft owner of a partition, and so decides which of its keys are evicted.</summary>
     public Predicate<ushort> Leads { get; set; } = static _ => true;

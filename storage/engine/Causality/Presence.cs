@@ -27,8 +27,8 @@ internal sealed class Presence(
     public bool IsHere(ushort partition, ReadOnlySpan<byte> name, long mark = 0) =>
         cluster.Leases is not { } leases || held.Contains(partition) || leases.IsCurrent(partition, name, mark);
 
-    /// <summary>Whether all partitions are here.</summary>
-    public bool IsAllHere => cluster.Leases is null || held.All.IsAll;
+    /// <summary>How many partitions are here.</summary>
+    public int HeldCount => held.All.Count;
 
     /// <summary>Whether a key that cannot be answered from here cannot be brought either.</summary>
     public bool IsOutOfReach(ReadOnlySpan<byte> name) => cluster.Leases!.IsOutOfReach(name);

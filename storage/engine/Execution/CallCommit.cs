@@ -68,11 +68,11 @@ internal sealed class CallCommit(
 
         ticket.JournalPosition = end;
         ticket.LastPartition = effects.Touched.Count > 0 ? effects.Touched[0].Partition : null;
-        if (context.Cluster.Leases is { } leases)
+        if (context.Cluster.Fences is { } fences)
         {
             for (int i = 0; i < effects.Touched.Count; i++)
             {
-                leases.NoteWritten(effects.Touched[i].Partition, end);
+                fences.NoteWritten(effects.Touched[i].Partition, end);
             }
         }
 

@@ -53,7 +53,7 @@ internal sealed class CallReach(CausalContext context)
     /// <summary>A handler is about to run: what the node does by itself, such as expiry, is not followed.</summary>
     public void KeepTo(CallTicket? ticket)
     {
-        if (_ticket != ticket)
+        if (_ticket != ticket || !context.Cluster.UsesFences)
         {
             _ticket = null;
         }
@@ -72,8 +72,19 @@ internal sealed class CallReach(CausalContext context)
         _isUsed[partition] = true;
         _partitions.Add(partition);
         _hasCopy |= !context.Presence.IsHere(partition);
-        _meetsFence |= (_writes || _ticket!.IsRouted) && context.Cluster.Leases!.IsFenced(partition);
+        _meetsFence |= (_writes || _ticket!.IsRouted) && context.Cluster.Fences!.IsFenced(partition);
         _leavesOwnFence |= _ticket!.Peers?.IsFencedIn(partition) != true;
+    }
+
+    /// <summary>The call deletes by the vector of what streams have brought, in all partitions; clients may have seen more
+    /// than that of keys held elsewhere.</summary>
+    public void AddFlush()
+    {
+        RelyOnArrivals();
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        {
+            Add(partition, key: 0);
+        }
     }
 
     /// <summary>What the call does depends on what it finds.</summary>
@@ -95,6 +106,13 @@ internal sealed class CallReach(CausalContext context)
             _looks = !ReferenceEquals(command.Routing, CommandRouting.FirstWithSome) &&
                 command.Routing?.AppliesTo(args) == true;
         }
+
+        if (_hasCopy && _hasSeveralKeys && context.Cluster.ReadsWhole)
+        {
+            // MGET, SINTERSTORE and their like read all keys behind the first.
+            _looks |= command.Has(CommandFlags.ReadOnly) ||
+                (command.Routing is null && command.Has(CommandFlags.Write) && command.UseOf(1).HasFlag(KeyUse.RO));
+        }
     }
 
     /// <summary>The fence that the call has to have, and has not; null when it may go on.</summary>
@@ -114,7 +132,7 @@ internal sealed class CallReach(CausalContext context)
             return true;
         }
 
-        if (!_looks || _partitions.Count == 0 || context.Presence.IsAllHere)
+        if (!_looks || _partitions.Count == 0)
         {
             return false;
         }

@@ -38,6 +38,9 @@ internal sealed class CallRunner(
     private static ReadOnlySpan<byte> OutOfReach =>
         "CLUSTERDOWN no node that has this key can be reached: the command was not executed"u8;
 
+    private static ReadOnlySpan<byte> PartOutOfReach =>
+        "CLUSTERDOWN no node answers for a part of the keys: the command was not executed"u8;
+
     private static ReadOnlySpan<byte> TooSlow =>
         "TRYAGAIN other nodes took too long with the keys of this command: it was not executed"u8;
 
@@ -71,7 +74,9 @@ internal sealed class CallRunner(
 
         var ahead = new KeysAhead(data, work.Writes);
         ulong mask = work.FindShards(locks, ticket.KeyIndexes, ref ahead);
-        if (mask == 0 && !work.RunsCommands)
+
+        // What reads without naming keys may count them, and for that may have to wait for other nodes.
+        if (mask == 0 && !work.RunsCommands && !(context.Presence.IsPartial && command.Has(CommandFlags.ReadOnly)))
         {
             return RunOutside(command, args, session, writer, ticket);
         }
@@ -188,7 +193,7 @@ internal sealed class CallRunner(
         }
 
         ticket.Withdraw();
-        if (context.Presence.IsPartial && HoldForPeers(work, call, writer, ticket) is { } waiting)
+        if (context.Cluster.UsesFences && HoldForPeers(work, call, writer, ticket) is { } waiting)
         {
             return waiting;
         }
@@ -330,6 +335,11 @@ internal sealed class CallRunner(
     private ExecuteOutcome? HoldForPeers<TWork>(in TWork work, EngineCall call, RespWriter writer, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
+        if (ticket.Peers?.Surveys is { HasFailed: true })
+        {
+            return Refuse(PartOutOfReach, writer, ticket);
+        }
+
         if (ticket.Peers?.Fence is { } fence)
         {
             if (!fence.IsDecided)
@@ -379,18 +389,23 @@ internal sealed class CallRunner(
     {
         ticket.Shards |= call.Needs.Shards;
         ticket.TakesLong = call.Needs.IsOfThread;
-        return call.Needs is { Unleased.Count: 0, Fence: null }
-            ? ParkForData(call, ticket)
-            : ParkForPeers(call, writer, ticket);
+        return call.Needs.IsOfPeers ? ParkForPeers(call, writer, ticket) : ParkForData(call, ticket);
     }
 
     private ExecuteOutcome ParkForPeers(EngineCall call, RespWriter writer, CallTicket ticket)
     {
-        PeerWaits peers = ticket.Peers ??= new PeerWaits(context.Cluster.Leases!, ticket.Resume, time);
+        PeerWaits peers = ticket.Peers ??= new PeerWaits(context.Cluster.Fences!, ticket.Resume, time);
         if (call.Needs.Fence is { } kind)
         {
             ticket.Park();
             peers.RaiseFence(kind, call.Reach.Partitions);
+            return ExecuteOutcome.Parked;
+        }
+
+        if (call.Needs.Survey is { } query)
+        {
+            ticket.Park();
+            peers.Survey(query);
             return ExecuteOutcome.Parked;
         }
 
@@ -403,7 +418,7 @@ internal sealed class CallRunner(
         ticket.HasMissedCopies = peers.Fence is null;
         waits.Counts.AddParked(1);
         Interlocked.Increment(ref _fetchingCalls);
-        context.Presence.Bring([.. call.Needs.Unleased], () =>
+        context.Presence.Bring([.. call.Needs.Unleased, .. peers.Surveys?.ListedBehind(call.Needs.Unleased[^1]) ?? []], () =>
         {
             waits.Counts.AddParked(-1);
             ticket.Resume();

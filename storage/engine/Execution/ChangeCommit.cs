@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -15,6 +14,8 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     /// <summary>What notifications call a change whose command only the node knows that ran it.</summary>
     public const string ChangedEvent = "replicated";
 
+    private readonly PeerEvents _peers = notifications.Peers;
+
     /// <summary>Sees each change before anything follows from it, while there are replicas.</summary>
     public Action<CallEffects, ChangeCause, EngineCall?>? Propagate { get; set; }
 
@@ -22,7 +23,8 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     /// <param name="effects">The change; ready for the next one afterwards.</param>
     /// <param name="cause">What brought it about.</param>
     /// <param name="call">The client's call, if it is one's.</param>
-    public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null)
+    /// <param name="writer">The peer whose stream has brought it, or 0.</param>
+    public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null, ushort writer = 0)
     {
         Propagate?.Invoke(effects, cause, call);
         effects.Changed.Clear();
@@ -69,7 +71,11 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         effects.Reset();
         if (cause is ChangeCause.Peer or ChangeCause.Departure && effects.Changed.Count > 0)
         {
-            Tell(effects.Changed, cause);
+            Tell(effects.Changed, cause, writer);
+        }
+        else if (_peers.ReportsWrites && call is { Dot.Stamp.Value: > 0 })
+        {
+            _peers.TellWrites(effects.Changed, isOfPeer: false, writer);
         }
     }
 
@@ -100,28 +106,16 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     }
 
     /// <summary>Tells clients of what none of them did.</summary>
-    private void Tell(List<TouchedKey> changed, ChangeCause cause)
+    private void Tell(List<TouchedKey> changed, ChangeCause cause, ushort writer)
     {
         if (notifications.Observer.IsWatching)
         {
             notifications.Observer.Changed(by: null, changed.ConvertAll(static key => key.Entry.Name));
         }
 
-        if (cause != ChangeCause.Peer || !notifications.IncludesRemote)
+        if (cause == ChangeCause.Peer && (notifications.IncludesRemote || _peers.ReportsWrites))
         {
-            return;
-        }
-
-        foreach ((KeyEntry entry, bool existed) in changed)
-        {
-            if (!entry.IsCounted)
-            {
-                notifications.Raise(existed ? KeyspaceEvents.Generic : KeyspaceEvents.None, "del", entry.Name);
-                continue;
-            }
-
-            notifications.Raise(existed ? KeyspaceEvents.None : KeyspaceEvents.New, "new", entry.Name);
-            notifications.Raise(data.Types.TypeOf(entry)!.Events, ChangedEvent, entry.Name);
+            _peers.TellWrites(changed, isOfPeer: true, writer);
         }
     }
 }

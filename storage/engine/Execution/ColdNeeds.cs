@@ -31,7 +31,13 @@ internal sealed class ColdNeeds
     /// <summary>The fence that the call has to wait for, or null.</summary>
     public FenceKind? Fence { get; set; }
 
-    public bool IsEmpty => Shards == 0 && !IsOfThread && HasNoData && _unleased.Count == 0 && Fence is null;
+    /// <summary>What the call has to know of the keys of the cluster, or null.</summary>
+    public KeyQuery? Survey { get; set; }
+
+    public bool IsEmpty => Shards == 0 && !IsOfThread && HasNoData && !IsOfPeers;
+
+    /// <summary>Whether other nodes have to be asked.</summary>
+    public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null;
 
     /// <summary>Whether no data is missing, so that the call may run again at once.</summary>
     public bool IsAtHand => HasNoData && _unleased.Count == 0;
@@ -60,6 +66,7 @@ internal sealed class ColdNeeds
             _unleased.Clear();
             KeyPage = null;
             Fence = null;
+            Survey = null;
             Shards = 0;
             IsOfThread = IsOutOfReach = false;
         }

@@ -71,6 +71,7 @@ internal sealed class EngineCall : KeyspaceCall
     private int _database;
     private int _space;
     private int[]? _swapped;
+    private int[] _flushedSpaces = [];
     private byte[] _storedName = new byte[HintBytesMax + StoredName.PrefixBytes];
 
     /// <summary>Where the command began that runs now, and up to where its error leaves what it has done: what commands
@@ -522,7 +523,7 @@ internal sealed class EngineCall : KeyspaceCall
         (ushort partition, ulong hash) = (key.Partition, key.Hash);
         Shard shard = _data.ShardOf(partition);
         Invariant.That(shard.Lock.IsHeldByCurrentThread, "a call opens only keys its command row names");
-        if (_presence.IsPartial)
+        if (_context.Cluster.UsesFences)
         {
             RequireLease(key);
         }
@@ -843,8 +844,26 @@ internal sealed class EngineCall : KeyspaceCall
         return next;
     }
 
+    public override ulong ScanCluster(ulong cursor, long count, ReadOnlySpan<byte> pattern, KeyVisitor visit) =>
+        !_presence.IsPartial || (_presence.HasAll && cursor == 0 && count == long.MaxValue)
+            ? ScanKeys(cursor, count, visit)
+            : WalkCluster(_space).Visit(cursor, count, pattern.ToArray(), visit);
+
+    public override long CountClusterKeys(int database) =>
+        _presence.HasAll ? CountKeys(database) : WalkCluster(SpaceOf(database)).Count();
+
+    private ClusterWalk WalkCluster(int space) => new(_data, _presence, this, _ticket!.Peers?.Surveys, space, _moment);
+
+    /// <summary>Whether the call has removed all that a space had before it.</summary>
+    public bool HasFlushed(int space) => HasFlushedInPlace || (FlushedSpace is not null && _flushedSpaces.Contains(space));
+
     public override byte[]? RandomKey()
     {
+        if (!_presence.HasAll)
+        {
+            return WalkCluster(_space).Draw();
+        }
+
         (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, _random, Pages);
         Needs.KeyPage ??= needed;
         return name;
@@ -852,6 +871,11 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void FlushDatabase()
     {
+        if (!TryFenceFlush())
+        {
+            return;
+        }
+
         // A node with a part of the data cannot tell that no other database has keys, nor name all of this one.
         bool mayUseVector = _data.Kinds.RefusalOf(KindsInUse.SpaceFlushTag) is null;
         bool needsVector = mayUseVector && _presence.IsPartial;
@@ -871,6 +895,11 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void FlushAll()
     {
+        if (!TryFenceFlush())
+        {
+            return;
+        }
+
         DeleteUntidy();
         if (!Needs.IsEmpty)
         {
@@ -892,6 +921,18 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         all.ForEach(_effects.Vanish);
+    }
+
+    private bool TryFenceFlush()
+    {
+        if (!Reach.IsFollowing || _presence.HasAll)
+        {
+            return true;
+        }
+
+        Reach.AddFlush();
+        RequireFence();
+        return Needs.IsEmpty;
     }
 
     public override byte[] StoredNameOf(Key key)
@@ -963,6 +1004,15 @@ internal sealed class EngineCall : KeyspaceCall
         if ((_notifications.Enabled & eventClass) != 0)
         {
             _events.Add(new CallEvent(eventClass, eventName, stored.ToArray()));
+        }
+    }
+
+    /// <summary>Tells that the time of a key was up, unless its holder does.</summary>
+    public void NotifyExpired(KeyEntry entry)
+    {
+        if (_notifications.Peers.TryTellExpiry(this, KeyEventKinds.Expired, entry))
+        {
+            NotifyStored(KeyspaceEvents.Expired, "expired", entry.Name);
         }
     }
 
@@ -1100,6 +1150,12 @@ internal sealed class EngineCall : KeyspaceCall
     private void NoteReaped(KeyEntry entry, KeyType type, List<byte[]>? subkeys)
     {
         NoteChange(entry.Name);
+        KeyEventKinds kind = entry.HasContent ? KeyEventKinds.ElementsExpired : KeyEventKinds.LastElementsExpired;
+        if (!_notifications.Peers.TryTellExpiry(this, kind, entry, type))
+        {
+            return;
+        }
+
         if (type.ElementsExpired is (KeyspaceEvents eventClass, string eventName))
         {
             NotifyStored(eventClass, eventName, entry.Name);
@@ -1504,6 +1560,7 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Deletes the keys of the database: as FLUSHALL does, or each by its name.</summary>
     private void FlushSpace(List<KeyEntry> entries, bool byVector)
     {
+        _flushedSpaces = FlushedSpace is null ? [_space] : [.. _flushedSpaces, _space];
         FlushedSpace = _space;
         var isNamed = new bool?[Limits.Partitions];
         foreach (KeyEntry entry in entries.Where(static entry => entry.HasContent))

@@ -1,5 +1,4 @@
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
@@ -41,7 +40,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
         changes.Conclude(call.Effects, ChangeCause.Expiry);
         shard.Expired++;
         call.NoteChange(entry.Name);
-        call.NotifyStored(KeyspaceEvents.Expired, "expired", entry.Name);
+        call.NotifyExpired(entry);
         return true;
     }
 

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
 
 namespace Marekvs.Storage.Engine.Execution;
 
@@ -7,8 +8,13 @@ namespace Marekvs.Storage.Engine.Execution;
 /// notifications.</summary>
 /// <param name="sink">Receives notifications of enabled classes.</param>
 /// <param name="subkeySink">Receives the elements that they are about.</param>
-internal sealed class Notifications(KeyspaceEventSink? sink, SubkeyEventSink? subkeySink)
+/// <param name="types">What the modules brought.</param>
+/// <param name="presence">Which keys are held.</param>
+internal sealed class Notifications(KeyspaceEventSink? sink, SubkeyEventSink? subkeySink, KeyTypeCatalog types, Presence presence)
 {
+    /// <summary>Those that no command here has raised; made while the keyspace is put together.</summary>
+    public PeerEvents Peers => field ??= new PeerEvents(types, presence, this);
+
     /// <summary>Classes of notifications raised; CONFIG SET notify-keyspace-events.</summary>
     public KeyspaceEvents Enabled { get; set; }
 

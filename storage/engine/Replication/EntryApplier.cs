@@ -195,7 +195,7 @@ internal sealed class EntryApplier(
             }
 
             Join(entry);
-            changes.Conclude(_joins.Effects, ChangeCause.Peer);
+            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
 
             // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.
             context.Applied.RaiseStream(entry.Origin, entry.Closed);

@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>What the cluster asks of this node about single keys.</summary>
 internal sealed class KeyCopies(
     KeyspaceData data, CausalContext context, JournalLog journal, ColdReader reader, Tombstones tombstones, ChangeCommit changes,
-    CopyStamps stamps, Lock peerLock)
+    CopyStamps stamps, PeerEvents events, Lock peerLock)
     : IKeyCopies
 {
     private readonly CallEffects _effects = new(data, tombstones);
@@ -122,6 +122,45 @@ internal sealed class KeyCopies(
             return IsAwaited(shard, name);
         }
     }
+
+    public Task<KeyListing?> ListAsync(KeyQuery query, Action arrived)
+    {
+        var listing = new PartitionListing(data, reader, query, context.Times.Read());
+        if (query.Limit == 0)
+        {
+            return Task.FromResult<KeyListing?>(listing.Count());
+        }
+
+        var listed = new TaskCompletionSource<KeyListing?>();
+        reader.Ask(() => listed.SetResult(listing.List()), () =>
+        {
+            listed.TrySetResult(null);
+            arrived();
+        });
+        return listed.Task;
+    }
+
+    public void UseFences(IKeyLeases? fences)
+    {
+        context.Cluster.Fences ??= fences;
+        Interlocked.MemoryBarrier();
+        context.Cluster.UsesFences = fences is not null;
+
+        // What was written so far was not noted, and calls that run now may not note it either.
+        for (ushort partition = 0; fences is not null && partition < Limits.Partitions; partition++)
+        {
+            lock (data.ShardOf(partition).Lock)
+            {
+                fences.NoteWritten(partition, journal.End);
+            }
+        }
+    }
+
+    public KeyEventKinds WantedEvents => events.Wanted;
+
+    public void Notify(KeyEvent happened) => events.Notify(happened);
+
+    public void ReportEvents(KeyEventKinds kinds, Action<KeyEvent, ushort> report) => events.Report(kinds, report);
 
     public IReadOnlyList<byte[]> ListCopies(ushort partition) =>
         reader.KeysOf(partition, withBlank: true).ConvertAll(static key => key.Name);

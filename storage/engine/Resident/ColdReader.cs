@@ -541,7 +541,8 @@ internal sealed class ColdReader : IDisposable
         return ended.Task;
     }
 
-    private void Ask(Action read, Action done)
+    /// <summary>Reads something on one of its threads, and then says so, also when the store has failed.</summary>
+    public void Ask(Action read, Action done)
     {
         void serve()
         {
@@ -690,11 +691,15 @@ internal sealed class ColdReader : IDisposable
     /// <summary>Whether the store counts a key. One that it does not count may have records all the same: removals, and
     /// what was hidden when they were written.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public bool HasKeyRow(KeyEntry entry)
+    public bool HasKeyRow(KeyEntry entry) => FindKeyRow(new ColdKey(entry.Hash, entry.Partition, entry.Name)) is not null;
+
+    /// <summary>What the store says of a key that it counts.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public StoredKey? FindKeyRow(in ColdKey key)
     {
-        var key = new RecordWriter(entry.Name.Length + 16);
-        StorageKeys.WriteKey(key, entry.Hash, entry.Name);
-        return _store.Get(key.Written) is not null;
+        var row = new RecordWriter(key.Name.Length + 16);
+        StorageKeys.WriteKey(row, key.Hash, key.Name);
+        return _store.Get(row.Written) is { } found ? ReadKeyRow(key.Hash, key.Name, found) : null;
     }
 
     /// <summary>The records of a collection without content, of which the store has no key row.</summary>

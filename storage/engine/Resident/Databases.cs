@@ -76,6 +76,18 @@ internal sealed class Databases(int count)
         .Where((_, space) => space % Ranges == (int)(hash >> (HashBits - RangeBits)))
         .Sum(static counts => counts?.All.Keys ?? 0);
 
+    /// <summary>The keys of all numbered spaces in a partition.</summary>
+    public long CountNumberedIn(ushort partition)
+    {
+        long keys = 0;
+        foreach (SpaceCounts? counts in Volatile.Read(ref _counts))
+        {
+            keys += counts?.Keys[partition] ?? 0;
+        }
+
+        return keys;
+    }
+
     /// <summary>What is counted of all spaces but 0.</summary>
     public IEnumerable<SpaceCounts> Counts => Volatile.Read(ref _counts).OfType<SpaceCounts>();
 

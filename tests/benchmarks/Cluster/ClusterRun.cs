@@ -351,7 +351,7 @@ internal sealed class ClusterRun : IDisposable
 
     private async Task JoinAsync(string who, int number, Func<Task<NodeProcess>> start)
     {
-        long keys = long.Parse(ProcessCluster.Ask(First, "DBSIZE"), CultureInfo.InvariantCulture);
+        long keys = ProcessCluster.KeysHeldBy(First);
         long before = _network.BytesOf(number);
         long began = TimeProvider.System.GetTimestamp();
         NodeProcess joined = await start();
@@ -362,7 +362,7 @@ internal sealed class ClusterRun : IDisposable
         }
 
         double seconds = TimeProvider.System.GetElapsedTime(began).TotalSeconds;
-        long has = long.Parse(ProcessCluster.Ask(joined, "DBSIZE"), CultureInfo.InvariantCulture);
+        long has = ProcessCluster.KeysHeldBy(joined);
         double megabytes = (_network.BytesOf(number) - before) / 1e6;
         Console.WriteLine($"  {who} serves {has} keys ({keys} on the first node) {seconds:F1} s after its start, of which {started:F1} s to " +
             $"listen: {has / seconds:F0} keys/s, {has * 100 / 1e6 / seconds:F1} MB/s of values, {megabytes / seconds:F1} MB/s on the wire");

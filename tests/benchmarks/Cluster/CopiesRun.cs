@@ -1,3 +1,7 @@
+using System.Text;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Records;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
@@ -7,11 +11,14 @@ namespace Marekvs.Benchmarks.Cluster;
 internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, int pipeline)
 {
     private const int Nodes = 4;
+    private const int WarmRounds = 3;
     private const int Rereads = 10;
     private const int KeysPerTransaction = 50;
     private const string CopyScript = "return redis.call('SET', KEYS[2], redis.call('GET', KEYS[1]))";
 
     private static readonly string Value = new('v', 100);
+
+    private readonly PartitionSet _heldByFirst = FindHeld(cluster.Nodes[0]);
 
     private NodeProcess First => cluster.Nodes[0];
 
@@ -28,7 +35,11 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
             using ProcessCluster cluster = await ProcessCluster.StartAsync(Nodes, settings: settings, showsLogs: false);
             await Eventually.HoldsAsync("each node keeps what it owns", () => !isPartial || cluster.Nodes.TrueForAll(KeepsOwnOnly));
             var run = new CopiesRun(cluster, copies: isPartial ? 2 : Nodes, keys, pipeline);
-            run.Measure("warm", TextWriter.Null);
+            for (int round = 0; round < WarmRounds; round++)
+            {
+                run.Measure($"warm{round}", TextWriter.Null);
+            }
+
             Console.WriteLine(isPartial ? "each node keeps a part" : "each node keeps everything");
             run.Measure("key", Console.Out);
         }
@@ -52,28 +63,24 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
         }
 
         Step("SET of new keys", cluster.Nodes[1], names.Select(name => Call(["SET", name, Value])), pipeline);
-        HashSet<string> held = HeldByFirst(prefix);
+        HashSet<string> held = [.. names.Where(name => _heldByFirst.Contains(KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(name))))];
         string[] elsewhere = [.. names.Except(held)];
         Step("GET, held here", First, names.Where(held.Contains).Select(name => Call(["GET", name])), pipeline, Rereads);
         Step("GET, held elsewhere, for the first time", First, elsewhere.Select(name => Call(["GET", name])), pipeline);
         Step("GET, held elsewhere, again", First, elsewhere.Select(name => Call(["GET", name])), pipeline, Rereads);
         string[][] pairs = [.. names.Zip(names.Skip(1), (a, b) => new[] { a, b }).Take(keys / KeysPerTransaction)];
+        Step("MGET of two, one at a time", First, pairs.Select(p => Call(["MGET", .. p])), 1);
         Step("MULTI of two GETs, one at a time", First, pairs.Select(p => Call(["MULTI"], ["GET", p[0]], ["GET", p[1]], ["EXEC"])), 1);
         Step("script that copies a key, one at a time", First, pairs.Select(p => Call(["EVAL", CopyScript, "2", .. p])), 1);
     }
 
     private static string[][] Call(params string[][] commands) => commands;
 
-    private static long KeysOf(NodeProcess node)
+    /// <summary>Asks a node that is still empty: it flushes only slots that it holds.</summary>
+    private static PartitionSet FindHeld(NodeProcess node)
     {
         using RespClient client = node.Connect();
-        return client.Call("DBSIZE").Integer;
-    }
-
-    private HashSet<string> HeldByFirst(string prefix)
-    {
-        using RespClient client = First.Connect();
-        return [.. client.Call("KEYS", prefix + ":*").Items.Select(item => item.Text)];
+        return PartitionSet.Where(partition => !client.Call("CLUSTER", "FLUSHSLOT", $"{partition * Limits.Slots / Limits.Partitions}").IsError);
     }
 
     /// <returns>Calls a second, and microseconds of processor time for each, until other nodes have what they wrote.</returns>
@@ -84,7 +91,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
             .. calls.Chunk(inFlight).Select(burst => burst.SelectMany(call => call).ToArray()).Select(commands =>
                 (commands.Aggregate(new CommandBuffer(), (buffer, words) => buffer.Add(words)).Written.ToArray(), commands.Length)),
         ];
-        long awaited = calls[0][0][0] == "SET" ? cluster.Nodes.Sum(KeysOf) + ((long)copies * calls.Length) : 0;
+        long awaited = calls[0][0][0] == "SET" ? cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) + ((long)copies * calls.Length) : 0;
         using RespClient client = node.Connect();
         (TimeSpan used, long began) = (ProcessorTime, TimeProvider.System.GetTimestamp());
         foreach ((byte[] bytes, int replies) in Enumerable.Repeat(bursts, times).SelectMany(all => all))
@@ -99,7 +106,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
             }
         }
 
-        SpinWait.SpinUntil(() => awaited == 0 || cluster.Nodes.Sum(KeysOf) >= awaited, Eventually.Patience);
+        SpinWait.SpinUntil(() => awaited == 0 || cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) >= awaited, Eventually.Patience);
         double count = (double)calls.Length * times;
         return (count / TimeProvider.System.GetElapsedTime(began).TotalSeconds, (ProcessorTime - used).TotalMicroseconds / count);
     }

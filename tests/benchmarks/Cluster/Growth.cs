@@ -1,4 +1,3 @@
-using System.Globalization;
 using Marekvs.Benchmarks.Compare;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
@@ -29,7 +28,7 @@ internal static class Growth
                 $"{dropping:F2} ms while the others let go");
         }
 
-        long[] keys = [.. cluster.Nodes.Select(KeysOf)];
+        long[] keys = [.. cluster.Nodes.Select(ProcessCluster.KeysHeldBy)];
         Console.WriteLine($"  four nodes have {string.Join(", ", keys)} keys: {keys.Sum() / 2.0 / keys.Max():F2} times what the fullest holds");
     }
 
@@ -43,7 +42,7 @@ internal static class Growth
         }
 
         double seconds = TimeProvider.System.GetElapsedTime(began).TotalSeconds;
-        long keys = KeysOf(node);
+        long keys = ProcessCluster.KeysHeldBy(node);
         Console.WriteLine($"  node {cluster.Nodes.Count} takes {keys} keys in {seconds:F1} s: {keys * ValueBytes / 1e6 / seconds:F1} MB/s of values, " +
             $"{(used() - before) * 1e6 / keys:F0} us of processor for each on all nodes together");
     }
@@ -79,8 +78,6 @@ internal static class Growth
         milliseconds.Sort();
         return ClusterRun.At(milliseconds, 0.99);
     }
-
-    private static long KeysOf(NodeProcess node) => long.Parse(ProcessCluster.Ask(node, "DBSIZE"), CultureInfo.InvariantCulture);
 
     private static Task PassAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), TimeProvider.System);
 }

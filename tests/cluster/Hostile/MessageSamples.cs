@@ -141,6 +141,15 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 return new FenceClaim(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]).Write();
             case MessageKind.Fenced or MessageKind.Lift:
                 return new FenceSignal(Number: 1, sender.Replica.Copies.End).Write(kind);
+            case MessageKind.Survey:
+                return new SurveyMessage(Id: 1, new KeyQuery(Space: 0, PartitionSet.All, From: 0, Limit: 10, [(byte)'*']), [(1, 0)]).Write();
+            case MessageKind.Surveyed:
+                return new SurveyedMessage(Id: 1, SurveyState.Listed, new KeyListing(1, KeyQuery.End, [new ListedKey(1, 1, [1])])).Write();
+            case MessageKind.EventInterest:
+                return new EventInterest(KeyEventKinds.Writes, PartitionSet.All).Write();
+            case MessageKind.Events:
+                EventsMessage.Add(_message, new KeyEvent(KeyEventKinds.Expired, new KeyName(0, [1]), TypeOrder: 0));
+                break;
             case MessageKind.Taken:
                 _message.WriteByte((byte)kind);
                 _message.WriteUInt64(_told);

@@ -62,11 +62,5 @@ public sealed class OwnershipTests
 
     private static Task WaitForCopiesAsync(ProcessCluster cluster) => cluster.WaitAsync(
         "every key is there three times",
-        _ => cluster.Nodes.Where(node => !node.HasExited).Sum(CountKeys) == Copies * Keys);
-
-    private static long CountKeys(NodeProcess node)
-    {
-        using RespClient client = node.Connect();
-        return client.Call("DBSIZE").Integer;
-    }
+        _ => cluster.Nodes.Where(node => !node.HasExited).Sum(ProcessCluster.KeysHeldBy) == Copies * Keys);
 }

@@ -33,7 +33,7 @@ public sealed class ReadThroughTests
         await WriteAndReadEveryFamilyAsync(clients);
         await WaitForKeysElsewhereAsync(cluster, clients);
         await WatchKeysElsewhereAsync(clients);
-        await ListOwnKeysAsync(clients);
+        await ListKeysAsync(clients);
         await FetchAheadAsync(cluster.Nodes[0]);
         WorkOnJobs(clients);
         await FlushEverywhereAsync(clients);
@@ -135,8 +135,8 @@ public sealed class ReadThroughTests
         await Eventually.HoldsAsync("all are asked for", () => fetches() >= before + keys.Length);
     }
 
-    /// <summary>Every node has copies of keys of others by now; what it lists and counts are the keys it owns.</summary>
-    private static async Task ListOwnKeysAsync(RespClient[] clients)
+    /// <summary>Every node has copies of keys of others by now; it lists all, and INFO counts those that it owns.</summary>
+    private static async Task ListKeysAsync(RespClient[] clients)
     {
         clients[NodeWithout("timed")].Call("SET", "timed", "v", "EX", "1000");
         foreach (RespClient client in clients)
@@ -151,10 +151,10 @@ public sealed class ReadThroughTests
             RespClient client = clients[i];
             string[] own = [.. all.Where(key => OwnersOf(key).Contains((ushort)(i + 1))).Order(StringComparer.Ordinal)];
             Assert.IsTrue(own.Length > 0 && own.Length < all.Length, "a node owns a part");
-            CollectionAssert.AreEqual(own, Names(client.Call("KEYS", "*")));
-            CollectionAssert.AreEqual(own, Names(client.Call("SCAN", "0", "COUNT", "10000").Items[1]));
-            Assert.AreEqual(own.Length, client.Call("DBSIZE").Integer);
-            Assert.Contains(client.Call("RANDOMKEY").Text, own);
+            CollectionAssert.AreEquivalent(all, Names(client.Call("KEYS", "*")));
+            CollectionAssert.AreEquivalent(all, Names(client.Call("SCAN", "0", "COUNT", "10000").Items[1]));
+            Assert.AreEqual(all.Length, client.Call("DBSIZE").Integer);
+            Assert.Contains(client.Call("RANDOMKEY").Text, all);
 
             string[] inSlot = own.Contains("timed") ? ["timed"] : [];
             Assert.AreEqual(inSlot.Length, client.Call("CLUSTER", "COUNTKEYSINSLOT", $"{slot}").Integer);
@@ -167,8 +167,6 @@ public sealed class ReadThroughTests
 
     private static async Task FlushEverywhereAsync(RespClient[] clients)
     {
-        await EventuallyAsync("no copies are counted", () => clients.Sum(c => c.Call("DBSIZE").Integer) % Copies == 0,
-            () => clients.Sum(c => c.Call("DBSIZE").Integer).ToString(CultureInfo.InvariantCulture));
         clients[1].Call("FLUSHALL");
         await EventuallyAsync(
             "every node is empty", () => clients.All(c => c.Call("DBSIZE").Integer == 0 && c.Call("GET", "string0").IsNull),

@@ -71,7 +71,7 @@ public sealed class HostilePeerTests
         for (int round = 0; round < 1500; round++)
         {
             Site writer = random.Next(2) == 0 ? sites.First : sites.Second;
-            writer.Runner.Run(Writer.Next(random));
+            sites.Run(writer.Runner.Connection, Writer.Next(random));
             string key = keys[random.Next(keys.Length)];
             foreach (string read in (string[])[$"TYPE {key}", $"OBJECT ENCODING {key}", $"PTTL {key}"])
             {

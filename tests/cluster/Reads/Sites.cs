@@ -123,7 +123,7 @@ internal sealed class Sites : IAsyncDisposable
     /// <summary>Whether a command has ended; one that goes on by itself is waited for.</summary>
     private bool HasEnded(Task<string> reply)
     {
-        while (!reply.IsCompleted && !Copier.Reads.IsAwaited)
+        while (!reply.IsCompleted && !_all.Any(site => site.Reads.IsAwaited))
         {
             if (Copier.Keyspace.Statistics.WaitingCalls > 0)
             {

@@ -167,6 +167,10 @@ public sealed class ProcessCluster : IDisposable
         return client.Call(command).TextOrNull;
     }
 
+    /// <summary>The keys of the partitions that a node holds; DBSIZE counts those of all nodes.</summary>
+    public static long KeysHeldBy(NodeProcess node) => Ask(node, "INFO", "keyspace").Split(":keys=").Skip(1)
+        .Sum(database => long.Parse(database.Split(',')[0], CultureInfo.InvariantCulture));
+
     /// <summary>The time of day on a node, in seconds.</summary>
     public static long SecondsOf(NodeProcess node)
     {

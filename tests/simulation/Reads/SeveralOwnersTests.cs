@@ -1,6 +1,5 @@
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
-using Marekvs.Simulation.Tests.Ownership;
 
 namespace Marekvs.Simulation.Tests.Reads;
 
@@ -76,26 +75,46 @@ public sealed class SeveralOwnersTests
     }
 
     [TestMethod]
+    [DataRow("EXISTS", true, 2)]
+    [DataRow("EXISTS", false, 1)]
+    [DataRow("SUNIONSTORE both", true, 2)]
+    public void Command_ThatReadsSeveralKeys_SeesATransactionWhole(string command, bool readsWhole, int found)
+    {
+        using var story = new Story();
+        (string a, string b) = (story.KeyOf(1), story.KeyOf(2));
+        story.Client(3).Node.Keyspace.Context.Cluster.ReadsWhole = readsWhole;
+        story.HoldStream(from: 1, to: 2);
+        story.Run(1, $"SADD {a} x", $"SADD {b} y");
+        Assert.AreEqual(found, story.RunLate(story.Client(3).Send($"{command} {a} {b}")).Number);
+    }
+
+    [TestMethod]
+    public void Scripts_AtNodesThatHoldEverything_RunOneAfterTheOther()
+    {
+        using var story = new Story(replicas: 3);
+        Assert.IsTrue(CountsExactly(story, "a", "b"));
+    }
+
+    [TestMethod]
+    public void Scripts_WhileAClusterGoesOver_RunOneAfterTheOther_AndNeedNoFenceOnceItHasGoneBack()
+    {
+        using var story = new Story(keepAll: true);
+        story.Restart(2, keepsAll: false);
+        Assert.IsTrue(CountsExactly(story, "a", "b"));
+
+        story.Restart(2, keepsAll: true);
+        Assert.IsNotNull(story.Client(1).Send($"EVAL \"{CountBoth}\" 2 c d").Reply);
+    }
+
+    [TestMethod]
     [DataRow(nameof(ReadFault.None), 0, true)]
     [DataRow(nameof(ReadFault.None), 3, true)]
     [DataRow(nameof(ReadFault.SkipFence), 0, false)]
     public void Scripts_AtAllNodes_RunOneAfterTheOther_AndNoneStarves(string fault, int loss, bool isExact)
     {
         using var story = new Story(fault);
-        string script = $"EVAL \"{CountBoth}\" 2 {story.KeyOf(1)} {story.KeyOf(2)}";
-        SteppedClient[] clients = [.. Enumerable.Range(0, 6).Select(i => story.Client(1 + (i % 3)).Send(script))];
-        var counted = new List<(SteppedClient By, long Number)>();
         story.Cluster.Network.Loss = story.Cluster.Network.Duplication = loss;
-        for (; counted.Count < 40 || counted.DistinctBy(count => count.By).Count() < clients.Length; story.Step())
-        {
-            foreach (SteppedClient client in clients.Where(client => client.GoOn()))
-            {
-                counted.Add((client, client.Reply!.Number));
-                client.Send(script);
-            }
-        }
-
-        Assert.AreEqual(isExact, counted.DistinctBy(count => count.Number).Count() == counted.Count);
+        Assert.AreEqual(isExact, CountsExactly(story, story.KeyOf(1), story.KeyOf(2)));
     }
 
     [TestMethod]
@@ -156,60 +175,20 @@ public sealed class SeveralOwnersTests
         Assert.StartsWith("-TRYAGAIN", story.Finish(client.Send($"GET {story.KeyOf(2)}")).Text);
     }
 
-    private sealed class Story : IDisposable
+    private static bool CountsExactly(Story story, string a, string b)
     {
-        private readonly long _until;
-
-        public Story(string fault = nameof(ReadFault.None))
+        string script = $"EVAL \"{CountBoth}\" 2 {a} {b}";
+        SteppedClient[] clients = [.. Enumerable.Range(0, 6).Select(i => story.Client(1 + (i % 3)).Send(script))];
+        var counted = new List<(SteppedClient By, long Number)>();
+        for (; counted.Count < 40 || counted.DistinctBy(count => count.By).Count() < clients.Length; story.Step())
         {
-            Cluster = new MovingCluster(
-                MovingOptions.AllPartitions with { Reads = new ReadOptions { Fault = Enum.Parse<ReadFault>(fault) } }, replicas: 1);
-            Cluster.Form(3);
-            Cluster.Settle();
-            Cluster.Run(500);
-            _until = Cluster.Now + 60_000;
-        }
-
-        public MovingCluster Cluster { get; }
-
-        public SteppedClient Client(int node) => new(Cluster.Active.Single(active => active.Number == node));
-
-        public string KeyOf(ushort owner) => Enumerable.Range(1, 100).Select(i => $"key{i}")
-            .First(key => Cluster.Owners.Owns(MovingCluster.PartitionOf(key), owner));
-
-        public void HoldStream(ushort from, ushort to) => Cluster.Network.Holds =
-            (sender, receiver, bytes) => (sender, receiver, (MessageKind)bytes[0]) == (from, to, MessageKind.Batch);
-
-        public void Step()
-        {
-            Assert.IsLessThan(_until, Cluster.Now, "the story ends");
-            Cluster.Step();
-        }
-
-        public ReplyText Run(int node, params string[] lines) => Finish(Client(node).Send(lines));
-
-        /// <summary>Gives a call time to answer too early, before the stream that was held goes on.</summary>
-        public ReplyText RunLate(SteppedClient client)
-        {
-            for (int i = 0; i < 20 && !client.GoOn(); i++)
+            foreach (SteppedClient client in clients.Where(client => client.GoOn()))
             {
-                Step();
+                counted.Add((client, client.Reply!.Number));
+                client.Send(script);
             }
-
-            Cluster.Network.Release(Cluster.Now);
-            return Finish(client);
         }
 
-        public ReplyText Finish(SteppedClient client)
-        {
-            while (!client.GoOn())
-            {
-                Step();
-            }
-
-            return client.Reply!;
-        }
-
-        public void Dispose() => Cluster.Dispose();
+        return counted.DistinctBy(count => count.Number).Count() == counted.Count;
     }
 }

@@ -14,6 +14,12 @@ internal sealed class SteppedClient(SimulatedNode node)
 
     public SimulatedNode Node => node;
 
+    public int Database
+    {
+        get => _session.Database;
+        init => _session.Database = value;
+    }
+
     public CallTicket Ticket => _session.Ticket;
 
     /// <summary>The answer to the last call; null while there is none.</summary>

@@ -1,0 +1,196 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Ownership;
+
+namespace Marekvs.Cluster.Gossip.Reads;
+
+/// <summary>
+/// Finds out which keys the cluster has: divides a <see cref="KeyQuery"/> among holders, each partition to one, and puts
+/// their answers together. A share whose holder refuses, is lost or is silent is divided anew, and goes on from its
+/// position. Where nobody is left for a partition the whole survey fails.
+/// </summary>
+internal sealed class Surveyor(
+    IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, Action<ushort, SurveyMessage> ask)
+{
+    private readonly SortedSet<ushort> _peers = [];
+    private readonly List<Share> _shares = [];
+    private uint _lastId;
+
+    public bool IsAwaited => _shares.Count > 0;
+
+    /// <summary>Surveys that calls have wanted.</summary>
+    public long Begun { get; private set; }
+
+    private ushort Self => replica.Origin.Node;
+
+    /// <summary>A peer is connected that knows of surveys.</summary>
+    public void Connect(ushort node) => _peers.Add(node);
+
+    public void Disconnect(ushort node)
+    {
+        _peers.Remove(node);
+        _shares.FindAll(share => share.Holder == node).ForEach(share => (share.Holder, share.NextAt) = (null, 0));
+    }
+
+    public void Take(ushort node, SurveyedMessage answer, long now)
+    {
+        if (_shares.Find(share => share.Holder == node && share.Id == answer.Id) is not { } share)
+        {
+            return;
+        }
+
+        if (answer.State == SurveyState.Refused)
+        {
+            share.Survey.Doubted.Add(node);
+            (share.Holder, share.NextAt) = (null, now + options.RetryMilliseconds);
+            return;
+        }
+
+        share.ProgressAt = now;
+        if (answer.Listing is { } listing)
+        {
+            Add(share, listing, now);
+        }
+    }
+
+    public void Tick(long now)
+    {
+        while (table.TryTakeSurvey(out (KeyQuery Query, Action<KeyListing?> Done) wanted))
+        {
+            Begun++;
+            var survey = new Survey([(Self, replica.Copies.End), .. table.Marks.ToMessage().Writes], wanted.Done);
+            _shares.Add(new Share(survey, wanted.Query) { ProgressAt = now });
+        }
+
+        foreach (Share share in _shares.ToArray())
+        {
+            if (now >= share.NextAt && !share.Survey.HasFailed)
+            {
+                Advance(share, now);
+            }
+        }
+    }
+
+    private void Advance(Share share, long now)
+    {
+        if (now - share.ProgressAt >= options.AnswerMilliseconds ||
+            (share.Holder is null && partitions.AwaitsOwners && share.Query.Partitions.Members.Any(partitions.IsOutOfReach)))
+        {
+            share.Survey.HasFailed = true;
+            _shares.RemoveAll(other => other.Survey == share.Survey);
+            share.Survey.Done(null);
+        }
+        else if (share.Holder is not ushort holder ||
+            (now - Math.Max(share.ProgressAt, share.GivenAt) >= options.PatienceMilliseconds && share.Survey.Doubted.Add(holder)))
+        {
+            Divide(share, now);
+        }
+        else
+        {
+            Ask(share, now);
+        }
+    }
+
+    private void Divide(Share whole, long now)
+    {
+        PartitionSet rest = whole.Query.Partitions;
+        _shares.Remove(whole);
+        foreach (ushort node in _peers.Prepend(Self).OrderBy(whole.Survey.Doubted.Contains))
+        {
+            PartitionSet held = node == Self ? rest.Intersect(replica.Holdings.Held) : rest.Filter(p => partitions.IsHeldBy(node, p));
+            if (held.Count > 0)
+            {
+                Give(AddPartOf(whole, held), node, now);
+                rest = rest.Except(held);
+            }
+        }
+
+        if (rest.Count > 0)
+        {
+            AddPartOf(whole, rest).NextAt = now + options.RetryMilliseconds;
+        }
+    }
+
+    private Share AddPartOf(Share whole, PartitionSet part)
+    {
+        _shares.Add(new Share(whole.Survey, whole.Query with { Partitions = part }) { ProgressAt = whole.ProgressAt });
+        return _shares[^1];
+    }
+
+    private void Give(Share share, ushort holder, long now)
+    {
+        (share.Holder, share.Id, share.GivenAt) = (holder, ++_lastId, now);
+        Ask(share, now);
+    }
+
+    private void Ask(Share share, long now)
+    {
+        share.NextAt = now + options.NextOwnerMilliseconds;
+        ask(share.Holder!.Value, new SurveyMessage(share.Id, share.Query, share.Survey.Writes));
+    }
+
+    private void Add(Share share, KeyListing listing, long now)
+    {
+        (Survey survey, KeyQuery query) = (share.Survey, share.Query);
+        if (listing.Next <= query.From)
+        {
+            throw new RecordFormatException("a listing ends before it begins");
+        }
+
+        survey.Count += listing.Count;
+        survey.Keys.AddRange(listing.Keys);
+        if (listing.Next < KeyQuery.End && listing.Count < query.Limit / 2)
+        {
+            share.Query = query with { From = listing.Next, Limit = query.Limit - listing.Count };
+            Give(share, share.Holder!.Value, now);
+            return;
+        }
+
+        survey.Next = Math.Min(survey.Next, listing.Next);
+        _shares.Remove(share);
+        if (!_shares.Exists(other => other.Survey == survey))
+        {
+            survey.Keys.RemoveAll(key => key.Position >= survey.Next);
+            survey.Keys.Sort(static (left, right) => left.Position.CompareTo(right.Position));
+            survey.Done(new KeyListing(survey.Count, survey.Next, survey.Keys));
+        }
+    }
+
+    private sealed class Survey(IReadOnlyList<(ushort Node, long Position)> writes, Action<KeyListing?> done)
+    {
+        /// <summary>What the clients of this node had written when it began, here and elsewhere.</summary>
+        public IReadOnlyList<(ushort Node, long Position)> Writes => writes;
+
+        public Action<KeyListing?> Done => done;
+
+        /// <summary>Holders that have refused or were silent: they get what nobody else has.</summary>
+        public HashSet<ushort> Doubted { get; } = [];
+
+        public List<ListedKey> Keys { get; } = [];
+
+        public long Count { get; set; }
+
+        public ulong Next { get; set; } = KeyQuery.End;
+
+        public bool HasFailed { get; set; }
+    }
+
+    private sealed class Share(Survey survey, KeyQuery query)
+    {
+        public Survey Survey => survey;
+
+        public KeyQuery Query { get; set; } = query;
+
+        /// <summary>Who was asked; null while one is looked for.</summary>
+        public ushort? Holder { get; set; }
+
+        public uint Id { get; set; }
+
+        public long GivenAt { get; set; }
+
+        /// <summary>When a holder last listed some of it, or said that it is at it.</summary>
+        public long ProgressAt { get; set; }
+
+        public long NextAt { get; set; }
+    }
+}
