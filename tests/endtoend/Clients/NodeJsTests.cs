@@ -25,7 +25,7 @@ public sealed class NodeJsTests
     public async Task Script_WithDatabasesInItsUrls_KeepsThemApart(int nodes)
     {
         using NodeScripts scripts = await NodeScripts.InstallAsync();
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(nodes);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(nodes, isPatient: true);
         await scripts.AssertAsync("databases.mjs", [.. cluster.Nodes.Select(node => $"{node.Resp}")]);
     }
 

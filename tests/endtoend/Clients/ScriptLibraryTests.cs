@@ -13,7 +13,7 @@ namespace Marekvs.EndToEnd.Clients;
 public sealed class ScriptLibraryTests
 {
     private static readonly Lazy<Task<NodeScripts>> s_scripts = new(() => NodeScripts.InstallAsync("scripting"));
-    private static readonly Lazy<Task<ProcessCluster>> s_cluster = new(() => ProcessCluster.StartAsync(3));
+    private static readonly Lazy<Task<ProcessCluster>> s_cluster = new(() => ProcessCluster.StartAsync(3, isPatient: true));
     private static readonly TemporaryDirectory s_data = new();
     private static readonly Lazy<Task<NodeProcess>> s_node = new(
         () => NodeProcess.StartAsync(new NodeSettings { DataDirectory = s_data.Path }));
