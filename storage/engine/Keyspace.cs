@@ -77,6 +77,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // The data.
         ulong hashSeed = state?.HashSeed ?? (ulong)random.NextInt64();
         _remembered = ReplicationState.Read(state?.Replication);
+        _remembered.Applied.Confine(options.Partitions);
         var clock = new HybridClock(time, _remembered.Applied.Newest);
         var times = new DeadlineClock(time, clock);
         _data = new KeyspaceData(

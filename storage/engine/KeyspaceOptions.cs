@@ -101,6 +101,9 @@ public sealed class KeyspaceOptions
     /// <summary>Whether every key is staged that can be, so that tests with few keys meet such.</summary>
     internal bool StagesEagerly { get; init; }
 
+    /// <summary>The partitions that may have keys. A simulation in which they move takes few.</summary>
+    internal Abstractions.Cluster.PartitionSet Partitions { get; init; } = Abstractions.Cluster.PartitionSet.All;
+
     /// <summary>Mistakes that a test plants before the journal is replayed.</summary>
     internal ReplicationFault Faults { get; init; }
 

@@ -55,11 +55,14 @@ internal sealed class SimulatedNetwork(Random random)
     /// <summary>Makes and breaks connections.</summary>
     public void Update(IReadOnlyList<SimulatedNode> nodes, long now)
     {
-        foreach (SimulatedNode a in nodes)
+        for (int a = 0; a < nodes.Count; a++)
         {
-            foreach (SimulatedNode b in nodes.Where(b => b.Number > a.Number))
+            for (int b = 0; b < nodes.Count; b++)
             {
-                Update(a, b, now);
+                if (nodes[b].Number > nodes[a].Number)
+                {
+                    Update(nodes[a], nodes[b], now);
+                }
             }
         }
     }

@@ -120,6 +120,7 @@ internal sealed class SimulatedNode : IDisposable
             StagesEagerly = Number % 2 == 0,
             Cluster = cluster,
             EventSink = (_, name, key) => Notifications.Add((System.Text.Encoding.Latin1.GetString(key), name)),
+            Partitions = _options.Ownership.Partitions,
             Faults = _options.Faults & ReplicationFault.ForgetCopyWrites,
         };
         _keyspace = Keyspace.Open(

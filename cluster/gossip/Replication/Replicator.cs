@@ -33,8 +33,9 @@ internal sealed class Replicator(
         : options;
 
     private readonly BulkBudget _budget = new(options.BulkBytesPerSecond);
-    private readonly SortedDictionary<ushort, PeerSession> _sessions = [];
+    private readonly Dictionary<ushort, PeerSession> _sessions = [];
     private readonly RecordWriter _message = new();
+    private PeerSession[] _ordered = [];
     private HashSet<ushort> _members = [];
     private ushort[] _left = [];
     private uint _rounds;
@@ -54,10 +55,10 @@ internal sealed class Replicator(
     /// <summary>For how long writes of clients had to wait for peers, since the start.</summary>
     public long ThrottledMilliseconds { get; private set; }
 
-    public IEnumerable<PeerSession> Sessions => _sessions.Values;
+    public IEnumerable<PeerSession> Sessions => _ordered;
 
     /// <summary>Whether a peer is to be told as soon as what it sent is on disk.</summary>
-    public bool AwaitsDisk => _sessions.Values.Any(session => session is { IsConnected: true, Receiver.AwaitsDisk: true });
+    public bool AwaitsDisk => _ordered.Any(session => session is { IsConnected: true, Receiver.AwaitsDisk: true });
 
     /// <summary>Makes sure that this node never writes under a number it may have written more under than it has.
     /// </summary>
@@ -80,7 +81,7 @@ internal sealed class Replicator(
     }
 
     /// <summary>Whether this node may go: every connected peer has what it has to tell.</summary>
-    public bool IsTakenIn => _sessions.Values.All(session => !session.IsConnected || IsTakenInBy(session));
+    public bool IsTakenIn => _ordered.All(session => !session.IsConnected || IsTakenInBy(session));
 
     public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Joined;
 
@@ -166,7 +167,7 @@ internal sealed class Replicator(
     /// <summary>Somebody waits for the peers to acknowledge what was written here.</summary>
     public void AskForAcknowledgements()
     {
-        foreach (PeerSession session in _sessions.Values)
+        foreach (PeerSession session in _ordered)
         {
             session.Sender.Ask();
         }
@@ -182,7 +183,7 @@ internal sealed class Replicator(
         Stability.Advance();
         long retained = long.MaxValue;
         long bound = long.MaxValue;
-        foreach (PeerSession session in _sessions.Values)
+        foreach (PeerSession session in _ordered)
         {
             if (session.IsConnected)
             {
@@ -223,6 +224,7 @@ internal sealed class Replicator(
         {
             session = new PeerSession(node, replica, keeper, _options) { HeardAt = now };
             _sessions.Add(node, session);
+            _ordered = [.. _sessions.Values.OrderBy(one => one.Node)];
         }
 
         return session;
@@ -292,12 +294,12 @@ internal sealed class Replicator(
     /// <summary>Whether more than a window of some journal is on its way to this node, or of this node's to a peer: under
     /// such a load a closer look at what differs would find only what comes anyway.</summary>
     private bool IsFlooded(PeerSession session) => session.Sender.Lag > _options.WindowBytes ||
-        _sessions.Values.Any(writer => writer.IsConnected && writer.Status is { } status &&
+        _ordered.Any(writer => writer.IsConnected && writer.Status is { } status &&
             status.End.Position - replica.Streams.CursorOf(writer.Node).Position > _options.WindowBytes);
 
     private void HurryWhereBehind(long now)
     {
-        foreach (PeerSession session in _sessions.Values)
+        foreach (PeerSession session in _ordered)
         {
             HurryIfBehind(session, now);
         }
@@ -451,7 +453,7 @@ internal sealed class Replicator(
 
     private void UpdateWriters() => ConnectedWriters =
     [
-        .. _sessions.Values
+        .. _ordered
             .Where(session => session is { IsConnected: true, HasReported: true, Receiver.Obstacle: null })
             .Select(session => session.Status!.Value.Origin),
     ];

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 
@@ -23,12 +22,13 @@ namespace Marekvs.Storage.Engine.Causality;
 internal sealed class AppliedTable
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<Origin, Stamp> _base = [];
+    private readonly VersionVector _base = new();
     private readonly Dictionary<Origin, Stamp> _streamed = [];
     private readonly Dictionary<Origin, StreamGap> _gaps = [];
     private readonly DetachedPartitions _detached;
     private PartitionVectors _ahead = new();
     private PartitionVectors _above = new();
+    private PartitionSet _partitions = PartitionSet.All;
     private volatile int _detachedCount;
     private volatile PartitionSet? _attached = PartitionSet.All;
 
@@ -53,13 +53,12 @@ internal sealed class AppliedTable
         {
             lock (_lock)
             {
-                IEnumerable<Stamp> detached = Enumerable.Range(0, Limits.Partitions).Select(p => (ushort)p)
-                    .Where(_detached.Contains)
+                IEnumerable<Stamp> detached = _detached.All
                     .SelectMany(p => _detached.OriginsOf(p).Select(origin => _detached.Of(p, origin)));
-                return _base.Values
+                return _base.Entries.Select(entry => entry.Value)
                     .Concat(_gaps.Values.Select(gap => gap.Through))
                     .Concat(_ahead.All.Concat(_above.All).SelectMany(of => of.Vector.Entries).Select(entry => entry.Value))
-                    .Concat(_detachedCount > 0 ? detached : [])
+                    .Concat(detached)
                     .DefaultIfEmpty().Max();
             }
         }
@@ -72,13 +71,7 @@ internal sealed class AppliedTable
         {
             lock (_lock)
             {
-                var vector = new VersionVector();
-                foreach ((Origin origin, Stamp stamp) in _base)
-                {
-                    vector.Raise(origin, stamp);
-                }
-
-                return vector;
+                return _base.Clone();
             }
         }
     }
@@ -90,12 +83,10 @@ internal sealed class AppliedTable
         {
             lock (_lock)
             {
-                IEnumerable<Origin> detached = Enumerable.Range(0, Limits.Partitions).Select(p => (ushort)p)
-                    .Where(_detached.Contains).SelectMany(_detached.OriginsOf);
-                return [.. _base.Keys
+                return [.. _base.Entries.Select(entry => entry.Key)
                     .Concat(_gaps.Keys)
                     .Concat(_ahead.All.Concat(_above.All).SelectMany(of => of.Vector.Entries).Select(entry => entry.Key))
-                    .Concat(_detachedCount > 0 ? detached : [])
+                    .Concat(_detached.All.SelectMany(_detached.OriginsOf))
                     .Distinct()];
             }
         }
@@ -108,16 +99,19 @@ internal sealed class AppliedTable
         {
             lock (_lock)
             {
-                return _attached ??= PartitionSet.Where(partition => !_detached.Contains(partition));
+                return _attached ??= _partitions.Except(PartitionSet.Of(_detached.All));
             }
         }
     }
+
+    /// <summary>No other partitions than these will ever have keys.</summary>
+    public void Confine(PartitionSet partitions) => (_partitions, _attached) = (partitions, null);
 
     public Stamp BaseOf(Origin origin)
     {
         lock (_lock)
         {
-            return _base.GetValueOrDefault(origin);
+            return _base[origin];
         }
     }
 
@@ -204,9 +198,9 @@ internal sealed class AppliedTable
             {
                 _gaps[origin] = gap with { Through = Stamp.Max(gap.Through, closed) };
             }
-            else if (closed > _base.GetValueOrDefault(origin))
+            else
             {
-                _base[origin] = closed;
+                _base.Raise(origin, closed);
             }
         }
     }
@@ -216,7 +210,7 @@ internal sealed class AppliedTable
     {
         lock (_lock)
         {
-            if (floor <= _base.GetValueOrDefault(origin))
+            if (floor <= _base[origin])
             {
                 return;
             }
@@ -331,7 +325,7 @@ internal sealed class AppliedTable
             NoteDetached();
             foreach ((Origin origin, Stamp stamp) in vector.Entries)
             {
-                if (stamp > _base.GetValueOrDefault(origin) && origin != self)
+                if (stamp > _base[origin] && origin != self)
                 {
                     _ahead.Raise(partition, origin, stamp);
                 }
@@ -441,16 +435,15 @@ internal sealed class AppliedTable
             }
 
             // What is ahead everywhere is ahead in the first partition.
-            int first = Enumerable.Range(0, Limits.Partitions).FirstOrDefault(p => !_detached.Contains((ushort)p), -1);
-            IEnumerable<Origin> raised = first >= 0 && _ahead[(ushort)first] is { } ahead
+            IEnumerable<Origin> raised = Attached.Count > 0 && _ahead[Attached.Members.First()] is { } ahead
                 ? ahead.Entries.Select(entry => entry.Key)
                 : [];
             foreach (Origin origin in _gaps.Keys.Concat(raised).Distinct().ToArray())
             {
-                FoldOrigin(origin, Math.Max(first, 0));
+                FoldOrigin(origin);
             }
 
-            _ahead.Forget((_, dot) => dot.Stamp <= _base.GetValueOrDefault(dot.Origin));
+            _ahead.Forget((_, dot) => dot.Stamp <= _base[dot.Origin]);
         }
     }
 
@@ -484,11 +477,7 @@ internal sealed class AppliedTable
     public static AppliedTable Read(ref RecordReader reader, ReadOnlySpan<byte> source)
     {
         var table = new AppliedTable();
-        foreach ((Origin origin, Stamp stamp) in PartitionVectors.ReadVector(ref reader, source).Entries)
-        {
-            table._base[origin] = stamp;
-        }
-
+        table._base.Join(PartitionVectors.ReadVector(ref reader, source));
         for (int n = reader.ReadUInt16(); n > 0; n--)
         {
             table._gaps[new Origin(reader.ReadUInt32())] =
@@ -508,7 +497,7 @@ internal sealed class AppliedTable
 
     private bool ReachesBase(ushort partition, Origin self)
     {
-        foreach ((Origin origin, Stamp stamp) in _base)
+        foreach ((Origin origin, Stamp stamp) in _base.Entries)
         {
             if (origin != self && _detached.Of(partition, origin) < stamp)
             {
@@ -529,7 +518,7 @@ internal sealed class AppliedTable
     {
         IEnumerable<Origin> origins = _detached.Contains(partition)
             ? _detached.OriginsOf(partition)
-            : _base.Keys.Concat(_ahead[partition]?.Entries.Select(entry => entry.Key) ?? []);
+            : _base.Entries.Select(entry => entry.Key).Concat(_ahead[partition]?.Entries.Select(entry => entry.Key) ?? []);
         var vector = new VersionVector();
         foreach (Origin origin in origins)
         {
@@ -546,7 +535,7 @@ internal sealed class AppliedTable
             return _detached.Of(partition, origin);
         }
 
-        Stamp applied = _base.GetValueOrDefault(origin);
+        Stamp applied = _base[origin];
         if (_ahead[partition] is { } ahead)
         {
             applied = Stamp.Max(applied, ahead[origin]);
@@ -559,33 +548,32 @@ internal sealed class AppliedTable
 
     private void KeepApart(Origin origin)
     {
-        for (ushort p = 0; p < Limits.Partitions; p++)
+        foreach (ushort p in Attached.Members)
         {
-            if (!_detached.Contains(p) && Of(p, origin) is var applied && applied > _base.GetValueOrDefault(origin))
+            if (Of(p, origin) is var applied && applied > _base[origin])
             {
                 _ahead.Raise(p, origin, applied);
             }
         }
     }
 
-    private void FoldOrigin(Origin origin, int first)
+    private void FoldOrigin(Origin origin)
     {
         // Where no partition is attached, nothing contradicts the stream.
-        Stamp least = _detached.Contains((ushort)first) ? Streamed(origin) : Of((ushort)first, origin);
-        for (ushort p = (ushort)first; p < Limits.Partitions && least > Stamp.Zero; p++)
+        Stamp least = Attached.Count == 0 ? Streamed(origin) : Stamp.Latest;
+        Stamp common = _base[origin];
+        foreach (ushort partition in Attached.Members)
         {
-            if (!_detached.Contains(p) && Of(p, origin) is var here && here < least)
+            Stamp here = Of(partition, origin);
+            least = here < least ? here : least;
+            if (least <= common)
             {
-                least = here;
+                break;
             }
         }
 
-        if (least > _base.GetValueOrDefault(origin))
-        {
-            _base[origin] = least;
-        }
-
-        if (_gaps.TryGetValue(origin, out StreamGap gap) && _base.GetValueOrDefault(origin) >= gap.Floor)
+        _base.Raise(origin, least);
+        if (_gaps.TryGetValue(origin, out StreamGap gap) && _base[origin] >= gap.Floor)
         {
             _gaps.Remove(origin);
         }

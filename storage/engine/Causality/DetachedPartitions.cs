@@ -24,6 +24,8 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
 
     public int Count => _own.Count;
 
+    public IEnumerable<ushort> All => _own.All.Select(own => own.Partition);
+
     public bool Contains(ushort partition) => _own[partition] is not null;
 
     /// <summary>The origins listed for a partition.</summary>

@@ -8,6 +8,9 @@ internal sealed class PartitionVectors
 {
     private readonly VersionVector?[] _vectors = new VersionVector?[Limits.Partitions];
 
+    /// <summary>Where there is one: this is searched many times faster.</summary>
+    private readonly bool[] _has = new bool[Limits.Partitions];
+
     /// <summary>How many partitions have one.</summary>
     public int Count { get; private set; }
 
@@ -19,12 +22,9 @@ internal sealed class PartitionVectors
     {
         get
         {
-            for (int p = 0; Count > 0 && p < _vectors.Length; p++)
+            for (int p = Array.IndexOf(_has, true); p >= 0; p = Array.IndexOf(_has, true, p + 1))
             {
-                if (_vectors[p] is { } vector)
-                {
-                    yield return ((ushort)p, vector);
-                }
+                yield return ((ushort)p, _vectors[p]!);
             }
         }
     }
@@ -42,13 +42,13 @@ internal sealed class PartitionVectors
     public void Put(ushort partition, VersionVector vector)
     {
         Count += _vectors[partition] is null ? 1 : 0;
-        _vectors[partition] = vector;
+        (_vectors[partition], _has[partition]) = (vector, true);
     }
 
     public void Remove(ushort partition)
     {
         Count -= _vectors[partition] is null ? 0 : 1;
-        _vectors[partition] = null;
+        (_vectors[partition], _has[partition]) = (null, false);
     }
 
     /// <summary>Takes out of all vectors what says nothing; a vector that is empty then goes.</summary>
