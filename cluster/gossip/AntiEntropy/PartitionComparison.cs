@@ -30,11 +30,14 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private readonly List<RootRow> _rows = [];
     private PartitionSet _here = PartitionSet.None;
     private uint _round;
+    private (uint Round, long SilentSince)? _overdue;
+    private long _begunAt;
     private int _closer;
     private long _beginAt;
     private long _allAt;
     private long _progressAt;
     private long _patience;
+    private long _slowness;
     private long _settledAt;
     private long _vectorsAt;
     private long _vectorsPause;
@@ -61,7 +64,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     public void Start(long now, uint firstRound)
     {
         Stop();
-        _round = firstRound;
+        (_round, _overdue, _slowness) = (firstRound, null, 0);
         _targets.Clear();
         Array.Fill(_agreed, -1);
         _beginAt = now + options.CompareMilliseconds;
@@ -93,7 +96,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
     /// <summary>Whether it is time for a round.</summary>
     public bool IsDue(long now) =>
-        _isUnderWay ? now - _progressAt >= _patience : now >= _beginAt;
+        _isUnderWay ? now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt;
 
     /// <summary>Begins a round when it is time.</summary>
     /// <param name="now">Milliseconds.</param>
@@ -110,6 +113,11 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         if (_isUnderWay)
         {
             // Something was lost, or the peer needs longer than that.
+            if (_patience >= options.CompareTimeoutMilliseconds && _asked.All.Any(shared.IsUrgent))
+            {
+                _overdue ??= (_round, _progressAt);
+            }
+
             _patience = Math.Min(2 * _patience, options.CompareTimeoutMilliseconds);
             Stop();
         }
@@ -167,7 +175,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
         _round++;
         _isUnderWay = true;
-        _progressAt = now;
+        _progressAt = _begunAt = now;
         _closer = -1;
         _wantedVectors = wantsVectors;
         if (wantsVectors)
@@ -183,7 +191,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
     public void Take(VerdictMessage verdict, long now)
     {
-        if (!_isUnderWay || verdict.Round != _round || _closer >= 0)
+        if (!IsAwaited(verdict.Round, now) || _closer >= 0)
         {
             return;
         }
@@ -246,7 +254,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// <returns>The next question, or null when nothing differs any more.</returns>
     public byte[]? Take(BucketsMessage buckets, long now)
     {
-        if (!_isUnderWay || buckets.Round != _round || _closer < 0 || _open.ContainsKey(buckets.Partition))
+        if (!IsAwaited(buckets.Round, now) || _closer < 0 || _open.ContainsKey(buckets.Partition))
         {
             return null;
         }
@@ -270,8 +278,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             }
         }
 
-        bool wantsRemovals = buckets.HasRemovals &&
-            (shared.IsGivenUp(buckets.Partition) || _partitions.IsBehind(buckets.Partition, buckets.Applied));
+        // A peer that gives the partition up waits for an answer, even if it finds nothing to tell.
+        bool wantsRemovals = shared.IsGivenUp(buckets.Partition) ||
+            (buckets.HasRemovals && _partitions.IsBehind(buckets.Partition, buckets.Applied));
         var open = new OpenPartition(buckets.Applied, watch);
         if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && !wantsRemovals)
         {
@@ -294,7 +303,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// <returns>The answer, or null when the round is over.</returns>
     public byte[]? Take(RecordsMessage records, ReadOnlySpan<byte> chunks, long now)
     {
-        if (!_isUnderWay || records.Round != _round || !_open.TryGetValue(records.Partition, out OpenPartition? open) ||
+        if (!IsAwaited(records.Round, now) || !_open.TryGetValue(records.Partition, out OpenPartition? open) ||
             records.Number < open.Joined)
         {
             return null;
@@ -324,6 +333,19 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _message.Clear();
         new JoinedMessage(_round, records.Partition, isEven).Write(_message);
         return _message.ToArray();
+    }
+
+    /// <summary>Whether an answer is of this round. One that comes after the longest wait shows that nothing was lost: the
+    /// peer needs so long, and a node that joins would ask anew for ever.</summary>
+    private bool IsAwaited(uint round, long now)
+    {
+        if (_overdue is { } overdue && round >= overdue.Round)
+        {
+            _slowness = round == overdue.Round ? 2 * (now - overdue.SilentSince) : _slowness;
+            _overdue = null;
+        }
+
+        return _isUnderWay && round == _round;
     }
 
     /// <summary>A partition that is written all the time differs by what is on its way. Where it has no hole, streams get
@@ -418,6 +440,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         if (_closer == 0 && _open.Count == 0)
         {
             _isUnderWay = false;
+            _slowness = Math.Min(_slowness, 2 * (now - _begunAt));
             _settledAt = now + (options.CompareMilliseconds / 2);
             bool isUrgent = _asked.All.Any(shared.IsUrgent);
             _beginAt = now + (isUrgent ? UrgentMilliseconds
