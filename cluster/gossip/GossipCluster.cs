@@ -153,9 +153,13 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public async ValueTask DisposeAsync()
     {
-        // Told twice, since datagrams may be lost; who misses both sees this node go down.
-        _membership.Enter(MemberState.Left);
-        await Task.Delay(FarewellWithin, _context.Time);
+        if (_replication.IsDispensable)
+        {
+            // Told twice, since datagrams may be lost; who misses both sees this node go down.
+            _membership.Enter(MemberState.Left);
+            await Task.Delay(FarewellWithin, _context.Time);
+        }
+
         await _membership.DisposeAsync();
         await _replication.DisposeAsync();
     }
@@ -166,7 +170,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     {
         lock (_advancing)
         {
-            _replication.Follow(View, _membership.IsSettled, _membership.Refusal is not null);
+            _replication.Follow(View, _membership.IsSettled, _membership.Refusal is not null, _membership.ExpectsOthers);
             bool isJoining = View.Self.State == MemberState.Joining;
             if (isJoining && _membership.IsSettled && _membership.Refusal is null &&
                 _replication.ClockError is null && Volatile.Read(ref _isAnnounced) != 0 && _replication.IsCaughtUp &&

@@ -50,6 +50,7 @@ internal sealed class MembershipProtocol
     private long _retractedAt;
     private bool _tellsState;
     private bool _hasRead;
+    private bool _isFirstSeed;
 
     /// <param name="options">Settings.</param>
     /// <param name="seal">The envelope of datagrams.</param>
@@ -96,6 +97,9 @@ internal sealed class MembershipProtocol
             .. _map.Records.Where(r => r != Self).Select(r => r.Number).Union(_unmet).Order(),
         ],
     };
+
+    /// <summary>Whether the cluster is not this node's to found: the first seed is another, as far as is known.</summary>
+    public bool ExpectsOthers => !_isFirstSeed && _options.Seeds is [var first, ..] && first != Self.Address;
 
     private int Room => _seal.BodyBytesMax - GossipCodec.FrameBytes;
 
@@ -218,6 +222,10 @@ internal sealed class MembershipProtocol
         if (refusal == DatagramRefusal.None)
         {
             refusal = TryRead(from, letter, now, outbox);
+        }
+        else if (refusal == DatagramRefusal.Own)
+        {
+            _isFirstSeed |= _options.Seeds is [var first, ..] && first == from;
         }
 
         if (refusal != DatagramRefusal.None)

@@ -28,4 +28,7 @@ internal enum OwnershipFault
 
     /// <summary>A node goes on counting in a partition that lacks what it had counted there.</summary>
     CountAnew,
+
+    /// <summary>A node says that it has left though it has not handed over.</summary>
+    LeaveEarly,
 }

@@ -16,6 +16,10 @@ internal sealed record OwnershipOptions
     /// not followed at every step.</summary>
     public long TakeOverMilliseconds { get; init; } = 1000;
 
+    /// <summary>The same while a member is down or joins, and another has the partition: after a restart or a stall the
+    /// copy would be dropped again, and making it adds to the load that may have caused the stall.</summary>
+    public long StandInMilliseconds { get; init; }
+
     /// <summary>A partition that is no longer this node's to keep stays at least so long.</summary>
     public long DropMilliseconds { get; init; } = 60_000;
 

@@ -8,12 +8,12 @@ internal static class OwnershipPlan
 {
     /// <summary>The partitions this node shall keep. One that joins keeps what will be its own once all that join now have
     /// joined.</summary>
-    public static PartitionSet Wanted(ClusterView view)
+    public static PartitionSet Wanted(ClusterView view, PartitionSet partitions)
     {
         ClusterMember self = view.Self;
         if (self.State == MemberState.Active)
         {
-            return OwnedBy(view.Owners, self.Origin.Node);
+            return OwnedBy(view.Owners, self.Origin.Node, partitions);
         }
 
         if (self.State != MemberState.Joining)
@@ -27,8 +27,12 @@ internal static class OwnershipPlan
                 .Where(m => m.State is MemberState.Active or MemberState.Joining && m.IsCompatible)
                 .Select(m => new PlacementNode(m.Origin.Node, m.Zone)),
         ];
-        return OwnedBy(Rendezvous.Place(nodes, view.Replicas), self.Origin.Node);
+        return OwnedBy(Rendezvous.Place(nodes, view.Replicas, partitions), self.Origin.Node, partitions);
     }
+
+    /// <summary>Whether owners will change again when a member is back or has joined, and nobody waits to leave.</summary>
+    public static bool IsPassing(ClusterView view) => view.Members.All(m => m.State != MemberState.Leaving) &&
+        (view.Unmet.Count > 0 || view.Members.Any(m => m.State is MemberState.Down or MemberState.Joining));
 
     /// <summary>The other members that shall keep a partition.</summary>
     public static IEnumerable<ushort> OtherOwners(ClusterView view, ushort partition)
@@ -37,7 +41,7 @@ internal static class OwnershipPlan
         return view.Owners.Width == 0 ? [] : view.Owners.Of(partition).ToArray().Where(node => node != self);
     }
 
-    private static PartitionSet OwnedBy(OwnerTable owners, ushort node) => owners.Width == 0
+    private static PartitionSet OwnedBy(OwnerTable owners, ushort node, PartitionSet partitions) => owners.Width == 0
         ? PartitionSet.None
-        : PartitionSet.Where(partition => owners.Owns(partition, node));
+        : partitions.Filter(partition => owners.Owns(partition, node));
 }

@@ -20,7 +20,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly IReplica _replica;
     private readonly OwnershipOptions _options;
     private readonly IPartitionHoldings _holdings;
-    private readonly SortedDictionary<ushort, PeerHoldings> _peers = [];
+    private readonly Dictionary<ushort, PeerHoldings> _peers = [];
     private readonly TakeOver _takeOver;
     private readonly HandOver _handOver;
     private readonly Deliveries _deliveries;
@@ -29,6 +29,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly RetiredOrigins _retired;
     private readonly long[] _changedAt = new long[Limits.Partitions];
     private readonly Dictionary<ushort, long> _leftAt = [];
+    private PeerHoldings[] _ordered = [];
     private ClusterView? _view;
     private Shares? _shares;
     private PartitionSet _wanted = PartitionSet.None;
@@ -68,6 +69,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// go.</summary>
     public bool IsSettled { get; set; }
 
+    /// <summary>Whether the first seed is another node. While this one knows none, others may have everything.</summary>
+    public bool ExpectsOthers
+    {
+        get => _takeOver.ExpectsOthers;
+        set => _takeOver.ExpectsOthers = value;
+    }
+
     public bool IsPartial => _options.IsPartial;
 
     /// <summary>Whether this node waits to serve until all that it holds was compared.</summary>
@@ -93,7 +101,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public HolderMap Holders => Volatile.Read(ref _holders);
 
     /// <summary>Why partitions are not here yet, for people.</summary>
-    public string Missing => _takeOver.Describe(_peers.Values);
+    public string Missing => _takeOver.Describe(_ordered);
 
     /// <summary>What the owners of a partition have of what this node wrote there, for people.</summary>
     public string DescribeDelivery(ushort partition) => _deliveries.Describe(
@@ -103,7 +111,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public string LeftOver => _view is null ? "" : _handOver.Describe(_view, _peers);
 
     /// <summary>What is known of the peers.</summary>
-    public IReadOnlyCollection<PeerHoldings> Peers => _peers.Values;
+    public IReadOnlyCollection<PeerHoldings> Peers => _ordered;
 
     /// <summary>Partitions this node shall keep.</summary>
     public PartitionSet Wanted => _wanted;
@@ -125,7 +133,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Partitions whose keys are refused, or may seem not to exist, since who has them is absent.</summary>
     public int OutOfReach =>
-        IsPartial ? PartitionSet.All.Members.Count(p => IsOutOfReach(p) || _takeOver.WasBegunAnew(p)) : 0;
+        _takeOver.BegunAnew.Union(IsAnyDown ? PartitionSet.All.Except(_holdings.Held).Except(HeldByPeers) : PartitionSet.None).Count;
 
     /// <summary>Whether all that this node wrote at copies was with the owners when it looked last.</summary>
     public bool HasDelivered => _deliveries.Count == 0;
@@ -139,12 +147,29 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _ => true,
     };
 
+    /// <summary>Whether the others may be told that this node has left: they do not wait for what such a one holds.</summary>
+    public bool IsDispensable => !IsPartial || _holdings.Held.Count == 0 || (_view is not null &&
+        _view.Members.Any(m => m is { IsSelf: false, State: MemberState.Active }) &&
+        _view.Self.State != MemberState.Active && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)));
+
+    private bool IsAnyDown => _isAnyDown || _takeOver.IsCutOff;
+
+    private PartitionSet HeldByPeers => _ordered.Aggregate(PartitionSet.None, (held, peer) => held.Union(peer.Held));
+
     /// <summary>How many members that can be reached have a complete copy of a partition, this node included.</summary>
-    public int CopiesOf(ushort partition) =>
-        (_holdings.IsHeld(partition) ? 1 : 0) + _peers.Values.Count(peer => peer.Holds(partition));
+    public int CopiesOf(ushort partition)
+    {
+        int copies = _holdings.IsHeld(partition) ? 1 : 0;
+        foreach (PeerHoldings peer in _ordered)
+        {
+            copies += peer.Holds(partition) ? 1 : 0;
+        }
+
+        return copies;
+    }
 
     /// <summary>Whether nobody who can be reached has a partition, while somebody is down who may.</summary>
-    public bool IsOutOfReach(ushort partition) => _isAnyDown && CopiesOf(partition) == 0;
+    public bool IsOutOfReach(ushort partition) => IsAnyDown && CopiesOf(partition) == 0;
 
     /// <summary>Finds out what the owners of the partitions not held here have of what this node wrote there.</summary>
     /// <param name="now">Milliseconds.</param>
@@ -173,7 +198,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         _isStale |= _deliveries.TakeChange();
-        _freshStarts.Look(_peers.Values.Any(peer => peer.IsHollowBeyond(held)), now);
+        _freshStarts.Look(_ordered.Any(peer => peer.IsHollowBeyond(held)), now);
     }
 
     /// <summary>Whether a peer has a complete copy of a partition, and no other one has a copy that is fresher.</summary>
@@ -227,7 +252,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             }
         }
 
-        PartitionSet wanted = OwnershipPlan.Wanted(view).Intersect(_options.Partitions);
+        PartitionSet wanted = OwnershipPlan.Wanted(view, _options.Partitions);
         foreach (ushort partition in wanted.Except(_wanted).Union(_wanted.Except(wanted)).Members)
         {
             _changedAt[partition] = now;
@@ -302,7 +327,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         ForgetLeft(now);
-        _takeOver.Look(_peers.Values);
+        _takeOver.Look(_ordered);
         if (!IsInOrder())
         {
             _isStale = true;
@@ -337,12 +362,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         _isStale = false;
-        if (_own.Update(_peers.Values))
+        if (_own.Update(_ordered))
         {
             TellAll(_lookAt);
         }
 
-        Volatile.Write(ref _holders, HolderMap.Of(Holding, _replica.Origin, _peers.Values, _view));
+        Volatile.Write(ref _holders, HolderMap.Of(Holding, _replica.Origin, _ordered, _view));
     }
 
     private void Begin(long now)
@@ -391,7 +416,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             Array.TrueForAll(OtherOwners(partition), owner => _deliveries.HasPast(owner, partition, written, past)));
     }
 
-    private int BestFreshnessOf(ushort partition) => _peers.Values.Max(peer => peer.FreshnessOf(partition));
+    private int BestFreshnessOf(ushort partition) => _ordered.Max(peer => peer.FreshnessOf(partition));
 
     private bool IsWriter(Origin origin) => origin == _replica.Origin || _peers.GetValueOrDefault(origin.Node)?.Origin == origin;
 
@@ -427,14 +452,17 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private void TakeIn(long now)
     {
         bool isJoining = _view!.Self.State == MemberState.Joining;
+        PartitionSet spared = OwnershipPlan.IsPassing(_view) ? HeldByPeers : PartitionSet.None;
+        long delayOf(ushort partition) =>
+            Math.Max(_options.TakeOverMilliseconds, spared.Contains(partition) ? _options.StandInMilliseconds : 0);
         PartitionSet due = _wanted.Except(_holdings.Held).Except(_takeOver.Partitions).Filter(partition =>
-            (isJoining || now - _changedAt[partition] >= _options.TakeOverMilliseconds) &&
+            (isJoining || now - _changedAt[partition] >= delayOf(partition)) &&
             (_options.Fault == OwnershipFault.RetakeAtOnce ? !_holdings.IsDropping(partition) : _holdings.TryPrepare(partition)));
         _takeOver.Add(due, now);
         _handOver.Forget(due);
         foreach (ushort partition in due.Members)
         {
-            foreach (PeerHoldings peer in _peers.Values)
+            foreach (PeerHoldings peer in _ordered)
             {
                 peer.SetCompared(partition, false);
             }
@@ -442,7 +470,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         // What came of a partition until the view changed goes as it would if it had all come.
         var abandoned = new List<ushort>();
-        List<ushort> complete = _takeOver.TakeComplete(_wanted, _peers.Values, now, abandoned);
+        List<ushort> complete = _takeOver.TakeComplete(_wanted, _ordered, now, abandoned);
         PartitionSet attached = _holdings.Attached;
         _handOver.Add(abandoned.Where(partition => !attached.Contains(partition)));
         _freshStarts.BeforeHolding(complete);
@@ -496,7 +524,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private void TellAll(long now)
     {
         _tellAt = now + _options.TellMilliseconds;
-        foreach (PeerHoldings peer in _peers.Values.Where(peer => peer.IsConnected))
+        foreach (PeerHoldings peer in _ordered.Where(peer => peer.IsConnected))
         {
             _own.Tell(peer.Node);
         }
@@ -508,6 +536,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         {
             peer = new PeerHoldings(node, IsPartial);
             _peers.Add(node, peer);
+            _ordered = [.. _peers.Values.OrderBy(one => one.Node)];
         }
 
         return peer;

@@ -15,13 +15,19 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
 
     public PartitionSet Partitions { get; private set; } = PartitionSet.None;
 
+    /// <summary>Partitions that were taken for empty though a member that is still absent may have them.</summary>
+    public PartitionSet BegunAnew => PartitionSet.Of(_begunAnew);
+
+    /// <summary>See <see cref="PartitionKeeper.ExpectsOthers"/>.</summary>
+    public bool ExpectsOthers { get; set; }
+
+    /// <summary>Whether there are others, and none is known.</summary>
+    public bool IsCutOff => ExpectsOthers && _view is { Members.Count: 1 };
+
     public bool Contains(ushort partition) => _entering[partition] is not null;
 
     /// <summary>Whether a partition cannot come before an absent member does.</summary>
     public bool AwaitsOwners(ushort partition) => _entering[partition] is { AwaitsOwners: true };
-
-    /// <summary>Whether a partition was taken for empty though a member that is still absent may have it.</summary>
-    public bool WasBegunAnew(ushort partition) => _begunAnew.Contains(partition);
 
     /// <summary>Notes who writes, and whether the absent members are back.</summary>
     public void Look(IReadOnlyCollection<PeerHoldings> peers)
@@ -40,7 +46,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
     {
         foreach (ushort partition in partitions.Members)
         {
-            _entering[partition] = new Entering(now);
+            _entering[partition] = new Entering(now) { Patience = options.DonorMilliseconds };
         }
 
         Partitions = Partitions.Union(partitions);
@@ -106,7 +112,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
             return;
         }
 
-        bool isStalled = at >= 0 && now - Math.Max(entering.AskedAt, donors[at].BroughtAt) >= options.DonorMilliseconds;
+        bool isStalled = at >= 0 && now - Math.Max(entering.AskedAt, donors[at].BroughtAt) >= entering.Patience;
         int first = at < 0 ? partition : isStalled ? at + 1 : at;
         int passed = 0;
         while (passed < donors.Count && donors[(first + passed) % donors.Count].IsCompared(partition))
@@ -118,6 +124,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         if (next != entering.Donor)
         {
             (entering.Donor, entering.AskedAt) = (next, now);
+            entering.Patience *= isStalled ? 2 : 1;
         }
     }
 
@@ -149,7 +156,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
 
     /// <summary>Whether it is not known of some member what it has. Who left has handed everything over.</summary>
     private bool IsAnyAbsent(IReadOnlyCollection<PeerHoldings> peers) =>
-        _view!.Unmet.Count > 0 || _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
+        IsCutOff || _view!.Unmet.Count > 0 || _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
 
     private static bool HasTold(ClusterMember member, IReadOnlyCollection<PeerHoldings> peers) =>
         peers.Any(peer => peer.Node == member.Origin.Node && peer is { IsConnected: true, Holding: not null });
@@ -173,6 +180,9 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         public PeerHoldings? Donor { get; set; }
 
         public long AskedAt { get; set; }
+
+        /// <summary>How long a donor may bring nothing. It grows, for all may be slow.</summary>
+        public long Patience { get; set; }
 
         public bool AwaitsOwners { get; set; }
 

@@ -21,7 +21,8 @@ internal static class Rendezvous
     /// <summary>Places all partitions.</summary>
     /// <param name="nodes">The nodes there are.</param>
     /// <param name="replicas">Owners of each partition, fewer when there are fewer nodes.</param>
-    public static OwnerTable Place(IReadOnlyCollection<PlacementNode> nodes, int replicas)
+    /// <param name="partitions">Those that are asked about, if not all.</param>
+    public static OwnerTable Place(IReadOnlyCollection<PlacementNode> nodes, int replicas, PartitionSet? partitions = null)
     {
         PlacementNode[] candidates = [.. nodes.OrderBy(n => n.Number)];
         int width = Math.Min(replicas, candidates.Length);
@@ -29,11 +30,11 @@ internal static class Rendezvous
         ushort[] owners = new ushort[width * Limits.Partitions];
         ulong[] scores = new ulong[candidates.Length];
         int[] taken = new int[candidates.Length];
-        for (int partition = 0; partition < Limits.Partitions; partition++)
+        foreach (ushort partition in (partitions ?? PartitionSet.All).Members)
         {
             for (int i = 0; i < scores.Length; i++)
             {
-                scores[i] = Score(candidates[i].Number, (ushort)partition);
+                scores[i] = Score(candidates[i].Number, partition);
             }
 
             Array.Clear(taken);

@@ -23,6 +23,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
     private ClusterView _view;
     private string? _refusal;
     private bool _isSettled;
+    private bool _expectsOthers = true;
     private ITimer? _timer;
     private Task _receiving = Task.CompletedTask;
 
@@ -59,6 +60,9 @@ internal sealed class MembershipDriver : IAsyncDisposable
 
     /// <summary>See <see cref="MembershipProtocol.IsSettled"/>.</summary>
     public bool IsSettled => Volatile.Read(ref _isSettled);
+
+    /// <summary>See <see cref="MembershipProtocol.ExpectsOthers"/>.</summary>
+    public bool ExpectsOthers => Volatile.Read(ref _expectsOthers);
 
     public ushort GossipPort => _transport.Port;
 
@@ -238,6 +242,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
         }
 
         Volatile.Write(ref _refusal, _protocol.Refusal);
+        Volatile.Write(ref _expectsOthers, _protocol.ExpectsOthers);
         Volatile.Write(ref _isSettled, isSettled);
         return isNews;
     }

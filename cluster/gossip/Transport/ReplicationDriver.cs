@@ -56,6 +56,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private ClusterView? _view;
     private ClusterView? _nextView;
     private bool _isSettled;
+    private bool _expectsOthers;
+    private bool _isDispensable;
     private long _inboxBytes;
     private long _figuresAt;
     private int _membersInStep;
@@ -78,6 +80,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 IsPartial = settings.IsPartial,
                 AwaitsOwners = settings.AwaitsOwners,
                 DropMilliseconds = (long)settings.DropAfter.TotalMilliseconds,
+                StandInMilliseconds = (long)settings.DropAfter.TotalMilliseconds / 2,
             },
             outbox);
         _replicator = new Replicator(
@@ -123,6 +126,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>Whether this node has what the others had when it met them.</summary>
     public bool IsCaughtUp => _catchUp.IsDone;
 
+    /// <summary>See <see cref="PartitionKeeper.IsDispensable"/>; as of the last drain.</summary>
+    public bool IsDispensable => !_settings.IsPartial || Volatile.Read(ref _isDispensable);
+
     /// <summary>Called once, when that has come about, on the thread of the protocols.</summary>
     public Action OnCaughtUp { get; init; } = () => { };
 
@@ -151,8 +157,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <param name="view">The members.</param>
     /// <param name="isSettled">Whether it is known who they are.</param>
     /// <param name="isRefusing">Whether this node must not take part now.</param>
-    public void Follow(ClusterView view, bool isSettled, bool isRefusing)
+    /// <param name="expectsOthers">Whether the first seed is another node.</param>
+    public void Follow(ClusterView view, bool isSettled, bool isRefusing, bool expectsOthers)
     {
+        Volatile.Write(ref _expectsOthers, expectsOthers);
         Volatile.Write(ref _isSettled, isSettled);
         if (Interlocked.Exchange(ref _nextView, view)?.Number != view.Number)
         {
@@ -372,6 +380,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         _keeper.IsSettled = Volatile.Read(ref _isSettled);
+        _keeper.ExpectsOthers = Volatile.Read(ref _expectsOthers);
         _routed.TakeTold(now);
         if (_acknowledgements.TakeAwaited())
         {
@@ -402,10 +411,13 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             TellProgress(now);
         }
 
-        if (Volatile.Read(ref _drained) is { Task.IsCompleted: false } drained && _keeper.IsHandedOver &&
-            _replicator.IsTakenIn)
+        if (Volatile.Read(ref _drained) is { Task.IsCompleted: false } drained)
         {
-            drained.TrySetResult();
+            Volatile.Write(ref _isDispensable, _keeper.IsDispensable);
+            if (_keeper.IsHandedOver && _replicator.IsTakenIn)
+            {
+                drained.TrySetResult();
+            }
         }
     }
 

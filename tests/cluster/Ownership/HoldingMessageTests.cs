@@ -73,11 +73,11 @@ public sealed class HoldingMessageTests
     public void Plan_OfANodeThatJoins_IsWhatItWillOwnWithAllThatJoin()
     {
         ClusterView view = ViewOf(self: 4, (1, MemberState.Active), (2, MemberState.Active), (3, MemberState.Leaving), (4, MemberState.Joining));
-        PartitionSet wanted = OwnershipPlan.Wanted(view);
+        PartitionSet wanted = OwnershipPlan.Wanted(view, PartitionSet.All);
         Assert.IsTrue(wanted.Count is > Limits.Partitions / 2 and < Limits.Partitions * 4 / 5, "two of three nodes keep a partition");
         Assert.AreEqual(
-            wanted, OwnershipPlan.Wanted(ViewOf(self: 4, (1, MemberState.Active), (2, MemberState.Active), (3, MemberState.Down), (4, MemberState.Active))));
-        Assert.AreEqual(PartitionSet.None, OwnershipPlan.Wanted(ViewOf(self: 3, (1, MemberState.Active), (3, MemberState.Leaving))));
+            wanted, OwnershipPlan.Wanted(ViewOf(self: 4, (1, MemberState.Active), (2, MemberState.Active), (3, MemberState.Down), (4, MemberState.Active)), PartitionSet.All));
+        Assert.AreEqual(PartitionSet.None, OwnershipPlan.Wanted(ViewOf(self: 3, (1, MemberState.Active), (3, MemberState.Leaving)), PartitionSet.All));
     }
 
     private static void Refuse(byte[] bytes) => Assert.ThrowsExactly<RecordFormatException>(() =>

@@ -55,6 +55,74 @@ public sealed class JoinTests
         Assert.AreEqual(0, node.Keeper.Holding.Held.Count);
     }
 
+    [TestMethod]
+    public void Node_ThatStartsEmptyAndCutOff_DeniesNothing()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        string key = cluster.KeyOf(nodes[0], nodes[1]);
+        cluster.Run(nodes[0], "SADD", key, "old");
+        SimulatedNode newcomer = cluster.Add();
+        cluster.CutOff(newcomer);
+        cluster.Await(() => !cluster.IsOnTheMove);
+
+        Assert.StartsWith("-CLUSTERDOWN", cluster.Run(newcomer, "SCARD", key).Text);
+        cluster.Run(newcomer, "SADD", key, "new");
+        cluster.Heal();
+        cluster.Settle();
+        Assert.AreEqual(2, cluster.Run(newcomer, "SCARD", key).Number);
+    }
+
+    [TestMethod]
+    public void Owners_ThatStopBeforeTheyHaveHandedOver_AreWaitedFor() => StopInHaste(OwnershipFault.None);
+
+    [TestMethod]
+    public void LeaveEarly_Planted_IsFound() => Assert.Throws<AssertFailedException>(() => StopInHaste(OwnershipFault.LeaveEarly));
+
+    [TestMethod]
+    [DataRow(3000, false)]
+    [DataRow(9000, true)]
+    public void Node_ThatIsAway_IsStoodInFor_OnlyAfterAWhile(int absence, bool isStoodInFor)
+    {
+        SimulationOptions options = MovingOptions.Hasty();
+        using var cluster = new MovingCluster(options with { Ownership = options.Ownership with { StandInMilliseconds = 5000 } }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        cluster.Settle();
+        long before = nodes[1].Keeper.TakenOver;
+        cluster.Kill(nodes[0], absence);
+        cluster.Settle();
+
+        Assert.AreEqual(isStoodInFor, nodes[1].Keeper.TakenOver > before);
+    }
+
+    [TestMethod]
+    public void Newcomer_WhoseDonorsAnswerLaterThanItWaits_Joins()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2) { StepMilliseconds = 50, Patience = 200_000 };
+        SimulatedNode[] nodes = cluster.Form(2);
+        cluster.Keys("key").Take(20).ToList().ForEach(key => cluster.Run(nodes[0], "SET", key, "v"));
+        Array.ForEach(nodes, node => cluster.Network.Slow(node.Number, 5500));
+        SimulatedNode newcomer = cluster.Add();
+
+        cluster.Await(() => newcomer.Keeper.Wanted.Equals(newcomer.Keeper.Holding.Held), () => newcomer.Keeper.Missing);
+    }
+
+    private static void StopInHaste(OwnershipFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        string key = cluster.KeyOf(nodes[0], nodes[1]);
+        cluster.Settle();
+        cluster.Run(nodes[0], "SET", key, "v");
+        cluster.Settle();
+        Array.ForEach(nodes[..2], node => cluster.Leave(node));
+        cluster.Run(100);
+        Array.ForEach(nodes[..2], node => cluster.Stop(node, backAfter: 10_000));
+        cluster.Run(5000);
+
+        Assert.StartsWith("-CLUSTERDOWN", cluster.Run(nodes[2], "GET", key).Text);
+    }
+
     private static void CrashUnevenly(OwnershipFault fault)
     {
         using var cluster = new MovingCluster(MovingOptions.Hasty(fault), replicas: 2) { Patience = 20_000 };

@@ -15,7 +15,6 @@ namespace Marekvs.Simulation.Tests.Ownership;
 /// <param name="seed">Where chance comes from.</param>
 internal sealed class MovingCluster(SimulationOptions options, int replicas, int seed = 1) : IDisposable
 {
-    private const int StepMilliseconds = 10;
     private const int GossipMilliseconds = 50;
 
     private readonly Random _random = new(seed);
@@ -26,6 +25,9 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     public SimulationOptions Options => options;
 
     public int Replicas => replicas;
+
+    /// <summary>Time from one turn of the nodes to the next; it divides that of gossip.</summary>
+    public int StepMilliseconds { get; init; } = 10;
 
     /// <summary>Silence after which a node is taken for down.</summary>
     public long DownAfter { get; init; } = 1000;
@@ -50,7 +52,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     /// <summary>Whether some node is on its way in or out, or down.</summary>
     public bool IsOnTheMove => _members.Exists(m => !m.IsGone && (m.State != MemberState.Active || !m.Node.IsUp));
 
-    /// <summary>Whether an empty node heard of none of the others, and so began with empty partitions.</summary>
+    /// <summary>Whether empty nodes heard of nobody but each other, and so began with empty partitions.</summary>
     public bool HasSecondFounder { get; private set; }
 
     /// <summary>Is told of each node that has started.</summary>
@@ -113,13 +115,29 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         (Of(node).State, Of(node).BackAfter) = (MemberState.Leaving, backAfter);
     }
 
+    /// <summary>A node that leaves has run out of time for it.</summary>
+    public void Stop(SimulatedNode node, long backAfter)
+    {
+        Trace($"{node} stops");
+        Of(node).UpAt = Now + backAfter;
+        if (node.Keeper.IsDispensable || options.Ownership.Fault == OwnershipFault.LeaveEarly)
+        {
+            Of(node).State = MemberState.Left;
+        }
+        else
+        {
+            node.Stop();
+        }
+    }
+
     /// <summary>Kills a node.</summary>
     /// <param name="node">The node.</param>
     /// <param name="backAfter">When it starts again; null for never.</param>
-    public void Kill(SimulatedNode node, long? backAfter = null)
+    /// <param name="losesPower">Whether what it has not synced is gone.</param>
+    public void Kill(SimulatedNode node, long? backAfter = null, bool losesPower = false)
     {
-        Trace(backAfter is null ? $"{node} is lost" : $"kill {node}");
-        node.Crash(losesTail: false);
+        Trace(backAfter is null ? $"{node} is lost" : losesPower ? $"{node} loses power" : $"kill {node}");
+        node.Crash(losesPower);
         Of(node).UpAt = Now + backAfter ?? long.MaxValue;
     }
 
@@ -208,6 +226,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         }
 
         Network.Update(Nodes, Now);
+        _members.ForEach(member => member.NoteConnections());
         Network.Deliver(_byNumber, Now);
         foreach (MovingMember member in _members.Where(m => m.Node.IsUp && Now % m.TurnMilliseconds == 0))
         {
@@ -287,8 +306,10 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
             }
 
             member.Look(Now);
-            HasSecondFounder |= member.Node.Keeper.IsSettled && member.View.Unmet.Count == 0 && member.State == MemberState.Joining &&
-                member.View.Members.All(m => m.State == MemberState.Joining) && member.View.Members.Count < Nodes.Count;
+            HasSecondFounder |= member.Node.Keeper.IsSettled && member.View.Unmet.Count == 0 &&
+                member.Node.Replica.Holdings.Held.Count == 0 &&
+                member.View.Members.Count > 1 && member.View.Members.Count < Nodes.Count &&
+                member.View.Members.All(m => Of(_byNumber[m.Origin.Node]).View.Members.Count < Nodes.Count);
         }
     }
 

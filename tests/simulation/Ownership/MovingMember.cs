@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Transport;
 
 namespace Marekvs.Simulation.Tests.Ownership;
@@ -42,6 +43,7 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         View = ViewAt(now, number: 1);
         node.Start(View, now);
         node.Keeper.IsSettled = false;
+        node.Keeper.ExpectsOthers = true;
         CatchUp = new CatchUp(node.Replica, node.Keeper);
     }
 
@@ -50,6 +52,18 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         node.Wipe();
         _heard.Clear();
         _remembered = [];
+    }
+
+    /// <summary>How far a peer was on an earlier connection says nothing: it may have lost the end of its journal.</summary>
+    public void NoteConnections()
+    {
+        foreach (PeerSession session in State == MemberState.Joining ? node.Replicator.Sessions : [])
+        {
+            if (!session.IsConnected)
+            {
+                CatchUp.Forget(session.Node);
+            }
+        }
     }
 
     public void Beat(long now) => _heard[node.Number] = (State, now);
