@@ -3,7 +3,7 @@ namespace Marekvs.Simulation.Tests.Ownership;
 /// <summary>Joined means joined: a node that begins to serve has, in each partition that it holds, what those who hold
 /// it too had when the node started.</summary>
 /// <param name="cluster">The cluster.</param>
-/// <param name="keys">Keys that are never deleted.</param>
+/// <param name="keys">Keys that must be there.</param>
 internal sealed class JoinCheck(MovingCluster cluster, IReadOnlyList<string> keys)
 {
     private readonly Dictionary<SimulatedNode, Copy[]> _had = [];
@@ -20,7 +20,7 @@ internal sealed class JoinCheck(MovingCluster cluster, IReadOnlyList<string> key
             bool isInReach = peer.Life == life && node.Keeper.Peers.Any(
                 known => known.Node == peer.Number && known.IsServing && known.Holds(MovingCluster.PartitionOf(key)));
             Assert.IsFalse(
-                isInReach && Has(peer, key) && MovingCluster.Holds(node, key) && !Has(node, key),
+                isInReach && keys.Contains(key) && Has(peer, key) && MovingCluster.Holds(node, key) && !Has(node, key),
                 $"{node} has joined without {key}, which {peer} had");
         }
     }

@@ -24,7 +24,7 @@ internal sealed class MovingChaos(MovingCluster cluster, MovingWorkload workload
             return;
         }
 
-        switch (random.Next(17))
+        switch (random.Next(22))
         {
             case 0 when cluster.Nodes.Count < NodesMax:
                 cluster.Add();
@@ -62,10 +62,24 @@ internal sealed class MovingChaos(MovingCluster cluster, MovingWorkload workload
             case 13 when _jumped.Add(node):
                 cluster.Trace($"the clock of {node} jumps");
                 node.Time.Jump(TimeSpan.FromMilliseconds(random.Next(-JumpMax, JumpMax)));
+                workload.DeadlineSlack = 2 * JumpMax;
                 break;
             case 14:
                 cluster.Trace($"{node} is flooded");
                 workload.Flood(node);
+                break;
+            case 15 or 16:
+                workload.LosePower(node, Absence());
+                break;
+            case 17 when cluster.Options.RetainBytes > 0:
+                // What no owner has synced comes again from the journal of its writer, or not at all.
+                cluster.Nodes.FindAll(one => one.IsUp).ForEach(one => workload.LosePower(one, random.Next(10, 500)));
+                break;
+            case 18:
+                workload.Flush(node);
+                break;
+            case 19:
+                LeaveInHaste(node);
                 break;
             default:
                 cluster.Trace($"cut {node} -> {other}");
@@ -75,6 +89,17 @@ internal sealed class MovingChaos(MovingCluster cluster, MovingWorkload workload
     }
 
     private int Absence() => random.Next(100, random.Next(2) == 0 ? 1000 : 6000);
+
+    private void LeaveInHaste(SimulatedNode node)
+    {
+        int life = node.Life;
+        cluster.Leave(node, Absence());
+        workload.Write(random.Next(50, 500));
+        if (node.IsUp && node.Life == life)
+        {
+            cluster.Stop(node, Absence());
+        }
+    }
 
     private void LoseDisk(SimulatedNode node, bool isReplaced)
     {

@@ -45,13 +45,15 @@ internal static class MovingOptions
         {
             Nodes = random.Next(3, 6),
             RetainBytes = random.Next(3) == 0 ? 0 : options.RetainBytes,
+            ScrubRecords = seed % 8 == 1 ? options.ScrubRecords : 0,
             CheckpointMilliseconds = pace.Time(5000),
             Replication = pace.Vary(options.Replication) with { BacklogBytes = pace.Size(options.Replication.BacklogBytes) },
             Reads = pace.Vary(HastyReads.Draw(random)),
             Ownership = pace.Vary(options.Ownership) with
             {
+                StandInMilliseconds = random.Next(2) * pace.Time(500),
                 AwaitsOwners = seed % 4 != 3,
-                Partitions = seed % 100 == 0 ? PartitionSet.All : Few,
+                Partitions = seed % 250 == 0 ? PartitionSet.All : Few,
             },
         };
     }

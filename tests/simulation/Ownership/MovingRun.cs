@@ -13,6 +13,7 @@ internal static class MovingRun
         SimulationOptions options = MovingOptions.From(seed, random, pace);
         using var cluster = new MovingCluster(options, replicas: random.Next(2, Math.Min(4, options.Nodes)), seed)
         {
+            StepMilliseconds = (seed % 7) switch { 0 => 10, < 3 => 25, _ => 50 },
             DownAfter = 200 + pace.Time(800),
             Patience = (long)(20_000 * pace.Slowest),
         };
@@ -27,6 +28,7 @@ internal static class MovingRun
 
         try
         {
+            cluster.Trace($"{cluster.Replicas} copies; journals keep {options.RetainBytes} bytes for peers");
             cluster.Form(options.Nodes);
             workload.Write(500);
             if (random.Next(2) == 0)

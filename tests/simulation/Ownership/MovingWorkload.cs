@@ -1,11 +1,13 @@
+using System.Collections.Concurrent;
 using System.Globalization;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>Commands of clients at any node, several at a time, and what must be there in the end: elements that were added
 /// and never removed, counters that are the sums of all increments, the last word on keys that one node writes. What all
-/// owners had once is never answered with nil.</summary>
+/// owners had once is never answered with nil. What a loss of power or a flush may have taken is left open.</summary>
 internal sealed class MovingWorkload(MovingCluster cluster, Random random)
 {
     private const int KeysOfKind = 4;
@@ -20,17 +22,27 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         new("list", (key, element) => ["RPUSH", key, element], (key, element) => ["LREM", key, "0", element], key => ["LRANGE", key, "0", "-1"]),
     ];
 
+    /// <summary>To find a key in one of few partitions takes time, and all runs have the same.</summary>
+    private static readonly ConcurrentDictionary<(string Name, PartitionSet Partitions), string> FirstKeys = [];
+
     private readonly Dictionary<string, Collection> _collections = [];
-    private readonly Dictionary<string, long> _counts = [];
+    private readonly Dictionary<string, (long Least, long Most)> _counts = [];
     private readonly Dictionary<string, string?> _registers = [];
-    private readonly Dictionary<string, string> _names = [];
     private readonly List<string> _texts = [];
     private readonly List<Call> _calls = [];
+    private readonly List<string> _gone = [];
+    private readonly HashSet<string> _retired = [];
+    private readonly List<(SimulatedNode Node, long Position, Action Doubt)> _unsynced = [];
     private int _settledTexts;
+    private int _flushes;
+    private long _lastDeadline;
     private long _written;
 
     /// <summary>Keys that were written once, with their names for values.</summary>
     public IReadOnlyList<string> Texts => _texts;
+
+    /// <summary>How much later than by the time of day a key may end, since a clock was set.</summary>
+    public long DeadlineSlack { get; set; }
 
     /// <summary>Whether no node takes a key for absent because its owners are.</summary>
     private bool IsStrict => cluster.Options.Ownership.AwaitsOwners && !cluster.HasSecondFounder;
@@ -40,9 +52,12 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     {
         for (long until = cluster.Now + milliseconds; cluster.Now < until; cluster.Step())
         {
-            if (GoOn() < Clients && random.Next(2) == 0 && cluster.Active.ToArray() is { Length: > 0 } active)
+            for (int passed = 0; passed < cluster.StepMilliseconds; passed += 15)
             {
-                Begin(active[random.Next(active.Length)]);
+                if (GoOn() < Clients && random.Next(2) == 0 && cluster.Active.ToArray() is { Length: > 0 } active)
+                {
+                    Begin(active[random.Next(active.Length)]);
+                }
             }
         }
     }
@@ -56,18 +71,41 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         }
     }
 
+    /// <summary>What a node has written since its last sync may have reached others, or not.</summary>
+    public void LosePower(SimulatedNode node, long backAfter)
+    {
+        _unsynced.FindAll(write => write.Node == node && write.Position > node.Replica.Journal.Synced).ForEach(write => write.Doubt());
+        _unsynced.RemoveAll(write => write.Node == node);
+        cluster.Kill(node, backAfter, losesPower: true);
+    }
+
+    /// <summary>What all owners had must go, and what is written afterwards must stay.</summary>
+    public void Flush(SimulatedNode node) => Send(node, ["FLUSHALL"], _ =>
+    {
+        node.Sync();
+        _gone.AddRange(_texts.Take(node.Replica.Holdings.Held.Count > 0 && IsStrict ? _settledTexts : 0));
+        _texts.Clear();
+        _registers.Clear();
+        _retired.UnionWith(_counts.Keys);
+        _collections.Values.ToList().ForEach(collection => collection.Doubt([.. collection.Elements]));
+        (_settledTexts, _flushes) = (0, _flushes + 1);
+    });
+
     /// <summary>Everything works again, and comes to rest.</summary>
     public void Settle()
     {
         cluster.Heal();
         cluster.Await(() => GoOn() == 0, () => $"{_calls[0].Node} does not answer {string.Join(' ', _calls[0].Command)}");
         cluster.Settle();
+        cluster.Active.ToList().ForEach(node => node.Sync());
+        _unsynced.Clear();
         _settledTexts = _texts.Count;
     }
 
     /// <summary>Compares what every node shows with what must be there.</summary>
     public void Check()
     {
+        cluster.Await(() => cluster.Active.All(node => ClockOf(node) > _lastDeadline + DeadlineSlack));
         foreach (SimulatedNode node in cluster.Active)
         {
             foreach ((string key, Collection collection) in _collections)
@@ -75,8 +113,14 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
                 Send(node, collection.Kind.List(key), reply => collection.Check(reply.Texts, $"{node}: {key}"), mayFail: false);
             }
 
-            foreach ((string key, string? value) in _counts.Select(of => (of.Key, (string?)$"{of.Value}"))
-                .Concat(_registers.Select(of => (of.Key, of.Value))).Concat(_texts.Select(key => (key, (string?)key))))
+            foreach ((string key, (long least, long most)) in _counts.ExceptBy(_retired, of => of.Key))
+            {
+                Send(node, ["GET", key], reply => Assert.IsInRange(
+                    least, most, long.Parse(reply.Text ?? "0", CultureInfo.InvariantCulture), $"{node}: {key}"), mayFail: false);
+            }
+
+            foreach ((string key, string? value) in _registers.ExceptBy(_retired, of => of.Key).Select(of => (of.Key, of.Value))
+                .Concat(_texts.Select(key => (key, (string?)key))).Concat(_gone.Select(key => (key, (string?)null))))
             {
                 Send(node, ["GET", key], reply => Assert.AreEqual(value, reply.Text, $"{node}: {key}"), mayFail: false);
             }
@@ -84,6 +128,8 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
 
         cluster.Await(() => GoOn() == 0);
     }
+
+    private static long ClockOf(SimulatedNode node) => node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     private void Begin(SimulatedNode node)
     {
@@ -95,7 +141,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         {
             case < 25:
                 string element = "e" + Unique();
-                Send(node, kind.Add(key, element), _ => _collections[key].Elements.Add(element));
+                Change(node, kind.Add(key, element), _ => _collections[key].Elements.Add(element), () => _collections[key].Doubt([element]));
                 break;
             case < 40:
                 Send(node, kind.List(key), reply => Remove(node, key, reply.Texts));
@@ -103,16 +149,20 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
             case < 60:
                 Count(node, KeyOf($"count{number}"), random.Next(1, 10));
                 break;
+            case < 66:
+                Expire(node, KeyOf("brief" + Unique()));
+                break;
             case < 80:
                 Replace(node, KeyOf($"{node}register{number}"));
                 break;
             case < 90 when _settledTexts > 0:
                 string settled = _texts[random.Next(_settledTexts)];
-                Send(node, ["GET", settled], reply => Assert.IsTrue(reply.Text == settled || !IsStrict, $"{node} denies {settled}"));
+                Send(node, ["GET", settled], reply =>
+                    Assert.IsTrue(reply.Text == settled || !IsStrict || !_texts.Contains(settled), $"{node} denies {settled}"));
                 break;
             default:
                 string text = KeyOf("text" + Unique());
-                Send(node, ["SET", text, text], _ => _texts.Add(text));
+                Change(node, ["SET", text, text], _ => _texts.Add(text), () => _texts.Remove(text));
                 break;
         }
     }
@@ -123,40 +173,88 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         if (shown.Length > 0 && random.Next(10) > 0)
         {
             string element = shown[random.Next(shown.Length)];
-            Send(node, collection.Kind.Remove(key, element), reply => collection.Remove(reply.Number == 1 ? [element] : []));
+            Change(node, collection.Kind.Remove(key, element), reply => collection.Remove(reply.Number == 1 ? [element] : []),
+                () => collection.Doubt([element]));
         }
         else if (shown.Length > 0)
         {
-            Send(node, ["DEL", key], _ =>
+            Change(node, ["DEL", key], _ =>
             {
                 // What the node has not shown may have come meanwhile, and is gone then too.
                 collection.Remove(shown);
-                collection.Doubtful.UnionWith(collection.Elements);
-                collection.Elements.Clear();
-            });
+                collection.Doubt([.. collection.Elements]);
+            }, () => collection.Doubt(shown));
         }
     }
 
-    private void Count(SimulatedNode node, string key, long amount) =>
-        Send(node, ["INCRBY", key, $"{amount}"], _ => _counts[key] = _counts.GetValueOrDefault(key) + amount);
+    private void Count(SimulatedNode node, string key, long amount)
+    {
+        void add(long least, long most) => _counts[key] = (_counts[key].Least + least, _counts[key].Most + most);
+        _counts.TryAdd(key, default);
+        Change(node, ["INCRBY", key, $"{amount}"], _ => add(amount, amount), () => add(-amount, 0));
+    }
+
+    /// <summary>A key gets a short life, which some node may make endless in time.</summary>
+    private void Expire(SimulatedNode node, string key)
+    {
+        long deadline = Math.Max(ClockOf(node), node.Keyspace.Clock.Last.UnixMilliseconds) + random.Next(50, 2000);
+        int flushes = _flushes;
+        bool isDoubted = false;
+        _lastDeadline = Math.Max(_lastDeadline, deadline);
+        void doubt()
+        {
+            isDoubted = true;
+            _texts.Remove(key);
+        }
+
+        void persisted(SimulatedNode other, ReplyText reply)
+        {
+            if (reply.Number == 1 && _gone.Remove(key) && !isDoubted && flushes == _flushes &&
+                other.Keyspace.Clock.Last.UnixMilliseconds < deadline)
+            {
+                _texts.Add(key);
+            }
+        }
+
+        Change(node, ["SET", key, key, "PXAT", $"{deadline}"], _ =>
+        {
+            _gone.Add(key);
+            if (cluster.Active.ElementAtOrDefault(random.Next(8)) is { } other)
+            {
+                Change(other, ["PERSIST", key], reply => persisted(other, reply), doubt);
+            }
+        }, doubt);
+    }
 
     /// <summary>Sets or deletes a key that only this node writes.</summary>
     private void Replace(SimulatedNode node, string key)
     {
         string? value = random.Next(2) == 0 ? null : "v" + Unique();
-        Send(node, value is null ? ["DEL", key] : ["SET", key, value], _ =>
+        Change(node, value is null ? ["DEL", key] : ["SET", key, value], _ =>
         {
             _registers[key] = value;
             if (!IsStrict)
             {
                 _registers.Remove(key);
             }
-        });
+        }, () => _retired.Add(key));
     }
 
     private string Unique() => (++_written).ToString(CultureInfo.InvariantCulture);
 
-    private string KeyOf(string name) => _names.TryGetValue(name, out string? key) ? key : _names[name] = cluster.Keys(name).First();
+    /// <summary>A key of which nothing is certain any more is followed by another.</summary>
+    private string KeyOf(string name)
+    {
+        string key = FirstKeys.GetOrAdd((name, cluster.Options.Ownership.Partitions), _ => cluster.Keys(name).First());
+        return _retired.Contains(key) ? KeyOf(name + "+") : key;
+    }
+
+    /// <summary>Sends a write, and remembers what is in doubt if its node loses it.</summary>
+    private void Change(SimulatedNode node, string[] command, Action<ReplyText> answered, Action doubt) => Send(node, command, reply =>
+    {
+        _unsynced.Add((node, node.Replica.Journal.End.Position, doubt));
+        answered(reply);
+    });
 
     private void Send(SimulatedNode node, string[] command, Action<ReplyText> answered, bool mayFail = true)
     {
@@ -219,6 +317,12 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         {
             Elements.ExceptWith(elements);
             Doubtful.ExceptWith(elements);
+        }
+
+        public void Doubt(string[] elements)
+        {
+            Elements.ExceptWith(elements);
+            Doubtful.UnionWith(elements);
         }
 
         public void Check(string[] found, string where)
