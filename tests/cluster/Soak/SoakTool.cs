@@ -38,7 +38,16 @@ internal static class SoakTool
             signal.Cancel = !end.IsCancellationRequested;
             end.Cancel();
         });
-        var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_MEMORY_MAX"] = "128mb" };
+        var settings = new Dictionary<string, string>(ProcessCluster.Partial)
+        {
+            ["MAREKVS_MEMORY_MAX"] = "128mb",
+            ["MAREKVS_DROP_SECONDS"] = "8",
+
+            // Nodes live for minutes, at an easy pace: else compiling takes nearly half of their processor time.
+            ["DOTNET_TieredPGO"] = "0",
+            ["DOTNET_EnableWriteXorExecute"] = "0",
+            ["DOTNET_TC_CallCountThreshold"] = "0x800",
+        };
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
             SoakRun.Nodes, secret: "hush", settings, network, showsLogs: false);
         return await new SoakRun(cluster, network, new Random(seed), Console.Out).RunAsync(faults, end.Token) ? 0 : 1;
