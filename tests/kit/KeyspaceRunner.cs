@@ -161,6 +161,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             CheckpointIntervalUnderLoad = _settings.CheckpointIntervalUnderLoad,
             BackgroundWork = _settings.HasTimers,
             StagesEagerly = _settings.StagesEagerly,
+            ReaderThreads = _settings.ReaderThreads,
             EventSink = Record,
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
@@ -224,6 +225,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
 /// <param name="HasTimers">Whether background work goes by the clock, not by <see cref="Keyspace.TickAsync"/>.</param>
 /// <param name="StagesEagerly">Whether each write stages the small keys of those before it.</param>
 /// <param name="CheckpointIntervalUnderLoad">How long checkpoints wait while much is written; else a second.</param>
+/// <param name="ReaderThreads">Threads that read from the store.</param>
 public sealed record RunnerSettings(
     int Shards = 2,
     long MemoryMax = 1L << 30,
@@ -235,4 +237,5 @@ public sealed record RunnerSettings(
     int ScrubRecordsPerSecond = 0,
     bool HasTimers = false,
     bool StagesEagerly = false,
-    TimeSpan CheckpointIntervalUnderLoad = default);
+    TimeSpan CheckpointIntervalUnderLoad = default,
+    int ReaderThreads = 4);

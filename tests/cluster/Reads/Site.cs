@@ -23,7 +23,8 @@ internal sealed class Site : IAsyncDisposable
     public Site(ushort number, ReadOptions options, bool awaitsOwners)
     {
         Runner = new KeyspaceRunner(
-            new RunnerSettings { Node = number }, new SortedStore(), new KeysModule(), new StringsModule(), new HashesModule(),
+            new RunnerSettings { Node = number, ReaderThreads = 1 }, new SortedStore(),
+            new KeysModule(), new StringsModule(), new HashesModule(),
             new SetsModule(), new ListsModule(), new StreamsModule(), new FlushModule());
         Runner.Cluster.IsAlone = false;
         Runner.Cluster.IsSeenElsewhere = static (_, _) => true;
@@ -68,6 +69,9 @@ internal sealed class Site : IAsyncDisposable
     public ReadThrough Reads { get; }
 
     public Conversations Conversations { get; }
+
+    /// <summary>Waits for what was asked of the store so far: its one thread serves in order.</summary>
+    public void AwaitStore() => Keyspace.ReadAheadAsync(0, []).GetAwaiter().GetResult();
 
     /// <summary>Every partition belongs to these nodes, in this order.</summary>
     public void Follow(long number, ushort[] owners, ushort[] members, long now)

@@ -105,6 +105,12 @@ internal sealed class Sites : IAsyncDisposable
         {
             Assert.IsLessThan(until, Now, "the command ends");
             Step();
+
+            // Virtual time would run out long before a slow thread has read.
+            foreach (Site site in _all.Where(_ => !reply.IsCompleted))
+            {
+                site.AwaitStore();
+            }
         }
     }
 
