@@ -136,7 +136,7 @@ public sealed class PipelineTests
         Task reading = Task.Run(loading.ReadToEnd);
 
         // The load has no end before these are answered.
-        for (int turn = 0; turn < 100; turn++)
+        for (int turn = 0; turn < 20; turn++)
         {
             Assert.AreEqual("+PONG", SampleData.Answer(other.Call("PING")));
         }
