@@ -23,7 +23,7 @@ try_node() {
   local run line port http began log
   for run in 1 2; do
     began=${EPOCHREALTIME/[.,]/} log=
-    exec 3< <(exec "$@" 2>&1)
+    exec 3< <(ulimit -Sn 1024 && exec "$@" 2>&1)
     node=$!
     while [[ $log != *'Ready with'* ]] && read -r -t 120 -u 3 line; do
       log+=$line$'\n'
@@ -33,6 +33,7 @@ try_node() {
     expect 'Ready with' "$log"
     echo "$what: ready after $(((${EPOCHREALTIME/[.,]/} - began) / 1000)) ms," \
       "$(awk '/VmRSS/ { print int($2 / 1024) }' "/proc/$node/status") MB"
+    expect "$(ulimit -Hn)" "$(awk '/open files/ { print $4 }' "/proc/$node/limits")"
     expect "run $run" "$(redis-cli -p "$port" EVAL "return 'run ' .. redis.call('INCR', KEYS[1])" 1 runs)"
     expect 'redis_version' "$(redis-cli -p "$port" INFO everything)"
     expect '<title>Marekvs' "$(curl -s "$http/")"
