@@ -71,7 +71,7 @@ make_deb() {
   publish_usual "$this_system" "$program"
   install -D -m 640 modules.json "$stage/etc/marekvs/modules.json"
   install -D -m 644 -t "$stage/usr/lib/systemd/system" packaging/debian/marekvs.service
-  install -D -t "$stage/DEBIAN" packaging/debian/{postinst,prerm}
+  install -D -t "$stage/DEBIAN" packaging/debian/{postinst,prerm,postrm}
   mkdir -p "$stage/usr/bin" "$share"/{doc/marekvs,man/man1,bash-completion/completions}
   ln -s ../lib/marekvs/marekvs "$stage/usr/bin/marekvs"
   cp -r README.md docs "$share/doc/marekvs"
