@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Abstractions;
 using Marekvs.EndToEnd.Wire;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
@@ -50,7 +51,14 @@ public sealed class DescriptorTests
         });
         using RespClient served = node.Connect();
         Assert.AreEqual("+PONG", SampleData.Answer(served.Call("PING")));
-        RespClient[] idle = [.. Enumerable.Range(0, Limit).Select(_ => RespClient.Connect(node.Http))];
+
+        // By themselves, as many as HTTP keeps would take all only where the runtime has many files open.
+        int most = (int)ServerFigures.InfoNumber(served, "maxclients");
+        RespClient[] idle =
+        [
+            .. Enumerable.Range(0, most - 2).Select(_ => node.Connect()),
+            .. Enumerable.Range(0, Limits.HttpConnectionsMax).Select(_ => RespClient.Connect(node.Http)),
+        ];
         await Eventually.HoldsAsync("the node says it", () => node.Log.Contains("No new client can be accepted"));
         using RespClient waiting = node.Connect();
         waiting.Send("PING");
