@@ -165,6 +165,7 @@ internal sealed class JournalSegment : IDisposable
             }
         }
 
+        _file.Release(position - First, Length);
         return true;
     }
 
@@ -189,6 +190,8 @@ internal sealed class JournalSegment : IDisposable
                 part.Clear();
             }
         }
+
+        _file.Release(offset, Length);
     }
 
     public void Dispose() => _file.Dispose();

@@ -112,12 +112,7 @@ internal sealed unsafe partial class MappedFile : IDisposable
     {
         // Whole pages first leave the address space together: otherwise the kernel takes each out by itself as it
         // writes it, and every time interrupts the processor that is appending.
-        long first = (Math.Max(from, PageBytes) + PageBytes - 1) & ~(PageBytes - 1);
-        long last = Math.Min(to, Length) & ~(PageBytes - 1);
-        if (first < last)
-        {
-            Advise(first, last, Unmap);
-        }
+        Release(from, to);
 
         if (OperatingSystem.IsWindows())
         {
@@ -126,6 +121,17 @@ internal sealed unsafe partial class MappedFile : IDisposable
         }
 
         sync(_file.SafeFileHandle, _file.Name);
+    }
+
+    /// <summary>Takes the whole pages of a part out of the memory of the process. The file keeps what they hold.</summary>
+    public void Release(long from, long to)
+    {
+        long first = (Math.Max(from, PageBytes) + PageBytes - 1) & ~(PageBytes - 1);
+        long last = Math.Min(to, Length) & ~(PageBytes - 1);
+        if (first < last)
+        {
+            Advise(first, last, Unmap);
+        }
     }
 
     /// <summary>Marks pages as changed, though nothing changes, so that the next flush writes them again.</summary>
