@@ -367,12 +367,14 @@ internal sealed class Dispatcher
     }
 
     /// <summary>Whether a node that must not serve refuses a command, or one that was queued while it still did.</summary>
-    private bool NeedsData(Session session, CommandEntry entry)
-    {
-        CommandFlags allowed = _keyspace is null ? CommandFlags.Loading : CommandFlags.Loading | CommandFlags.Stale;
-        return !entry.Spec.Has(allowed) ||
-            (entry.Spec.Name == TransactionQueue.Exec && session.Transaction.Entries.Any(queued => !queued.Spec.Has(allowed)));
-    }
+    private bool NeedsData(Session session, CommandEntry entry) => NeedsData(entry.Spec) ||
+        (entry.Spec.Name == TransactionQueue.Exec && session.Transaction.Entries.Any(queued => NeedsData(queued.Spec)));
+
+    /// <summary>A script says itself whether it can do with the stale data of a replica; for any other reason it is refused.
+    /// </summary>
+    private bool NeedsData(CommandSpec command) => !command.Has(CommandFlags.Loading) &&
+        (_keyspace is null || !command.Has(CommandFlags.Stale) ||
+            (command.Has(CommandFlags.RunsCommands) && !_clients.Refusal.SequenceEqual(RespErrors.MasterDown)));
 
     /// <summary>The error a command gets because a script has run for too long; empty when it may run.</summary>
     private ReadOnlySpan<byte> FindBusy(CommandEntry entry) =>

@@ -124,7 +124,11 @@ public sealed class ClusterCommandTests
             1, ("MAREKVS_SEEDS", $"{seed.Client.LocalEndPoint}"), ("MAREKVS_CLUSTER_GOSSIP_INTERVAL_MS", "10000"));
         using RedisConnection client = node.Connect();
 
-        Assert.AreEqual("-LOADING this node is joining the cluster\r\n", client.Run("GET a"));
+        foreach (string command in (string[])["GET a", "EVAL return 1 a", "EVALSHA_RO abc 0", "FCALL f 0"])
+        {
+            Assert.AreEqual("-LOADING this node is joining the cluster\r\n", client.Run(command), command);
+        }
+
         Assert.Contains("\r\nloading:1\r\n", client.Run("INFO persistence"));
         Assert.Contains("\r\nloading_eta_seconds:1\r\n", client.Run("INFO"));
         Assert.Contains("cluster_state:fail", client.Run("CLUSTER INFO"));
