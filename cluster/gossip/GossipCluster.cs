@@ -2,6 +2,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Cluster.Gossip.Transport;
+using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Cluster.Gossip;
@@ -83,7 +84,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     public ushort SoftOwnerOf(ushort partition, ushort except = 0) =>
         _replication.Router.SoftOwnerOf(partition, except);
 
-    public IReadOnlyList<ushort> Peers => [.. Links.Select(link => link.Node).Distinct()];
+    public IReadOnlyList<ushort> Peers =>
+        [.. Links.CountBy(link => link.Node).Where(lanes => lanes.Value == MeshTransport.Lanes).Select(lanes => lanes.Key)];
 
     public IRoutedCall Send(ushort node, RoutedCommand command) => _replication.Router.Send(node, command);
 
