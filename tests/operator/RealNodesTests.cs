@@ -22,7 +22,13 @@ public sealed class RealNodesTests
         Replicas = 1,
         Partial = true,
         TlsSecretName = "tls",
-        Settings = new() { ["MAREKVS_DROP_SECONDS"] = "1", ["DOTNET_TieredPGO"] = "0", ["DOTNET_EnableWriteXorExecute"] = "0" },
+        Settings = new()
+        {
+            ["MAREKVS_DROP_SECONDS"] = "1",
+            ["MAREKVS_CLUSTER_DOWN_MS"] = "30000",
+            ["DOTNET_TieredPGO"] = "0",
+            ["DOTNET_EnableWriteXorExecute"] = "0",
+        },
     };
 
     private readonly ConcurrentQueue<string> _acknowledged = [];
