@@ -52,6 +52,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         {
             (_rested, _awakeBytes) = (data.Rested, data.AwakeBytes);
             data.Room.GiveBack();
+            NativeHeap.Trim();
         }
     }
 }
