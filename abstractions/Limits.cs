@@ -159,6 +159,9 @@ public static class Limits
     /// </summary>
     public const int KeysFetchedAheadMax = 256;
 
+    /// <summary>Bytes of a name, and of a value that is read, up to which another node's key is used without a copy.</summary>
+    public const int GlancedBytesMax = 16 * 1024;
+
     /// <summary>Keys that KEYS or SCAN has listed for a script, and that are fetched together with one that it uses.
     /// </summary>
     public const int ListedKeysFetchedAheadMax = 8192;

@@ -46,6 +46,20 @@ public interface IKeyCopies
     /// <param name="chunk">Receives it.</param>
     void ReadRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> record, RecordWriter chunk);
 
+    /// <summary>Answers a <see cref="KeyGlance"/>, on any thread and without waiting.</summary>
+    /// <param name="name">The key; it need not exist.</param>
+    /// <param name="isReplaced">See <see cref="KeyGlance.Replaces"/>.</param>
+    /// <param name="asker">Under which origin the asker writes.</param>
+    /// <param name="record">Receives the record, if there is one.</param>
+    /// <returns>Up to where that origin is applied in the key's partition; null when the key has to be copied.</returns>
+    Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record) => null;
+
+    /// <summary>Checks such an answer, on any thread; what is written here from now on is stamped later.</summary>
+    /// <param name="record">The record.</param>
+    /// <returns>False when it is stamped too far ahead.</returns>
+    /// <exception cref="RecordFormatException">It does not decode.</exception>
+    bool AdmitGlanced(ReadOnlySpan<byte> record) => false;
+
     /// <summary>Keeps all other threads out of a partition, until this one disposes of the result: what it reads
     /// meanwhile is of one moment, and what it joins appears at one.</summary>
     /// <param name="partition">0 to 4095.</param>

@@ -26,6 +26,16 @@ public interface IKeyLeases
     /// <param name="done">Called once, by any thread, while the caller may hold locks.</param>
     void Bring(IReadOnlyList<KeyName> keys, Action done);
 
+    /// <summary>Whether <see cref="Glance"/> may be of use.</summary>
+    bool Glances => false;
+
+    /// <summary>Asks owners about keys without bringing them in. Those that were used a short while ago get no answer, nor
+    /// those of which no owner tells at once.</summary>
+    /// <param name="glances">Receive the answers.</param>
+    /// <param name="mark">See <see cref="IsCurrent"/>.</param>
+    /// <param name="done">Called once, by any thread; with true when that thread may go on to run commands.</param>
+    void Glance(IReadOnlyList<KeyGlance> glances, long mark, Action<bool> done) => done?.Invoke(false);
+
     /// <summary>Asks a holder of each of some partitions for its keys. The answer knows of all that clients of this node
     /// have written.</summary>
     /// <param name="query">Which keys.</param>

@@ -101,6 +101,7 @@ internal sealed class ConnectionLoop
     private void Begin(in ReadResult read)
     {
         _input.Take(read);
+        _session.Ticket.ForgetGlances();
         _foreseen = 0;
         long held = _input.Length;
         _session.Traffic.CountRead(held);
@@ -307,6 +308,11 @@ internal sealed class ConnectionLoop
     /// <summary>A wait for the disk is short: what was read stays where it is.</summary>
     private async ValueTask<bool> WaitForDiskAsync()
     {
+        if (_session.Ticket.IsAboutToGlance)
+        {
+            PipelineKeys.Glance(_dispatcher, _session, _input.Segment.Span, _input.Offset);
+        }
+
         Task ahead = _session.Ticket.HasMissedKeys
             ? PipelineKeys.ReadAsync(_dispatcher.Keyspace!, _session, _input.Segment.Span, _input.Offset)
             : _session.Ticket.HasMissedCopies

@@ -42,6 +42,34 @@ internal static class PipelineKeys
         return names.Count > 0 ? keyspace.ReadAheadAsync(session.Database, names) : Task.CompletedTask;
     }
 
+    /// <summary>Asks their owners about them in the same glance, up to the first command that takes none.</summary>
+    public static void Glance(Dispatcher dispatcher, Session session, ReadOnlySpan<byte> received, int at)
+    {
+        int left = Limits.KeysFetchedAheadMax;
+        for (int start = at; left > 0 && RespReader.TryPeek(received, ref at, out var name, firstAt: 0); start = at)
+        {
+            if (dispatcher.Find(name) is not { Keys: { Finder: null, First: > 0 } keys } command)
+            {
+                return;
+            }
+
+            for (int index = keys.First; left > 0 && (keys.Last < 0 || index <= keys.Last); index += keys.Step, left--)
+            {
+                int again = start;
+                RespReader.TryPeek(received, ref again, out var key, index);
+                if (key.IsEmpty && index > keys.First)
+                {
+                    break;
+                }
+
+                if (!dispatcher.Keyspace!.TryGlanceAhead(session.Ticket, session.Database, command, key))
+                {
+                    return;
+                }
+            }
+        }
+    }
+
     /// <summary>Copies them from their owners, in one round trip instead of one each. Here a wrong guess would cost more,
     /// so each command is looked up: those that probably run at the owner need no copy.</summary>
     public static Task CopyAsync(Dispatcher dispatcher, Session session, ReadOnlySpan<byte> received, int at)
@@ -63,7 +91,7 @@ internal static class PipelineKeys
             }
         }
 
-        return dispatcher.Keyspace!.FetchAheadAsync(session.Database, names);
+        return dispatcher.Keyspace!.FetchAheadAsync(session.Database, names, session.Ticket);
     }
 
     /// <summary>The keys of a script stand behind its name and their number.</summary>

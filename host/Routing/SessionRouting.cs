@@ -65,6 +65,7 @@ internal sealed class SessionRouting
     {
         IRoutedCall call = _call!;
         Volatile.Write(ref _call, null);
+        ticket.ForgetGlances();
         RoutedReply reply = call.Reply.GetAwaiter().GetResult();
         if (call.Node == 0)
         {

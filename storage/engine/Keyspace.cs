@@ -536,8 +536,30 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <summary>Brings copies of keys that the next commands of a client will ask for.</summary>
     /// <param name="database">The client's database.</param>
     /// <param name="names">Their keys.</param>
-    public Task FetchAheadAsync(int database, IEnumerable<byte[]> names) =>
-        _context.Presence.WhenAllHere(names.Select(name => StoredName.Of(_data.Databases.Spaces[database], name)));
+    /// <param name="ticket">The client's, which may have had a glance at some.</param>
+    public Task FetchAheadAsync(int database, IEnumerable<byte[]> names, CallTicket? ticket = null) => _context.Presence.WhenAllHere(
+        names.Select(name => StoredName.Of(_data.Databases.Spaces[database], name)).Where(name => ticket?.Glances?.Spare(name) != true));
+
+    /// <summary>Adds a key of the next command that a client has sent to the glance that its parked call is about to take.
+    /// </summary>
+    /// <param name="ticket">The client's; see <see cref="CallTicket.IsAboutToGlance"/>.</param>
+    /// <param name="database">The client's database.</param>
+    /// <param name="command">The command.</param>
+    /// <param name="name">Its key.</param>
+    /// <returns>False when that command takes no glances: none behind it may be added.</returns>
+    public bool TryGlanceAhead(CallTicket ticket, int database, CommandSpec command, ReadOnlySpan<byte> name)
+    {
+        ArgumentNullException.ThrowIfNull(ticket);
+        ArgumentNullException.ThrowIfNull(command);
+        GlanceUse use = SessionGlances.LikelyUseBy(command);
+        ushort partition = KeyspaceData.PartitionOf(name);
+        if (use != GlanceUse.None && !_context.Presence.IsHere(partition))
+        {
+            ticket.Glances!.Add(new KeyName(partition, StoredName.Of(_data.Databases.Spaces[database], name.ToArray())), use);
+        }
+
+        return use != GlanceUse.None;
+    }
 
     /// <summary>A client has written at another node: it reads no copy here that lacks this.</summary>
     /// <param name="ticket">The client's.</param>

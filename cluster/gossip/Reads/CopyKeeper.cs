@@ -25,6 +25,11 @@ internal sealed class CopyKeeper(
     /// <param name="release">Gives up the lease on a copy that was dropped.</param>
     public void Tick(long now, Action<KeyLease> renew, Action<KeyLease> release)
     {
+        while (table.Glancer?.TryTakeWritten(out KeyName written) == true)
+        {
+            Adopt(written, now);
+        }
+
         while (_due.TryPeek(out KeyLease? lease, out long at) && at <= now)
         {
             _due.Dequeue();
@@ -109,9 +114,17 @@ internal sealed class CopyKeeper(
 
     private void Adopt(ushort partition, long now)
     {
-        foreach (byte[] name in replica.Copies.ListCopies(partition).Where(name => table.Find(name) is null))
+        foreach (byte[] name in replica.Copies.ListCopies(partition))
         {
-            LookAt(table.GetOrAdd(new KeyName(partition, name)), now + options.DropAfterMilliseconds);
+            Adopt(new KeyName(partition, name), now);
+        }
+    }
+
+    private void Adopt(KeyName key, long now)
+    {
+        if (table.Find(key.Name) is null)
+        {
+            LookAt(table.GetOrAdd(key), now + options.DropAfterMilliseconds);
         }
     }
 }

@@ -55,6 +55,8 @@ internal sealed class LeaseHolder
 
     public void Follow(ClusterView view) => _sources.Follow(view);
 
+    public LeaseSource SourceOf(ushort node) => _sources.Of(node);
+
     public void Connect(ushort node, long now, byte version)
     {
         _table.Marks.Forget(node);

@@ -47,6 +47,11 @@ internal sealed class LeaseTable : IKeyLeases
 
     public WriteMarks Marks { get; } = new();
 
+    /// <summary>Null where every key is copied that is used.</summary>
+    public Glancer? Glancer { get; set; }
+
+    public bool Glances => Glancer is not null;
+
     public IEnumerable<KeyLease> All => _keys.Values;
 
     public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => Use(name) is { IsBlind: false };
@@ -59,6 +64,8 @@ internal sealed class LeaseTable : IKeyLeases
         _wake();
     }
 
+    public void Glance(IReadOnlyList<KeyGlance> glances, long mark, Action<bool> done) => Glancer!.Glance(glances, mark, done);
+
     public void Survey(KeyQuery query, Action<KeyListing?> done)
     {
         _surveys.Enqueue((query, done));
@@ -69,8 +76,11 @@ internal sealed class LeaseTable : IKeyLeases
         Marks.Add([(node, position)], partition is { } only ? [only] : []);
 
     public bool IsCurrent(ushort partition, ReadOnlySpan<byte> name, long mark) => Use(name) is { IsBlind: false } grant &&
-        (mark == 0 || grant.Source is null || grant.Source.Mark >= Math.Min(mark, Marks.Of(partition)) ||
-            _options.Fault == ReadFault.IgnoreMarks);
+        (grant.Source is null || HasTold(grant.Source, partition, mark));
+
+    /// <summary>Whether an owner has, and has told of, the writes in a partition that a mark stands for.</summary>
+    public bool HasTold(LeaseSource source, ushort partition, long mark) =>
+        mark == 0 || source.Mark >= Math.Min(mark, Marks.Of(partition)) || _options.Fault == ReadFault.IgnoreMarks;
 
     public void NoteWritten(ushort partition, long position) => _fences.NoteWritten(partition, position);
 

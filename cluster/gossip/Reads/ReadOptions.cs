@@ -12,6 +12,9 @@ internal sealed record ReadOptions
     /// <summary>From so many copies of one partition on the whole partition is leased instead of each key.</summary>
     public int WholePartitionFrom { get; init; } = 4096;
 
+    /// <summary>So many keys are remembered after a glance, and copied when they are used again; 0 for no glances.</summary>
+    public int RecentKeysMax { get; init; } = 500_000;
+
     /// <summary>Leases that one owner gives; the least recently renewed go first.</summary>
     public int LeasesMax { get; init; } = 1_000_000;
 

@@ -45,6 +45,10 @@ internal sealed class ReadThrough : IPeerProtocol
         _surveyServer = new SurveyServer(replica, options, partitions, _journals, Send, wake);
         _listener = new EventListener(replica, partitions, outbox);
         Teller = new EventTeller(replica.Copies, options, outbox, wake);
+        Glancer = new Glancer(replica, options, outbox, Table, partitions, seed);
+
+        // Who answers without owners needs copies of all that was used.
+        Table.Glancer = partitions.AwaitsOwners && options.RecentKeysMax > 0 ? Glancer : null;
     }
 
     /// <summary>What may be answered from here.</summary>
@@ -54,17 +58,23 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public LeaseGiver Giver { get; }
 
+    public Glancer Glancer { get; }
+
     public FenceKeeper Fences { get; }
 
     public EventTeller Teller { get; }
 
     /// <summary>Whether a call waits for other nodes.</summary>
-    public bool IsAwaited => Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited;
+    public bool IsAwaited => Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited || Glancer.IsAwaited;
 
     public bool Takes(MessageKind kind) =>
-        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.Events);
+        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.Glanced);
 
-    public void Follow(ClusterView view, long now) => Holder.Follow(view);
+    public void Follow(ClusterView view, long now)
+    {
+        Holder.Follow(view);
+        Glancer.Follow(view);
+    }
 
     public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
 
@@ -83,6 +93,11 @@ internal sealed class ReadThrough : IPeerProtocol
             _surveyor.Connect(node);
             _listener.Connect(node);
         }
+
+        if (version >= MessageVersions.Of(MessageKind.Glance))
+        {
+            Glancer.Connect(Holder.SourceOf(node));
+        }
     }
 
     public void Disconnect(ushort node)
@@ -91,6 +106,7 @@ internal sealed class ReadThrough : IPeerProtocol
         Fences.Disconnect(node);
         Giver.Disconnect(node);
         Holder.Disconnect(node);
+        Glancer.Disconnect(node);
         _surveyor.Disconnect(node);
         _surveyServer.Disconnect(node);
         _listener.Disconnect(node);
@@ -139,6 +155,12 @@ internal sealed class ReadThrough : IPeerProtocol
             case MessageKind.Events:
                 _listener.Take(node, ref reader);
                 break;
+            case MessageKind.Glance:
+                _outbox.Enqueue(new Outgoing(node, Lane.Prompt, GlanceMessages.Answer(message, _copies)));
+                break;
+            case MessageKind.Glanced:
+                Glancer.Take(node, message.ToArray(), mayRunHere: false);
+                break;
             default:
                 Holder.Take(node, kind, ref reader, message, now);
                 break;
@@ -162,6 +184,7 @@ internal sealed class ReadThrough : IPeerProtocol
         }
 
         Fences.Tick(now);
+        Glancer.Tick(now);
         Holder.Tick(now);
         Teller.Gather();
         Giver.Tick(now);
@@ -181,6 +204,7 @@ internal sealed class ReadThrough : IPeerProtocol
     [
         new("copied_keys", "Keys of partitions not held here that are copied, or known to be nowhere.", Table.Count),
         new("leases_given", "Leases that other nodes have on keys and partitions held here.", Giver.Leases),
+        new("glances_total", "Keys that owners were asked about for one command, without a lease.", Glancer.Asked),
         new("fetches_waiting", "Keys that calls wait for.", Holder.Waiting),
         new("fetches_total", "Questions to owners, for keys and for whether copies are still good.", Holder.Asked),
         new("fetches_served_total", "Keys that other nodes asked for.", Giver.Fetches),

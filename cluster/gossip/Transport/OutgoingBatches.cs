@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -7,12 +8,15 @@ namespace Marekvs.Cluster.Gossip.Transport;
 internal sealed class OutgoingBatches
 {
     private readonly Dictionary<(ushort Node, Lane Lane), List<byte[]>> _batches = [];
-    private readonly Dictionary<ushort, MeshLink> _links = [];
+    private readonly ConcurrentDictionary<ushort, MeshLink> _links = [];
 
     /// <summary>What is sent to a node from now on takes this link.</summary>
     public void Connect(MeshLink link) => _links[link.Node] = link;
 
-    public void Disconnect(ushort node) => _links.Remove(node);
+    public void Disconnect(ushort node) => _links.TryRemove(node, out _);
+
+    /// <summary>Sends a message by itself, from any thread.</summary>
+    public void SendAtOnce(Outgoing message) => _links.GetValueOrDefault(message.Node)?.Send((byte)message.Lane, message.Bytes);
 
     public void Add(in Outgoing message)
     {

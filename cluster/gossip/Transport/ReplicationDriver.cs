@@ -93,6 +93,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _reads = new ReadThrough(
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, Wake);
         _reads.Teller.Backlog = node => _mesh!.QueuedBytes(node, (byte)Lane.Prompt);
+        _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now);
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks);
@@ -209,6 +210,22 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     void IMeshSink.Down(ushort node) => Add(new MeshEvent(node, MeshEventKind.Down, []));
 
     void IMeshSink.Expect(ushort node) => Add(new MeshEvent(node, MeshEventKind.Part, []));
+
+    bool IMeshSink.TryTakeAtOnce(MeshLink link, byte[] message)
+    {
+        switch ((MessageKind)message[0])
+        {
+            case MessageKind.Glance:
+                link.Send((byte)Lane.Prompt, GlanceMessages.Answer(message, _context.Replica.Copies));
+                return true;
+            case MessageKind.Glanced:
+                // A long script leaves the thread of a socket, but would keep one of the pool, and so the lane.
+                _reads.Glancer.Take(link.Node, message, mayRunHere: !Thread.CurrentThread.IsThreadPoolThread);
+                return true;
+            default:
+                return false;
+        }
+    }
 
     bool IMeshSink.TryReceive(ushort node, byte[] message)
     {

@@ -125,6 +125,12 @@ internal enum MessageKind : byte
 
     /// <summary>What has happened to such keys.</summary>
     Events = 79,
+
+    /// <summary>Asks how some keys are now, and for no lease.</summary>
+    Glance = 80,
+
+    /// <summary>The answer.</summary>
+    Glanced = 81,
 }
 
 /// <summary>Two kinds of traffic, so that one never waits for the other.</summary>

@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 3;
+    public const byte Own = 4;
 
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
@@ -22,6 +22,8 @@ internal static class MessageVersions
         [MessageKind.Surveyed] = 3,
         [MessageKind.EventInterest] = 3,
         [MessageKind.Events] = 3,
+        [MessageKind.Glance] = 4,
+        [MessageKind.Glanced] = 4,
     };
 
     /// <summary>The version that brought a kind.</summary>

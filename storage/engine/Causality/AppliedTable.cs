@@ -157,6 +157,15 @@ internal sealed class AppliedTable
         }
     }
 
+    /// <summary>What is applied of one origin in a partition.</summary>
+    public Stamp In(ushort partition, Origin origin)
+    {
+        lock (_lock)
+        {
+            return Of(partition, origin);
+        }
+    }
+
     public bool HasOwnVector(ushort partition)
     {
         lock (_lock)

@@ -79,6 +79,11 @@ internal sealed class Presence(
     /// </summary>
     public bool IsWhole(ushort partition) => IsHere(partition) || applied.HasOthers(partition, node);
 
+    /// <summary>Whether copies are all that this node knows of a partition, beyond an owner that has its writes up to a stamp.
+    /// </summary>
+    public bool HasOnlyCopies(ushort partition, Stamp written) =>
+        !IsWhole(partition) && !held.IsDropped(partition) && written >= copies.DroppedThrough(partition);
+
     /// <summary>Whether a key may go without a trace: it is a copy, and the owners have all that was written to it
     /// here.</summary>
     public bool MayGo(KeyEntry entry) => !IsWhole(entry.Partition) && IsSeen(entry);

@@ -1,4 +1,5 @@
 using System.Numerics;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
@@ -249,6 +250,7 @@ internal sealed class CallRunner(
                 writer.RollBackTo(mark);
                 return call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply)
                     : call.Needs.IsOutOfReach ? Refuse(OutOfReach, writer, ticket)
+                    : TryParkForGlance(work, call, ticket) ? ExecuteOutcome.Parked
                     : ParkForNeeds(call, writer, ticket);
             }
 
@@ -365,6 +367,7 @@ internal sealed class CallRunner(
 
         call.Needs.Clear();
         call.Reach.Begin(ticket, work.Writes, work.RunsCommands, looks: (work.Flags & CommandFlags.RunsCommands) != 0);
+        call.GlanceUse = ticket.Glances is null ? GlanceUse.None : work.GlanceUse;
         work.RequireLeases(call, ticket.KeyIndexes);
         return call.Needs.IsEmpty ? null : ParkForNeeds(call, writer, ticket);
     }
@@ -390,6 +393,22 @@ internal sealed class CallRunner(
         ticket.Shards |= call.Needs.Shards;
         ticket.TakesLong = call.Needs.IsOfThread;
         return call.Needs.IsOfPeers ? ParkForPeers(call, writer, ticket) : ParkForData(call, ticket);
+    }
+
+    /// <summary>Lets a call that lacks copies first try to do without.</summary>
+    private bool TryParkForGlance<TWork>(in TWork work, EngineCall call, CallTicket ticket)
+        where TWork : struct, ICallWork, allows ref struct
+    {
+        if (call.Needs.Unleased.Count is 0 or > Limits.KeysFetchedAheadMax || context.Cluster.Leases is not { Glances: true } ||
+            ticket.Peers is not null || ticket.Glances is { ConcernCall: true } || !call.MayGlance(work.GlanceUse))
+        {
+            return false;
+        }
+
+        ticket.Park();
+        ticket.Glances = new SessionGlances(context, ticket);
+        ticket.Glances.AddOwn(call.Needs.Unleased, work.GlanceUse);
+        return true;
     }
 
     private ExecuteOutcome ParkForPeers(EngineCall call, RespWriter writer, CallTicket ticket)

@@ -74,6 +74,13 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>What the call has wanted of other nodes; null for nothing.</summary>
     internal PeerWaits? Peers { get; set; }
 
+    /// <summary>What owners tell of the keys of this call and the next ones; null for nothing.</summary>
+    internal SessionGlances? Glances { get; set; }
+
+    /// <summary>Whether the call was parked for a glance, to which <see cref="Keyspace.TryGlanceAhead"/> may add until
+    /// <see cref="WhenReady"/> is called.</summary>
+    public bool IsAboutToGlance => Glances is { IsAsked: false };
+
     /// <summary>Whether the session may run nothing any more.</summary>
     internal bool IsRevoked => _isRevoked;
 
@@ -109,7 +116,14 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     internal List<int> KeyIndexes { get; } = [];
 
     /// <summary>Completes when a parked call should be executed again.</summary>
-    public ValueTask WhenReady() => new(this, _source.Version);
+    public ValueTask WhenReady()
+    {
+        Glances?.Ask();
+        return new ValueTask(this, _source.Version);
+    }
+
+    /// <summary>The next commands may know of more than owners did when they were asked ahead.</summary>
+    public void ForgetGlances() => Glances = null;
 
     /// <summary>Lets the session run nothing any more, from any thread: who enters a key afterwards sees all that it
     /// ever did there.</summary>
@@ -161,6 +175,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         }
 
         _waits.Clear();
+        ForgetGlances();
         Signal(CallRetry.None);
         Finish();
     }
@@ -357,6 +372,11 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         {
             Supplies.Release();
             Supplies = new CallSupplies();
+        }
+
+        if (Glances?.EndCall() == false)
+        {
+            ForgetGlances();
         }
 
         LeavePeers();

@@ -18,6 +18,8 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public bool OnlyDeletes => command.OnlyDeletes;
 
+    public GlanceUse GlanceUse => SessionGlances.UseBy(command, _args);
+
     public ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket) =>
         command.Has(CommandFlags.Write) ? refusals.Find(command.OnlyDeletes, ticket) : [];
 

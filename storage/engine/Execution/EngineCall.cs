@@ -47,6 +47,7 @@ internal sealed class EngineCall : KeyspaceCall
     private readonly ElementVerbs _elements;
     private readonly List<AbsentKey> _absent = [];
     private readonly RestingReads _resting = new();
+    private readonly KeyEntry _glanced = new([], 0, 0);
     private readonly List<KeyEntry> _expired = [];
 
     /// <summary>Keys made where the store counts for nothing.</summary>
@@ -219,6 +220,9 @@ internal sealed class EngineCall : KeyspaceCall
 
     /// <summary>Which partitions it uses, where nodes keep a part of the data.</summary>
     public CallReach Reach { get; }
+
+    /// <summary>What the call that <see cref="Reach"/> follows does with the glances of its session.</summary>
+    public GlanceUse GlanceUse { get; set; }
 
     public bool IsFlushRequested { get; private set; }
 
@@ -502,6 +506,14 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
+    /// <summary>Whether nobody needs a copy to be told of changes, or of what a write has replaced.</summary>
+    public bool MayGlance(GlanceUse use) => use switch
+    {
+        GlanceUse.Read => Session is { TracksReads: false },
+        GlanceUse.Replace => !Notifies(KeyspaceEvents.New | KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged),
+        _ => false,
+    };
+
     /// <summary>Notes a key that cannot be answered from here yet.</summary>
     /// <param name="stored">The name under which it is stored.</param>
     public void RequireLease(ReadOnlySpan<byte> stored) => RequireLease(_data.Identify(stored));
@@ -525,6 +537,11 @@ internal sealed class EngineCall : KeyspaceCall
         Invariant.That(shard.Lock.IsHeldByCurrentThread, "a call opens only keys its command row names");
         if (_context.Cluster.UsesFences)
         {
+            if (GlanceUse != GlanceUse.None && OpenGlanced(shard, key, space) is { } glanced)
+            {
+                return new Key(this, name, glanced);
+            }
+
             RequireLease(key);
         }
 
@@ -639,7 +656,9 @@ internal sealed class EngineCall : KeyspaceCall
             _elements.Clear(entry);
         }
 
-        return _values.Put(entry, kind, payload, options);
+        return GlanceUse == GlanceUse.Replace && key.Handle is AbsentKey { Replaced: { } replaced } && entry.Value.IsEmpty
+            ? _values.Replace(entry, kind, RecordState.From(replaced), payload, options)
+            : _values.Put(entry, kind, payload, options);
     }
 
     public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
@@ -1297,6 +1316,7 @@ internal sealed class EngineCall : KeyspaceCall
         absent.Partition = partition;
         absent.Space = space;
         absent.Entry = null;
+        absent.Replaced = null;
         return absent;
     }
 
@@ -1327,6 +1347,37 @@ internal sealed class EngineCall : KeyspaceCall
         {
             ledger.Use(entry, _random);
         }
+    }
+
+    /// <summary>Opens a key as its owner has told of it. To a command that replaces it, it seems absent.</summary>
+    /// <returns>Null when it is held, or has to be copied.</returns>
+    private KeyHandle? OpenGlanced(Shard shard, scoped in KeyIdentity key, int space)
+    {
+        if (!Reach.IsFollowing || _presence.IsHere(key.Partition) ||
+            !_ticket!.Glances!.TryTake(shard, key, GlanceUse, _now, out RecordState state) || !MayGlance(GlanceUse))
+        {
+            return null;
+        }
+
+        Reach.Add(key.Partition, key.Hash);
+        if (_readOnly && state.IsVisible)
+        {
+            Hits++;
+            _glanced.StandFor(key.Hash, key.Partition, digestSeed: 0);
+            _glanced.Value = state;
+            return _glanced;
+        }
+
+        CountMiss(key.Name);
+        AbsentKey absent = TakeAbsent(key.Hash, key.Partition, space);
+        if (!_readOnly && !state.IsEmpty)
+        {
+            _nextDeadline = Math.Min(_nextDeadline, state.Deadline);
+            absent.Replaced = state.ToCell();
+            _context.Mention(key.Partition, absent.Replaced, except: default);
+        }
+
+        return absent;
     }
 
     /// <summary>Opens a key at rest. It is woken unless the command only reads, and time has not come for it.</summary>
@@ -1623,5 +1674,8 @@ internal sealed class EngineCall : KeyspaceCall
         public ushort Partition;
         public int Space;
         public KeyEntry? Entry;
+
+        /// <summary>The writes that an owner has of it, perhaps without their values.</summary>
+        public Cell? Replaced;
     }
 }

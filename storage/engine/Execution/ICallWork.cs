@@ -22,6 +22,9 @@ internal interface ICallWork
     /// <summary>See <see cref="CommandSpec.OnlyDeletes"/>.</summary>
     bool OnlyDeletes { get; }
 
+    /// <summary>Whether a glance at keys that are held elsewhere is enough.</summary>
+    GlanceUse GlanceUse { get; }
+
     /// <summary>Why it may not write now, although it wants to: an error with its code, else empty.</summary>
     ReadOnlySpan<byte> FindRefusal(WriteRefusals refusals, CallTicket ticket);
 

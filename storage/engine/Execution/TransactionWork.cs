@@ -17,6 +17,8 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
 
     public bool Writes => transaction.MayWrite;
 
+    public GlanceUse GlanceUse => GlanceUse.None;
+
     public bool RunsCommands => true;
 
     public bool OnlyDeletes => transaction.OnlyDeletes;

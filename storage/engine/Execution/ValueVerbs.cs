@@ -30,6 +30,15 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         return added;
     }
 
+    /// <summary>The same over a record that is not here.</summary>
+    public bool Replace(KeyEntry entry, RecordKind kind, in RecordState old, ReadOnlySpan<byte> payload, in PutOptions options)
+    {
+        long deadline = options.KeepDeadline ? old.Deadline : options.Deadline;
+        bool added = !old.IsVisible;
+        effects.SetValue(entry, kind.Tag, deltas.Put(entry, kind, default, old, payload, options.State, deadline));
+        return added;
+    }
+
     public void Increment(KeyEntry entry, RecordKind kind, CounterSum amount)
     {
         ref RecordState old = ref entry.Value;

@@ -16,6 +16,7 @@ internal sealed class KeyCopies(
 {
     private readonly CallEffects _effects = new(data, tombstones);
     private readonly KeyRange _ranges = new(data, reader);
+    private readonly GlancedRecords _glanced = new(data, context);
     private readonly RecordWriter _record = new();
 
     public long End => journal.End;
@@ -87,6 +88,11 @@ internal sealed class KeyCopies(
             supplies.Release();
         }
     }
+
+    public Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record) =>
+        _glanced.Read(name, isReplaced, asker, record);
+
+    public bool AdmitGlanced(ReadOnlySpan<byte> record) => _glanced.Admit(record);
 
     public IDisposable Freeze(ushort partition)
     {

@@ -126,7 +126,7 @@ public sealed class ReadThroughTests
     private static async Task FetchAheadAsync(NodeProcess first)
     {
         string[] keys = [.. Enumerable.Range(0, 1000).Select(i => $"p{i}").Where(key => NodeWithout(key) == 0).Take(50)];
-        CommandBuffer pipeline = new CommandBuffer().Add("GET", keys[0]).Add("BLPOP", "never", "0");
+        CommandBuffer pipeline = new CommandBuffer().Add("EXISTS", keys[0]).Add("BLPOP", "never", "0");
         Array.ForEach(keys, key => pipeline.Add("GET", key));
         long fetches() => ProcessCluster.Figure(first, "cluster_fetches_total");
         long before = fetches();

@@ -156,7 +156,7 @@ public sealed class SeveralOwnersTests
     {
         using var story = new Story();
         (string a, string b) = (story.KeyOf(1), story.KeyOf(2));
-        story.Run(1, $"GET {b}");
+        story.Run(1, $"EXISTS {b}");
         SteppedClient fenced = story.Client(1).Send($"MSETNX {a} 1 {b} 1");
         story.Cluster.Run(100);
         SteppedClient writer = story.Client(2).Send($"SETNX {b} 2");

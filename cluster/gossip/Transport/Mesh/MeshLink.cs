@@ -42,7 +42,7 @@ internal sealed class MeshLink(ushort node, IMeshSink sink)
     public Task<string> RunAsync(MeshConnection connection) => connection.RunAsync(
         message =>
         {
-            if (!TryTell(message))
+            if (!sink.TryTakeAtOnce(this, message) && !TryTell(message))
             {
                 connection.Close();
             }

@@ -24,6 +24,10 @@ internal interface IMeshSink
     /// <summary>A part of a long message came.</summary>
     void Expect(ushort node);
 
+    /// <summary>Offers a message ahead of its turn, while no lock is held and the link may be down.</summary>
+    /// <returns>False when it is one for <see cref="TryReceive"/>.</returns>
+    bool TryTakeAtOnce(MeshLink link, byte[] message) => false;
+
     /// <summary>A message came.</summary>
     /// <returns>False when there is no room for it, which ends the link.</returns>
     bool TryReceive(ushort node, byte[] message);

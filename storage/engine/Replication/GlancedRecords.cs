@@ -1,0 +1,113 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>Writes and checks the answers to glances, on any thread. Keys at rest rest on, and no disk or script is waited for.
+/// </summary>
+internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
+{
+    private const int LockSpins = 20;
+
+    /// <summary>See <see cref="Abstractions.Cluster.IKeyCopies.ReadGlanced"/>.</summary>
+    public Stamp? Read(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record)
+    {
+        KeyIdentity key = data.Identify(name);
+        Shard shard = data.ShardOf(key.Partition);
+        for (int spins = 0; !shard.Lock.TryEnter(); spins++)
+        {
+            if (spins == LockSpins)
+            {
+                return null;
+            }
+
+            Thread.SpinWait(spins);
+        }
+
+        try
+        {
+            return context.Presence.IsHere(key.Partition) && TryFind(shard, key, out RecordState state, out ReadOnlySpan<byte> value) &&
+                (state.IsEmpty || TryWrite(key.Partition, state, value, isReplaced, record))
+                ? context.Applied.In(key.Partition, asker)
+                : null;
+        }
+        finally
+        {
+            shard.Lock.Exit();
+        }
+    }
+
+    /// <summary>See <see cref="Abstractions.Cluster.IKeyCopies.AdmitGlanced"/>.</summary>
+    public bool Admit(ReadOnlySpan<byte> record)
+    {
+        Stamp newest = RecordCheck.Delta(data.Types, context.Origins, data.Types.Single!.Kind.Tag, element: default, record);
+        if (newest > context.Clock.Last && newest <= context.LatestAcceptable)
+        {
+            context.Clock.Observe(newest);
+        }
+
+        return newest <= context.Clock.Last;
+    }
+
+    /// <returns>False when memory does not tell, or the key is more than a value.</returns>
+    private static bool TryFind(Shard shard, scoped in KeyIdentity key, out RecordState state, out ReadOnlySpan<byte> value)
+    {
+        state = default;
+        value = default;
+        if (shard.Table.Find(key.Hash, key.Name) is { } entry)
+        {
+            entry.IsUsed = true;
+            state = entry.Value;
+            value = entry.Value.Visible;
+            return entry is { Elements: null or { IsBlank: true }, Doubt: null, Value.IsHiding: false };
+        }
+
+        if (shard.Resting.Find(key.Hash, key.Name) is not (not 0 and uint block))
+        {
+            return !shard.MayHaveCold(key.Hash);
+        }
+
+        Span<byte> bytes = shard.Resting.At(block);
+        if (RestingForm.HasElements(bytes))
+        {
+            return false;
+        }
+
+        RestingForm.SetUsed(bytes, isUsed: true);
+        state = RestingForm.ReadValue(bytes, out value);
+        return true;
+    }
+
+    private bool TryWrite(ushort partition, in RecordState state, ReadOnlySpan<byte> value, bool isReplaced, RecordWriter record)
+    {
+        value = isReplaced ? default : value;
+        long length = state.Cell?.Dots.Sum(static dot => (long)dot.Payload.Length) ?? value.Length;
+        if (length > Limits.GlancedBytesMax || state.Patched is not null || !(isReplaced || IsStable(partition, state)))
+        {
+            return false;
+        }
+
+        if (!state.IsPlain)
+        {
+            state.Write(record);
+        }
+        else if (state.Deadline == Cell.NoDeadline || state.DeadlineStamp == state.Stamp)
+        {
+            CellCodec.WriteSimple(record, state.Dot, state.Deadline, value);
+        }
+        else
+        {
+            (state with { Payload = value.ToArray(), Length = value.Length }).Write(record);
+        }
+
+        return true;
+    }
+
+    /// <summary>The reader's node remembers nothing. So it is shown only what all owners have: whichever it asks next, it
+    /// finds no less, and a DEL removes what was read.</summary>
+    private bool IsStable(ushort partition, in RecordState state) =>
+        (state.Cell is { } cell ? RecordCheck.NewestOf(cell) : Stamp.Max(state.Stamp, state.DeadlineStamp)) <=
+        context.Cluster.StableThrough(partition, context.Clock.Last);
+}
