@@ -53,7 +53,7 @@ const string Usage = """
                   --seconds 3            about how long one load lasts
       copies    four nodes with two copies of each key: keys held elsewhere against a node's own, and against nodes
                 that keep everything
-                  --keys 100000          keys of 100 bytes in each step
+                  --keys 80000           keys of 100 bytes for a pipeline; other steps take a part
                   --pipeline 50          commands in flight
       micro     single steps of a command, with BenchmarkDotNet
                   --filter keyspace      only classes whose name holds this

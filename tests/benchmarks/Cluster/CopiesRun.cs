@@ -7,13 +7,12 @@ using Marekvs.Testing.Processes;
 
 namespace Marekvs.Benchmarks.Cluster;
 
-/// <summary>What it costs a client of one node that keys lie on others: one connection, four nodes on loopback.</summary>
-internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, int pipeline)
+/// <summary>What it costs a client of one node that keys lie on others: four nodes on loopback.</summary>
+internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight)
 {
     private const int Nodes = 4;
     private const int WarmRounds = 3;
-    private const int Rereads = 10;
-    private const int KeysPerTransaction = 50;
+    private const int Rereads = 3;
     private const string CopyScript = "return redis.call('SET', KEYS[2], redis.call('GET', KEYS[1]))";
 
     private static readonly string Value = new('v', 100);
@@ -26,7 +25,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
 
     public static async Task RunAsync(Options options)
     {
-        (int keys, int pipeline) = (options.Number("keys", 100_000), options.Number("pipeline", 50));
+        (int keys, int pipeline) = (options.Number("keys", 80_000), options.Number("pipeline", 50));
         options.RejectUnknown();
         Console.WriteLine($"{"",-52}{"a second",10}{"µs of all nodes",18}");
         foreach (bool isPartial in (bool[])[true, false])
@@ -34,14 +33,14 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
             var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_PARTIAL"] = isPartial ? "true" : "false" };
             using ProcessCluster cluster = await ProcessCluster.StartAsync(Nodes, settings: settings, showsLogs: false);
             await Eventually.HoldsAsync("each node keeps what it owns", () => !isPartial || cluster.Nodes.TrueForAll(KeepsOwnOnly));
-            var run = new CopiesRun(cluster, copies: isPartial ? 2 : Nodes, keys, pipeline);
+            var run = new CopiesRun(cluster, copies: isPartial ? 2 : Nodes, pipeline);
             for (int round = 0; round < WarmRounds; round++)
             {
-                run.Measure($"warm{round}", TextWriter.Null);
+                await run.MeasureAsync($"warm{round}", keys / 5, TextWriter.Null);
             }
 
             Console.WriteLine(isPartial ? "each node keeps a part" : "each node keeps everything");
-            run.Measure("key", Console.Out);
+            await run.MeasureAsync("key", keys, Console.Out);
         }
     }
 
@@ -50,28 +49,46 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
         .Where(figure => figure[0] is "cluster_partitions_owned" or "cluster_partitions_held" or "cluster_partitions_kept")
         .DistinctBy(figure => figure[1]).Count() == 1;
 
-    private void Measure(string prefix, TextWriter output)
+    private async Task MeasureAsync(string prefix, int keys, TextWriter output)
     {
-        string[] names = [.. Enumerable.Range(0, keys).Select(i => $"{prefix}:{i}")];
-        void Step(string what, NodeProcess node, IEnumerable<string[][]> calls, int inFlight, int times = 1)
+        (int Connections, int Pipeline) shape = default;
+        void Step(string what, NodeProcess node, IEnumerable<string[][]> calls, int times = 1, bool addsKeys = false)
         {
             if (calls.ToArray() is [_, ..] all)
             {
-                (double rate, double cost) = Load(node, all, inFlight, times);
-                output.WriteLine($"  {what,-50}{rate,10:N0}{cost,18:F1}");
+                (double rate, double cost) = Load(node, all, shape.Connections, shape.Pipeline, times, addsKeys);
+                output.WriteLine($"    {what,-48}{rate,10:N0}{cost,18:F1}");
             }
         }
 
-        Step("SET of new keys", cluster.Nodes[1], names.Select(name => Call(["SET", name, Value])), pipeline);
-        HashSet<string> held = [.. names.Where(name => _heldByFirst.Contains(KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(name))))];
-        string[] elsewhere = [.. names.Except(held)];
-        Step("GET, held here", First, names.Where(held.Contains).Select(name => Call(["GET", name])), pipeline, Rereads);
-        Step("GET, held elsewhere, for the first time", First, elsewhere.Select(name => Call(["GET", name])), pipeline);
-        Step("GET, held elsewhere, again", First, elsewhere.Select(name => Call(["GET", name])), pipeline, Rereads);
-        string[][] pairs = [.. names.Zip(names.Skip(1), (a, b) => new[] { a, b }).Take(keys / KeysPerTransaction)];
-        Step("MGET of two, one at a time", First, pairs.Select(p => Call(["MGET", .. p])), 1);
-        Step("MULTI of two GETs, one at a time", First, pairs.Select(p => Call(["MULTI"], ["GET", p[0]], ["GET", p[1]], ["EXEC"])), 1);
-        Step("script that copies a key, one at a time", First, pairs.Select(p => Call(["EVAL", CopyScript, "2", .. p])), 1);
+        string[] names = [];
+        foreach ((int connections, int pipeline, int share) in ((int, int, int)[])[(1, inFlight, 1), (inFlight, 1, 4), (1, 1, 25)])
+        {
+            shape = (connections, pipeline);
+            output.WriteLine($"  connections: {connections}, in flight on each: {pipeline}");
+            names = [.. Enumerable.Range(0, keys / share).Select(i => $"{prefix}:{share}:{i}")];
+            ILookup<bool, string[][]> gets = names.ToLookup(
+                name => _heldByFirst.Contains(KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(name))), name => Call(["GET", name]));
+            Step("SET of new keys", cluster.Nodes[1], names.Select(name => Call(["SET", name, Value])), addsKeys: true);
+            Step("SET over them, at another node", cluster.Nodes[2], names.Select(name => Call(["SET", name, Value])));
+            await RestAsync();
+            Step("GET, held here", First, gets[true], Rereads);
+            Step("GET, held elsewhere, the first time", First, gets[false]);
+            Step("the second time, which copies it", First, gets[false]);
+            Step("from then on", First, gets[false], Rereads);
+        }
+
+        string[][] pairs = [.. names.Zip(names.Skip(1), (a, b) => new[] { a, b }).Take(names.Length / 2)];
+        Step("MGET of two", First, pairs.Select(p => Call(["MGET", .. p])));
+        Step("MULTI of two GETs", First, pairs.Select(p => Call(["MULTI"], ["GET", p[0]], ["GET", p[1]], ["EXEC"])));
+        Step("script that copies a key", First, pairs.Select(p => Call(["EVAL", CopyScript, "2", .. p])));
+    }
+
+    /// <summary>Reads do not pay for the writes before them, and find values that all owners are known to have.</summary>
+    private async Task RestAsync()
+    {
+        await Task.Delay(TimeSpan.FromSeconds(0.7), TimeProvider.System);
+        cluster.Nodes.ForEach(node => ProcessCluster.Ask(node, "SAVE"));
     }
 
     private static string[][] Call(params string[][] commands) => commands;
@@ -84,28 +101,36 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int keys, in
     }
 
     /// <returns>Calls a second, and microseconds of processor time for each, until other nodes have what they wrote.</returns>
-    private (double Rate, double Cost) Load(NodeProcess node, string[][][] calls, int inFlight, int times)
+    private (double Rate, double Cost) Load(NodeProcess node, string[][][] calls, int connections, int pipeline, int times, bool addsKeys)
     {
         (byte[] Bytes, int Replies)[] bursts =
         [
-            .. calls.Chunk(inFlight).Select(burst => burst.SelectMany(call => call).ToArray()).Select(commands =>
+            .. calls.Chunk(pipeline).Select(burst => burst.SelectMany(call => call).ToArray()).Select(commands =>
                 (commands.Aggregate(new CommandBuffer(), (buffer, words) => buffer.Add(words)).Written.ToArray(), commands.Length)),
         ];
-        long awaited = calls[0][0][0] == "SET" ? cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) + ((long)copies * calls.Length) : 0;
-        using RespClient client = node.Connect();
+        long awaited = addsKeys ? cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) + ((long)copies * calls.Length) : 0;
+        RespClient[] clients = [.. Enumerable.Range(0, connections).Select(_ => node.Connect())];
+        int[] owed = new int[connections];
         (TimeSpan used, long began) = (ProcessorTime, TimeProvider.System.GetTimestamp());
-        foreach ((byte[] bytes, int replies) in Enumerable.Repeat(bursts, times).SelectMany(all => all))
+        for (int sent = 0; sent < (bursts.Length * times) + connections; sent++)
         {
-            client.Send(bytes);
-            for (int i = 0; i < replies; i++)
+            int turn = sent % connections;
+            for (; owed[turn] > 0; owed[turn]--)
             {
-                if (client.Read() is ({ IsError: true } or { IsNull: true }) and var wrong)
+                if (clients[turn].Read() is ({ IsError: true } or { IsNull: true }) and var wrong)
                 {
                     throw new InvalidOperationException($"a node has answered {wrong}");
                 }
             }
+
+            if (sent < bursts.Length * times)
+            {
+                (byte[] bytes, owed[turn]) = bursts[sent % bursts.Length];
+                clients[turn].Send(bytes);
+            }
         }
 
+        Array.ForEach(clients, client => client.Dispose());
         SpinWait.SpinUntil(() => awaited == 0 || cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) >= awaited, Eventually.Patience);
         double count = (double)calls.Length * times;
         return (count / TimeProvider.System.GetElapsedTime(began).TotalSeconds, (ProcessorTime - used).TotalMicroseconds / count);
