@@ -101,10 +101,15 @@ case "$command" in
   format) dotnet format whitespace --folder . --exclude artifacts --verify-no-changes "$@" ;;
   compat) dotnet run -c Release --project tests/compat -- suite "$@" ;;
   sim)
+    # Nodes keep a part each, unless MAREKVS_SIM_KIND names seeds in which they keep everything.
+    variable=MAREKVS_OWNERSHIP_SEED one=ManySeeds_NothingIsLost many=ManySeeds_NothingIsLost
+    if [[ -n ${MAREKVS_SIM_KIND:-} ]]; then
+      variable=MAREKVS_SIM_SEED one=OneSeed many=ManySeeds_Becomes
+    fi
     if [[ ${1:-} == *-* ]]; then
-      MAREKVS_SIM_SEEDS=$1 dotnet run -c Release --project tests/simulation -- --filter "FullyQualifiedName~ManySeeds_Becomes"
+      env "${variable}S=$1" dotnet run -c Release --project tests/simulation -- --filter "FullyQualifiedName~$many"
     elif (($# > 0)); then
-      MAREKVS_SIM_SEED=$1 MAREKVS_SIM_KEY=${2:-} dotnet run -c Release --project tests/simulation -- --filter "FullyQualifiedName~OneSeed"
+      env "$variable=$1" "MAREKVS_SIM_KEY=${2:-}" dotnet run -c Release --project tests/simulation -- --filter "FullyQualifiedName~$one"
     else
       dotnet run -c Release --project tests/simulation -- --filter "FullyQualifiedName~ManySeeds"
     fi

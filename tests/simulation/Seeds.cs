@@ -5,6 +5,8 @@ namespace Marekvs.Simulation.Tests;
 /// <summary>Runs seed after seed, on all processors.</summary>
 internal static class Seeds
 {
+    private const int ProgressEvery = 100;
+
     /// <summary>Runs something for some seeds.</summary>
     /// <param name="seeds">The first and the last of them.</param>
     /// <param name="run">Answers whether to go on.</param>
@@ -39,31 +41,48 @@ internal static class Seeds
 
     /// <summary>Runs the seed that a variable names, or as many as another says.</summary>
     /// <param name="one">The variable that names one; then what happened is told as well.</param>
-    /// <param name="many">The variable that says how many.</param>
+    /// <param name="many">The variable that says how many, or lists ranges; then progress is told.</param>
     /// <param name="count">How many when it does not.</param>
     /// <param name="run">Answers what is wrong, or null, and what happened.</param>
     /// <returns>What is wrong.</returns>
     public static List<string> RunNamed(string one, string many, int count, Func<int, (string? Fault, IReadOnlyList<string> History)> run)
     {
-        var failures = new List<string>();
+        // Not the console, of which the test runner shows nothing before the end.
+        using var output = new StreamWriter(Console.OpenStandardError()) { AutoFlush = true };
         if (Environment.GetEnvironmentVariable(one) is string seed)
         {
             (string? fault, IReadOnlyList<string> history) = run(int.Parse(seed, CultureInfo.InvariantCulture));
-            failures.AddRange(fault is null ? [] : history.Prepend(fault));
-            return failures;
+            output.WriteLine(string.Join('\n', history));
+            return fault is null ? [] : [fault];
         }
 
+        string? named = Environment.GetEnvironmentVariable(many);
+        var failures = new List<string>();
         var gate = new Lock();
-        ForEach(Parse(Environment.GetEnvironmentVariable(many) ?? $"{count}"), seed =>
+        int done = 0;
+        foreach (string range in (named ?? $"{count}").Split(','))
         {
-            string? fault = run(seed).Fault;
-            lock (gate)
+            ForEach(Parse(range), seed =>
             {
-                failures.AddRange(fault is null ? [] : [$"{one}={seed}: {fault}"]);
-            }
+                string? fault = run(seed).Fault;
+                lock (gate)
+                {
+                    if (fault is not null)
+                    {
+                        failures.Add($"{one}={seed}: {fault}");
+                        output.WriteLine(failures[^1]);
+                    }
 
-            return true;
-        });
+                    if (++done % ProgressEvery == 0 && named is not null)
+                    {
+                        output.WriteLine($"{done} seeds, {failures.Count} failed, {Environment.CpuUsage.TotalTime.TotalSeconds:F0} s of processor time");
+                    }
+                }
+
+                return true;
+            });
+        }
+
         return failures;
     }
 

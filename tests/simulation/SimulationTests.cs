@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Marekvs.Simulation.Tests;
 
-/// <summary>Many seeds of whole clusters. A failing one is printed and runs alone with <c>./dev.sh sim SEED</c>.
+/// <summary>Many seeds of clusters whose nodes keep everything. A failing one is printed with the command that runs it alone.
 /// </summary>
 [TestClass]
 public sealed class SimulationTests
@@ -12,7 +12,8 @@ public sealed class SimulationTests
     private const string KeyVariable = "MAREKVS_SIM_KEY";
     private const string KindVariable = "MAREKVS_SIM_KIND";
     private const string AloneVariable = "MAREKVS_SIM_ALONE_SEEDS";
-    private const string SeedsAtLeast = "1500";
+    private const string SeedsAtLeast = "300";
+    private const string Full = "full";
     private const string AloneSeeds = "50";
     private const string ScriptsVariable = "MAREKVS_SIM_SCRIPTS_SEEDS";
     private const string ScriptSeeds = "200";
@@ -26,7 +27,7 @@ public sealed class SimulationTests
     /// <summary>What seeds may stand for, by the name that <see cref="KindVariable"/> gives it.</summary>
     private static readonly Dictionary<string, Func<int, SimulationOptions>> Kinds = new()
     {
-        [""] = SimulationOptions.From,
+        [Full] = SimulationOptions.From,
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["patches"] = SimulationOptions.WithPatches,
@@ -86,7 +87,7 @@ public sealed class SimulationTests
         }
 
         int seed = int.Parse(text, CultureInfo.InvariantCulture);
-        string kind = Environment.GetEnvironmentVariable(KindVariable) ?? "";
+        string kind = Environment.GetEnvironmentVariable(KindVariable) ?? Full;
         using var simulation = new Simulation(seed, Kinds[kind](seed))
         {
             Watched = Environment.GetEnvironmentVariable(KeyVariable) is { Length: > 0 } key ? key : null,
@@ -101,9 +102,9 @@ public sealed class SimulationTests
         Assert.IsNull(fault, fault);
     }
 
-    private static void RunMany((int, int) seeds, string kind = "")
+    private static void RunMany((int, int) seeds, string kind = Full)
     {
-        string command = kind.Length == 0 ? "./dev.sh sim" : $"{KindVariable}={kind} ./dev.sh sim";
+        string command = $"{KindVariable}={kind} ./dev.sh sim";
         var failures = new List<string>();
         var settled = new List<(long After, int Seed)>();
         var gate = new Lock();

@@ -18,7 +18,7 @@ internal sealed class LeaseGiver(
     private const int EndedAtOnce = 1024;
 
     private readonly LeaseRegistry _registry = new(seed);
-    private readonly SortedDictionary<ushort, Asker> _askers = [];
+    private readonly SortedList<ushort, Asker> _askers = [];
     private readonly HashSet<Asker> _overrun = [];
     private PartitionSet _held = replica.Holdings.Held;
     private long _changesAt;

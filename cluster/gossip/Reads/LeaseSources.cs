@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// <summary>Those who give leases, and which of them to ask for a partition.</summary>
 internal sealed class LeaseSources(IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions)
 {
-    private readonly SortedDictionary<ushort, LeaseSource> _sources = [];
+    private readonly SortedList<ushort, LeaseSource> _sources = [];
     private ClusterView? _view;
 
     public IEnumerable<LeaseSource> All => _sources.Values;

@@ -11,6 +11,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
 {
     /// <summary>The version each connected peer speaks.</summary>
     private readonly Dictionary<ushort, byte> _connected = [];
+    private readonly IPeerProtocol?[] _byKind = new IPeerProtocol?[byte.MaxValue + 1];
 
     /// <summary>Messages to send, oldest first.</summary>
     public Queue<Outgoing> Outbox => outbox;
@@ -80,8 +81,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
         try
         {
             var kind = (MessageKind)new RecordReader(message).ReadByte();
-            IPeerProtocol protocol = Array.Find(protocols, p => p.Takes(kind)) ??
-                throw new RecordFormatException("a message of an unknown kind");
+            IPeerProtocol protocol = _byKind[(byte)kind] ??= ProtocolOf(kind);
             protocol.Receive(node, message, now);
             return null;
         }
@@ -109,4 +109,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
             protocol.Tick(now);
         }
     }
+
+    private IPeerProtocol ProtocolOf(MessageKind kind) =>
+        Array.Find(protocols, protocol => protocol.Takes(kind)) ?? throw new RecordFormatException("a message of an unknown kind");
 }

@@ -25,7 +25,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     private readonly IStreamProgress _streams;
     private readonly Queue<Outgoing> _outbox;
     private readonly List<Outgoing> _held = [];
-    private readonly SortedDictionary<ushort, Step> _steps = [];
+    private readonly SortedList<ushort, Step> _steps = [];
     private OwnerTable _ownersByView = OwnerTable.Empty;
     private ushort[] _active = [];
     private bool _isAllInStep;

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Replication;
 internal sealed class StreamCursors
 {
     private readonly Lock _lock = new();
-    private readonly SortedDictionary<ushort, JournalCursor> _byNode = [];
+    private readonly SortedList<ushort, JournalCursor> _byNode = [];
     private Dictionary<ushort, JournalCursor> _written = [];
     private Dictionary<ushort, JournalCursor> _kept = [];
     private ushort[]? _nodes;
@@ -55,8 +55,8 @@ internal sealed class StreamCursors
     {
         lock (_lock)
         {
+            _nodes = _byNode.ContainsKey(node) ? _nodes : null;
             _byNode[node] = cursor;
-            _nodes = null;
         }
     }
 
