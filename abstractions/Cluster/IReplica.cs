@@ -24,6 +24,14 @@ public interface IReplica
     /// <summary>A later stamp says that its node's clock and this one's disagree.</summary>
     Stamp LatestAcceptable { get; }
 
+    /// <summary>Deadlines up to here have passed by this node's clock, which may be behind its stamps.</summary>
+    Stamp ExpiredThrough => Stamp.Latest;
+
+    /// <summary>Sees to it that the journal is synced up to a position, and does not wait for that.</summary>
+    /// <param name="position">The position.</param>
+    /// <returns>Whether it is by now, or this node is set not to sync.</returns>
+    bool TrySync(long position) => true;
+
     /// <summary>How the node came to its data.</summary>
     ReplicaStart Start { get; }
 

@@ -348,6 +348,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <inheritdoc/>
     public Stamp LatestAcceptable => _context.LatestAcceptable;
 
+    /// <inheritdoc/>
+    public Stamp ExpiredThrough => _context.Faults.HasFlag(ReplicationFault.WithholdClock)
+        ? Stamp.Latest
+        : Stamp.FromUnixMilliseconds(_context.Times.Read().Passed);
+
     /// <summary>Mistakes that a test plants.</summary>
     internal ReplicationFault Faults
     {
@@ -443,6 +448,19 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <param name="position">See <see cref="CallTicket.JournalPosition"/>.</param>
     /// <exception cref="IOException">The disk refused, and so it never will be.</exception>
     public ValueTask WhenSynced(long position) => _syncer.WhenSynced(position);
+
+    /// <inheritdoc/>
+    public bool TrySync(long position)
+    {
+        bool isSynced = _journal.Synced >= position || _sync == SyncMode.No || _context.Faults.HasFlag(ReplicationFault.ClaimSynced);
+        if (!isSynced && SyncBeforeReply)
+        {
+            // No interval does it, and no client waits for what peers wrote.
+            _syncer.Hurry();
+        }
+
+        return isSynced;
+    }
 
     /// <summary>Writes all changed records to the store and makes them durable.</summary>
     /// <param name="cancellation">Gives up waiting for a running checkpoint.</param>

@@ -28,6 +28,7 @@ internal sealed class SimulatedNode : IDisposable
     private (TemporaryDirectory Directory, SortedStore Store, ushort[] Members)? _backup;
     private Keyspace? _keyspace;
     private long _tickAt;
+    private long _syncAt;
     private CatchUp _catchUp = null!;
     private bool _lacksPast = true;
     private ClusterView _view = null!;
@@ -149,7 +150,7 @@ internal sealed class SimulatedNode : IDisposable
         cluster.ClocksBehind = () => clocks.Behind;
         cluster.AwaitedWriters = _options.ReadsStable ? () => Replicator.ConnectedWriters : null;
         Connection = new KeyspaceConnection(1, _keyspace, SimulatedModules.Table);
-        _tickAt = now;
+        _tickAt = _syncAt = now;
         Life++;
     }
 
@@ -166,6 +167,12 @@ internal sealed class SimulatedNode : IDisposable
 
     public void Tick(long now)
     {
+        if (now >= _syncAt && _options.SyncMilliseconds is { } interval)
+        {
+            _syncAt = now + interval;
+            Sync();
+        }
+
         Conversations.Tick(now);
         if (now >= _tickAt)
         {
@@ -191,6 +198,9 @@ internal sealed class SimulatedNode : IDisposable
     public void Stop() => Close();
 
     public void Sync() => Keyspace.SyncJournal();
+
+    /// <summary>Until the next start only checkpoints sync the journal.</summary>
+    public void StallSyncs() => _syncAt = long.MaxValue;
 
     /// <summary>The disk is replaced by an empty one; the node is down.</summary>
     public void Wipe()

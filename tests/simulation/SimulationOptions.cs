@@ -34,6 +34,9 @@ internal sealed record SimulationOptions
     /// <summary>Time between two looks of a node at what is due in its own data.</summary>
     public long TickMilliseconds { get; init; } = 100;
 
+    /// <summary>Time between syncs of the journal; null where only checkpoints and the story sync it.</summary>
+    public long? SyncMilliseconds { get; init; }
+
     /// <summary>How long a connection is silent before it counts as broken, on average.</summary>
     public int SilenceMilliseconds { get; init; } = 500;
 

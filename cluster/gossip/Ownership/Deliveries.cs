@@ -17,6 +17,7 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
 
     /// <summary>For each origin of a peer, up to when it has what this node wrote in each partition.</summary>
     private readonly Dictionary<Origin, Stamp[]> _compared = [];
+    private readonly Dictionary<ushort, OnDisk> _onDisk = [];
     private bool _hasChanged;
 
     /// <summary>Partitions in which some owner seemed to lack something when they were looked at.</summary>
@@ -65,7 +66,7 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
     /// <param name="owners">Who shall keep it.</param>
     /// <param name="past">What this node wrote under earlier incarnations.</param>
     /// <param name="now">Milliseconds.</param>
-    /// <returns>Up to when all owners have what this node wrote there, and will say so; zero when one lacks something
+    /// <returns>Up to when all owners have synced what this node wrote there, and will say so; zero when one lacks something
     /// of an earlier incarnation.</returns>
     public Stamp Look(ushort partition, CopyWrites written, PeerHoldings[] owners, VersionVector past, long now)
     {
@@ -93,7 +94,7 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
 
         Count += _awaited[partition] is null ? 0 : 1;
         _hasChanged |= IsOffered(partition) != wasOffered;
-        return owners.Length == 0 ? Stamp.Zero : owners.Min(seenBy);
+        return owners.Length == 0 ? Stamp.Zero : FollowDisks(partition, owners.Min(seenBy), written.Newest, owners);
     }
 
     /// <summary>Whether an owner has what this node wrote in a partition under earlier incarnations.</summary>
@@ -110,8 +111,28 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
         return $"written {written.Newest.Value} earlier {written.Earlier.Value} as {replica.Origin}; {string.Join(", ", has)}";
     }
 
+    /// <summary>How much of what all owners have applied is on their disks.</summary>
+    private Stamp FollowDisks(ushort partition, Stamp seen, Stamp written, PeerHoldings[] owners)
+    {
+        OnDisk disk = _onDisk.GetValueOrDefault(partition);
+        disk = disk.Wait is { IsOver: true } ? new OnDisk(disk.Next) : disk;
+        if (disk.Through < written && disk.Through < seen && disk.Wait is null or { IsBroken: true })
+        {
+            disk = new OnDisk(disk.Through, seen, new SyncWait(owners));
+            disk = disk.Wait!.IsOver ? new OnDisk(seen) : disk;
+        }
+
+        _onDisk[partition] = disk;
+        return disk.Through < written && disk.Through < seen ? disk.Through : seen;
+    }
+
     private Stamp ComparedBy(PeerHoldings peer, ushort partition) =>
         peer.Origin is { } origin && _compared.TryGetValue(origin, out Stamp[]? compared) ? compared[partition] : Stamp.Zero;
+
+    /// <param name="Through">Up to when the owners have synced what this node wrote in a partition.</param>
+    /// <param name="Next">Up to when they will have.</param>
+    /// <param name="Wait">Tells when that is.</param>
+    private readonly record struct OnDisk(Stamp Through, Stamp Next = default, SyncWait? Wait = null);
 
     /// <summary>Writes that some owner seems to lack.</summary>
     /// <param name="written">Up to when.</param>

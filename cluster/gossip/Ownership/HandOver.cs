@@ -5,7 +5,7 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Cluster.Gossip.Ownership;
 
 /// <summary>
-/// Partitions that were given up and are still here. One goes when every owner has it all: the owner has applied what is
+/// Partitions that were given up and are still here. One goes when every owner has it all on disk: the owner has applied what is
 /// applied here, or it compared and found the same, or joined what was not the same.
 /// </summary>
 /// <remarks>A look at those that wait reads no record and enters no shard: there may be thousands, for minutes.</remarks>
@@ -64,6 +64,15 @@ internal sealed class HandOver(IReplica replica, OwnershipOptions options)
         if (_leftOver[partition] is { } leftOver)
         {
             leftOver.With[node] = version;
+        }
+    }
+
+    /// <summary>An owner is met anew, and may have lost what it had confirmed.</summary>
+    public void Doubt(ushort node)
+    {
+        foreach (ushort partition in Kept.Members)
+        {
+            _leftOver[partition]!.With.Remove(node);
         }
     }
 
@@ -136,20 +145,30 @@ internal sealed class HandOver(IReplica replica, OwnershipOptions options)
             return false;
         }
 
-        VersionVector? applied = _leftOver[partition]!.Applied ??= Capture(partition, past);
-        bool isAllWith = true;
+        LeftOver leftOver = _leftOver[partition]!;
+        VersionVector? applied = leftOver.Applied ??= Capture(partition, past);
+        long version = replica.Partitions.VersionOf(partition);
+        (bool isAllWith, bool isAllCovered) = (true, true);
         foreach (ushort owner in owners)
         {
-            bool isWith = IsConfirmed(owner, partition, replica.Partitions.VersionOf(partition));
-            if (!isWith && (applied is null || !peers[owner].Covers(partition, applied)))
+            bool isWith = IsConfirmed(owner, partition, version);
+            bool covers = applied is not null && peers[owner].Covers(partition, applied);
+            if (!isWith && !covers)
             {
                 return false;
             }
 
-            isAllWith &= isWith;
+            (isAllWith, isAllCovered) = (isAllWith && isWith, isAllCovered && covers);
         }
 
-        if (!_holdings.Drop([partition], isAllWith ? now : WrittenIn(applied!)))
+        if (leftOver.Parting is not { Wait.IsBroken: false } parting || (parting.Version ?? version) != version)
+        {
+            leftOver.Parting = parting = new Parting(
+                new SyncWait([.. owners.ToArray().Select(owner => peers[owner])]),
+                isAllWith ? now : WrittenIn(applied!), isAllCovered ? null : version);
+        }
+
+        if (!parting.Wait.IsOver || !_holdings.Drop([partition], parting.Written))
         {
             return false;
         }
@@ -166,8 +185,16 @@ internal sealed class HandOver(IReplica replica, OwnershipOptions options)
     private static PeerHoldings?[] OwnersOf(ClusterView view, IReadOnlyDictionary<ushort, PeerHoldings> peers, ushort partition) =>
         [.. OwnershipPlan.OtherOwners(view, partition).Select(node => peers.GetValueOrDefault(node))];
 
+    /// <param name="Wait">Until the owners have synced.</param>
+    /// <param name="Written">Up to when they have what this node wrote.</param>
+    /// <param name="Version">Of the digest that they compared; null when their vectors said enough.</param>
+    private sealed record Parting(SyncWait Wait, Stamp Written, long? Version);
+
     private sealed class LeftOver
     {
+        /// <summary>Null until all owners had it all.</summary>
+        public Parting? Parting { get; set; }
+
         /// <summary>What is applied here, as far as streams brought it; null until nothing is here beyond it.</summary>
         public VersionVector? Applied { get; set; }
 

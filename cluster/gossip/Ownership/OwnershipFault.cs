@@ -31,4 +31,10 @@ internal enum OwnershipFault
 
     /// <summary>A node says that it has left though it has not handed over.</summary>
     LeaveEarly,
+
+    /// <summary>A partition is taken for empty while those who have it are down.</summary>
+    BeginAnew,
+
+    /// <summary>Vectors are not levelled without the members that have left.</summary>
+    AwaitLeft,
 }

@@ -147,8 +147,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _ => true,
     };
 
-    /// <summary>Whether the others may be told that this node has left: they do not wait for what such a one holds.</summary>
-    public bool IsDispensable => !IsPartial || _holdings.Held.Count == 0 || (_view is not null &&
+    /// <summary>Whether nothing is here that no other node has, but for what streams are about to bring them.</summary>
+    public bool IsDispensable => !IsPartial || (_deliveries.Offered.Count == 0 && IsAllHeldElsewhere);
+
+    private bool IsAllHeldElsewhere => _holdings.Held.Count == 0 || (_view is not null &&
         _view.Members.Any(m => m is { IsSelf: false, State: MemberState.Active }) &&
         _view.Self.State != MemberState.Active && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)));
 
@@ -228,6 +230,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>What a comparison with a peer is about.</summary>
     public PeerPartitions With(ushort node) => new(PeerOf(node), this, _takeOver, _handOver, _deliveries, _holdings);
 
+    /// <summary>What this node and a peer have asked each other to sync.</summary>
+    public SyncRequests SyncsWith(ushort node) => PeerOf(node).Syncs;
+
     public bool Takes(MessageKind kind) => kind is MessageKind.Holding or MessageKind.AtRest;
 
     public void Follow(ClusterView view, long now)
@@ -267,6 +272,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Connect(ushort node, long now)
     {
         PeerOf(node).Connect();
+        _handOver.Doubt(node);
         if (IsPartial)
         {
             PeerOf(node).Lacks = _replica.Applied;
@@ -394,7 +400,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     private void Level()
     {
-        PeerHoldings[] peers = [.. _view!.Members.Where(m => !m.IsSelf).Select(m => PeerOf(m.Origin.Node))];
+        PeerHoldings[] peers = [.. _view!.Members.Where(m => !m.IsSelf && !IsGone(m)).Select(m => PeerOf(m.Origin.Node))];
         if (_view.Unmet.Count > 0 || !Array.TrueForAll(peers, peer => peer.IsConnected) || !IsInPlace() || !HasDeliveredPast())
         {
             _retired.Stop();
@@ -407,6 +413,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
             _retired.Look(_own.Moves, peers);
         }
     }
+
+    /// <summary>Whether a member has left, and not for a restart.</summary>
+    private bool IsGone(ClusterMember member) => member.State == MemberState.Left && !_leftAt.ContainsKey(member.Origin.Node) &&
+        _options.Fault != OwnershipFault.AwaitLeft;
 
     private bool HasDeliveredPast()
     {

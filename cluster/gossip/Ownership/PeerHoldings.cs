@@ -16,6 +16,7 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     private uint _version;
     private JournalCursor? _restsSince;
     private StatusMessage? _status;
+    private (PartitionSet Held, SyncWait Wait)? _syncing;
 
     public ushort Node => node;
 
@@ -45,6 +46,12 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     /// <summary>The complete copies that it can be asked for.</summary>
     public PartitionSet Held => IsConnected && Holding is { } holding ? holding.Held : PartitionSet.None;
 
+    /// <summary>Those of them that it would still have after a loss of power.</summary>
+    public PartitionSet HeldOnDisk { get; private set; } = PartitionSet.None;
+
+    /// <summary>Those of this connection.</summary>
+    public SyncRequests Syncs { get; private set; } = new();
+
     /// <summary>The origin it writes under; null until it is known.</summary>
     public Origin? Origin => _status?.Origin;
 
@@ -56,6 +63,7 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     public void Connect()
     {
         IsConnected = true;
+        ForgetSyncs();
         CompareAnew();
         NoteMove();
         (Holding, _version) = isPartial ? (null, 0u) : (Ownership.Holding.Everything, 1u);
@@ -66,6 +74,7 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     {
         // What it had is what it has, as far as what may be forgotten depends on it.
         IsConnected = false;
+        ForgetSyncs();
         _status = null;
     }
 
@@ -79,6 +88,7 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
             }
 
             (_version, Holding, KeepsAll) = (message.Version, message.Holding, false);
+            FollowDisk();
         }
     }
 
@@ -89,6 +99,9 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
         {
             (_version, Holding, KeepsAll) = (1, Ownership.Holding.Everything, true);
         }
+
+        Syncs.Hear(status);
+        FollowDisk();
     }
 
     public void Hear(AtRestMessage message)
@@ -141,6 +154,26 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
     /// <summary>Up to when it has applied in a partition what an origin writes; zero when that is not known.</summary>
     public Stamp AppliedOf(ushort partition, Origin origin) =>
         Applied is { } applied && Holding!.Whole.Contains(partition) ? applied[origin] : Stamp.Zero;
+
+    private void ForgetSyncs() => (Syncs, HeldOnDisk, _syncing) = (new SyncRequests(), PartitionSet.None, null);
+
+    private void FollowDisk()
+    {
+        HeldOnDisk = HeldOnDisk.Intersect(Held);
+        while (!HeldOnDisk.Equals(Held))
+        {
+            (PartitionSet held, SyncWait wait) = _syncing ?? (Held, new SyncWait(this));
+            if (!wait.IsOver)
+            {
+                _syncing = (held.Intersect(Held), wait);
+                return;
+            }
+
+            (HeldOnDisk, _syncing) = (held.Intersect(Held), null);
+        }
+
+        _syncing = null;
+    }
 
     private void NoteMove() => (Moves, _restsSince) = (Moves + 1, null);
 }

@@ -11,8 +11,8 @@ internal sealed class Shares(ClusterView view, PartitionSet partitions)
             .Select(node => (node, partitions.Filter(partition => view.Owners.Owns(partition, node)))),
     ];
 
-    /// <summary>The partitions of which all those among them that are owners have a complete copy.</summary>
+    /// <summary>The partitions of which all those among them that are owners have a complete copy on disk.</summary>
     public PartitionSet WithOwners(IReadOnlyDictionary<ushort, PeerHoldings> peers) => _others.Aggregate(
         PartitionSet.All,
-        (with, other) => with.Except(other.Owned.Except(peers.GetValueOrDefault(other.Node)?.Held ?? PartitionSet.None)));
+        (with, other) => with.Except(other.Owned.Except(peers.GetValueOrDefault(other.Node)?.HeldOnDisk ?? PartitionSet.None)));
 }

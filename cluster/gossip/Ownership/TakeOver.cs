@@ -85,7 +85,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
                 ? IsComplete(partition, entering, now)
                 : haveAllTold || now - entering.Since >= options.UnreachedMilliseconds;
             bool isOutOfReach = isComplete && donors.Count == 0 && isAnyAbsent;
-            entering.AwaitsOwners = isOutOfReach && options.AwaitsOwners;
+            entering.AwaitsOwners = isOutOfReach && options.AwaitsOwners && options.Fault != OwnershipFault.BeginAnew;
             isComplete &= !entering.AwaitsOwners;
             if (isOutOfReach && isComplete)
             {

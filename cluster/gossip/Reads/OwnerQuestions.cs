@@ -151,7 +151,7 @@ internal sealed class OwnerQuestions(
     /// <summary>Asks the next owner, waits a last time for those that were asked, or looks for owners anew.</summary>
     private void AskNext(KeyFetch fetch, long now)
     {
-        if (now >= Math.Max(fetch.HopefulUntil, fetch.PatientUntil))
+        if (now >= Math.Max(fetch.HopefulUntil, fetch.PatientUntil) && options.Fault != ReadFault.WaitForEver)
         {
             GiveUp(fetch, now);
             return;

@@ -5,6 +5,9 @@ internal enum ReadFault
 {
     None,
 
+    /// <summary>The wait for a key has no end.</summary>
+    WaitForEver,
+
     /// <summary>A call with keys of several owners takes its copies as they are.</summary>
     SkipFence,
 

@@ -34,6 +34,9 @@ internal sealed class PeerSession(ushort node, IReplica replica, PartitionKeeper
     /// <summary>When this node last reported to the peer, where its journal ended then, and the version of what it held.</summary>
     public (long At, long End, uint Holding) Reported { get; set; }
 
+    /// <summary>The last request to sync that the peer was told is done.</summary>
+    public ulong SyncDone { get; set; }
+
     public long HeardAt { get; set; }
 
     /// <summary>Reports of the peer that are stamped in the future: the clocks disagree.</summary>

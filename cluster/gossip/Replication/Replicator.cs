@@ -83,6 +83,9 @@ internal sealed class Replicator(
     /// <summary>Whether this node may go: every connected peer has what it has to tell.</summary>
     public bool IsTakenIn => _ordered.All(session => !session.IsConnected || IsTakenInBy(session));
 
+    /// <summary>Whether the others may be told that this node has left: they wait for nothing of such a one.</summary>
+    public bool IsDispensable => !keeper.IsPartial || (keeper.IsDispensable && IsTakenIn);
+
     public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Joined;
 
     public void Follow(ClusterView view, long now)
@@ -234,13 +237,24 @@ internal sealed class Replicator(
     {
         JournalCursor end = replica.Journal.End;
         bool isIdle = end.Position == session.Reported.End;
-        if (session.Reported.Holding != keeper.Version ||
+        SyncRequests syncs = keeper.SyncsWith(session.Node);
+        ulong syncDone = syncs.Serve(replica);
+        if (session.Reported.Holding != keeper.Version || session.SyncDone != syncDone ||
             now - session.Reported.At >= (isIdle ? _options.IdleStatusMilliseconds : _options.StatusMilliseconds))
         {
             keeper.Refresh();
             session.Reported = (now, end.Position, keeper.Version);
+            session.SyncDone = syncDone;
+
+            // Read before the vector, which then covers whatever has prolonged such a life.
+            Stamp expired = replica.ExpiredThrough;
             _message.Clear();
-            new StatusMessage(replica.Origin, end, keeper.Version, replica.Applied).Write(_message);
+            new StatusMessage(replica.Origin, end, keeper.Version, replica.Applied)
+            {
+                ExpiredThrough = expired,
+                SyncAsked = syncs.Asked,
+                SyncDone = syncDone,
+            }.Write(_message);
             Send(session, Lane.Prompt, _message.ToArray());
         }
 
@@ -418,7 +432,7 @@ internal sealed class Replicator(
         keeper.Hear(session.Node, status);
         if (keeper.IsUnderstood(session.Node))
         {
-            Stability.Hear(status.Origin, status.Applied);
+            Stability.Hear(status);
         }
     }
 

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Replication;
 
@@ -10,6 +11,7 @@ namespace Marekvs.Cluster.Gossip.Replication;
 /// <code>
 /// T = min over active nodes m, over active origins o, of applied_m[o]
 /// an origin that is not active counts only until all active nodes agree on it
+/// T is no later than the clock of any of them: stamps may be ahead of it, and lives are prolonged by it
 /// </code>
 /// The writer may have added after <c>T</c> was reached elsewhere and before it saw the reset itself. Therefore a new
 /// <c>T</c> is believed only when this node has applied all that any node had applied when <c>T</c> was made.
@@ -23,7 +25,7 @@ namespace Marekvs.Cluster.Gossip.Replication;
 internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = ExchangeFault.None)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<ushort, (Origin Origin, VersionVector Applied)> _heard = [];
+    private readonly Dictionary<ushort, StatusMessage> _heard = [];
     private HashSet<ushort> _active = [];
     private HashSet<ushort> _absent = [];
     private HashSet<Origin> _activeOrigins = [];
@@ -66,11 +68,11 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
     }
 
     /// <summary>A node reports what it has applied.</summary>
-    public void Hear(Origin origin, VersionVector applied)
+    public void Hear(StatusMessage status)
     {
         lock (_lock)
         {
-            _heard[origin.Node] = (origin, applied);
+            _heard[status.Origin.Node] = status;
             _isNew = true;
         }
     }
@@ -101,7 +103,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
             List<VersionVector> vectors = [own, .. _active.Select(node => _heard[node].Applied)];
             HashSet<Origin> writers = [replica.Origin, .. _active.Select(node => _heard[node].Origin)];
             var agreed = new HashSet<Origin>(writers);
-            Stamp least = new(ulong.MaxValue);
+            Stamp least = _active.Min(node => _heard[node].ExpiredThrough);
             var all = new VersionVector();
             vectors.ForEach(all.Join);
             foreach (Origin origin in all.Entries.Select(entry => entry.Key).Concat(writers.Where(writer => all[writer] == Stamp.Zero)))

@@ -127,7 +127,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>Whether this node has what the others had when it met them.</summary>
     public bool IsCaughtUp => _catchUp.IsDone;
 
-    /// <summary>See <see cref="PartitionKeeper.IsDispensable"/>; as of the last drain.</summary>
+    /// <summary>See <see cref="Replicator.IsDispensable"/>; as of the last drain.</summary>
     public bool IsDispensable => !_settings.IsPartial || Volatile.Read(ref _isDispensable);
 
     /// <summary>Called once, when that has come about, on the thread of the protocols.</summary>
@@ -430,7 +430,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
         if (Volatile.Read(ref _drained) is { Task.IsCompleted: false } drained)
         {
-            Volatile.Write(ref _isDispensable, _keeper.IsDispensable);
+            Volatile.Write(ref _isDispensable, _replicator.IsDispensable);
             if (_keeper.IsHandedOver && _replicator.IsTakenIn)
             {
                 drained.TrySetResult();

@@ -92,13 +92,24 @@ internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Sy
         new(Cursors.Read(ref reader), reader.ReadInt64(), reader.ReadInt64());
 }
 
-/// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector</c></summary>
+/// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |
+/// expired through u64 | sync asked u64 | sync done u64</c>. Earlier versions neither send nor read the last three, and
+/// nothing waits for them then.</summary>
 /// <param name="Origin">Who writes.</param>
 /// <param name="End">Where its journal ends.</param>
 /// <param name="Holding">The version of what it holds (see HoldingMessage).</param>
 /// <param name="Applied">What it has applied in every attached partition.</param>
 internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, uint Holding, VersionVector Applied)
 {
+    /// <summary>See <see cref="IReplica.ExpiredThrough"/>; what it wrote before that time is in the vector.</summary>
+    public Stamp ExpiredThrough { get; init; } = Stamp.Latest;
+
+    /// <summary>Its last request that the receiver sync.</summary>
+    public ulong SyncAsked { get; init; }
+
+    /// <summary>The last such request of the receiver that it has done.</summary>
+    public ulong SyncDone { get; init; } = ulong.MaxValue;
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Status);
@@ -106,10 +117,22 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
         Cursors.Write(writer, End);
         writer.WriteUInt32(Holding);
         Vectors.Write(writer, Applied);
+        writer.WriteUInt64(ExpiredThrough.Value);
+        writer.WriteUInt64(SyncAsked);
+        writer.WriteUInt64(SyncDone);
     }
 
-    public static StatusMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message) =>
-        new(new Origin(reader.ReadUInt32()), Cursors.Read(ref reader), reader.ReadUInt32(), Vectors.Read(ref reader, message));
+    public static StatusMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message)
+    {
+        var status = new StatusMessage(
+            new Origin(reader.ReadUInt32()), Cursors.Read(ref reader), reader.ReadUInt32(), Vectors.Read(ref reader, message));
+        return reader.Remaining == 0 ? status : status with
+        {
+            ExpiredThrough = new Stamp(reader.ReadUInt64()),
+            SyncAsked = reader.ReadUInt64(),
+            SyncDone = reader.ReadUInt64(),
+        };
+    }
 }
 
 /// <summary>How a cursor is written.</summary>

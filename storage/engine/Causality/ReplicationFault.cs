@@ -56,4 +56,10 @@ internal enum ReplicationFault
 
     /// <summary>After a crash, copies of keys count as if nothing had been written to them here.</summary>
     ForgetCopyWrites = 1 << 20,
+
+    /// <summary>A node says that it has synced what it has only applied.</summary>
+    ClaimSynced = 1 << 17,
+
+    /// <summary>A node lets others take its stamps for its clock.</summary>
+    WithholdClock = 1 << 18,
 }

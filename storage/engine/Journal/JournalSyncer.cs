@@ -40,6 +40,14 @@ internal sealed class JournalSyncer : IDisposable
         Notice();
     }
 
+    /// <summary>Syncs at once.</summary>
+    public void Hurry()
+    {
+        _isAwaited = true;
+        Begin();
+        _due.Set();
+    }
+
     /// <summary>Completes when everything up to a position is on disk.</summary>
     /// <exception cref="IOException">The disk refused: it never will be.</exception>
     public async ValueTask WhenSynced(long position)
@@ -53,9 +61,7 @@ internal sealed class JournalSyncer : IDisposable
                 _hasWaiters = true;
             }
 
-            _isAwaited = true;
-            Begin();
-            _due.Set();
+            Hurry();
             if (_journal.Synced >= position)
             {
                 return;

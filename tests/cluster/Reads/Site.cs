@@ -26,6 +26,7 @@ internal sealed class Site : IAsyncDisposable
             new RunnerSettings { Node = number, ReaderThreads = 1 }, new SortedStore(),
             new KeysModule(), new StringsModule(), new HashesModule(),
             new SetsModule(), new ListsModule(), new StreamsModule(), new FlushModule());
+        Keyspace.Sync = SyncMode.No;
         Runner.Cluster.IsAlone = false;
         Runner.Cluster.IsSeenElsewhere = static (_, _) => true;
         Replicator.TakeSafeIncarnation(Keyspace, new Random(number));

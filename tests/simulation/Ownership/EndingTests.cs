@@ -1,3 +1,6 @@
+using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Storage.Engine.Causality;
+
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>Keys that expire or are flushed while partitions move.</summary>
@@ -23,5 +26,50 @@ public sealed class EndingTests
         cluster.Settle();
         cluster.Add();
         cluster.Settle();
+    }
+
+    [TestMethod]
+    public void Key_ThatExpiresAfterANodeHasLeftForGood_IsReaped() => ExpireAfterALeave(OwnershipFault.None);
+
+    [TestMethod]
+    public void AwaitLeft_Planted_IsFound() => Assert.Throws<AssertFailedException>(() => ExpireAfterALeave(OwnershipFault.AwaitLeft));
+
+    [TestMethod]
+    public void Key_KeptInTimeByAClockThatIsBehind_Stays() => PersistLate(ReplicationFault.None);
+
+    [TestMethod]
+    public void WithholdClock_Planted_IsFound() => Assert.Throws<AssertFailedException>(() => PersistLate(ReplicationFault.WithholdClock));
+
+    private static void ExpireAfterALeave(OwnershipFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(fault), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(5);
+        cluster.Settle();
+        cluster.Leave(nodes[1]);
+        cluster.Settle();
+        string key = cluster.Keys("key").First(key => MovingCluster.Holds(nodes[2], key));
+        cluster.Run(nodes[2], "SET", key, "v", "EX", "4");
+        cluster.Run(15_000);
+
+        Assert.AreEqual(0, nodes[2].Replica.Holdings.KeysIn(MovingCluster.PartitionOf(key)));
+    }
+
+    /// <summary>The clock is not known to be behind any more once its node is cut off, and its stamps were ahead.</summary>
+    private static void PersistLate(ReplicationFault fault)
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { Faults = fault, ClockSpread = 0 }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        string key = cluster.KeyOf(nodes[0], nodes[1]);
+        Array.ForEach(nodes[1..], node => node.Advance(8000));
+        cluster.Run(5000);
+        cluster.Run(nodes[0], "SET", key, "v", "EX", "10");
+        cluster.Run(4000);
+        cluster.CutOff(nodes[0]);
+        cluster.Run(4000);
+        Assert.AreEqual(1, cluster.Run(nodes[0], "PERSIST", key).Number);
+        cluster.Heal();
+
+        cluster.Settle();
+        Assert.AreEqual("v", cluster.Run(nodes[1], "GET", key).Text);
     }
 }

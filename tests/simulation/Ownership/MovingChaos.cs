@@ -71,8 +71,7 @@ internal sealed class MovingChaos(MovingCluster cluster, MovingWorkload workload
             case 15 or 16:
                 workload.LosePower(node, Absence());
                 break;
-            case 17 when cluster.Options.RetainBytes > 0:
-                // What no owner has synced comes again from the journal of its writer, or not at all.
+            case 17:
                 cluster.Nodes.FindAll(one => one.IsUp).ForEach(one => workload.LosePower(one, random.Next(10, 500)));
                 break;
             case 18:

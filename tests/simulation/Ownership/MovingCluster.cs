@@ -120,7 +120,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     {
         Trace($"{node} stops");
         Of(node).UpAt = Now + backAfter;
-        if (node.Keeper.IsDispensable || options.Ownership.Fault == OwnershipFault.LeaveEarly)
+        if (node.Replicator.IsDispensable || options.Ownership.Fault == OwnershipFault.LeaveEarly)
         {
             Of(node).State = MemberState.Left;
         }

@@ -18,6 +18,7 @@ internal static class MovingOptions
     public static SimulationOptions Hasty(OwnershipFault fault = OwnershipFault.None) => new()
     {
         SegmentBytes = 16 * 1024,
+        SyncMilliseconds = 128,
         Replication = new ReplicationOptions { BacklogBytes = 64 * 1024 },
         Reads = HastyReads.Draw(new Random(1)),
         Ownership = new OwnershipOptions
@@ -47,6 +48,7 @@ internal static class MovingOptions
             RetainBytes = random.Next(3) == 0 ? 0 : options.RetainBytes,
             ScrubRecords = seed % 8 == 1 ? options.ScrubRecords : 0,
             CheckpointMilliseconds = pace.Time(5000),
+            SyncMilliseconds = pace.Time(seed % 3 == 0 ? 1000 : 128),
             Replication = pace.Vary(options.Replication) with { BacklogBytes = pace.Size(options.Replication.BacklogBytes) },
             Reads = pace.Vary(HastyReads.Draw(random)),
             Ownership = pace.Vary(options.Ownership) with

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Cluster;
+
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>One run from one seed: nodes come, go and are cut off while clients write, and then all is at rest.</summary>
@@ -43,7 +45,7 @@ internal static class MovingRun
             }
 
             workload.Settle();
-            if (seed % 2 == 0 && cluster.Nodes.TrueForAll(node => node.IsUp))
+            if (seed % 2 == 0 && cluster.Nodes.TrueForAll(node => node.IsUp || cluster.Of(node).State == MemberState.Left))
             {
                 Assert.IsTrue(cluster.BecomesStable(), "what all have applied stands still");
             }

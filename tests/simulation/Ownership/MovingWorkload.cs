@@ -207,10 +207,9 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
             _texts.Remove(key);
         }
 
-        void persisted(SimulatedNode other, ReplyText reply)
+        void persisted(ReplyText reply)
         {
-            if (reply.Number == 1 && _gone.Remove(key) && !isDoubted && flushes == _flushes &&
-                other.Keyspace.Clock.Last.UnixMilliseconds < deadline)
+            if (reply.Number == 1 && _gone.Remove(key) && !isDoubted && flushes == _flushes)
             {
                 _texts.Add(key);
             }
@@ -221,7 +220,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
             _gone.Add(key);
             if (cluster.Active.ElementAtOrDefault(random.Next(8)) is { } other)
             {
-                Change(other, ["PERSIST", key], reply => persisted(other, reply), doubt);
+                Change(other, ["PERSIST", key], persisted, doubt);
             }
         }, doubt);
     }

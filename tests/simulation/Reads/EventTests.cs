@@ -33,7 +33,7 @@ public sealed class EventTests
         cluster.Settle();
         (nodes[0].Keyspace.EnabledEvents, nodes[0].Keyspace.NotifiesRemote) = (All, true);
         cluster.Run(200);
-        cluster.Leave(nodes[1], backAfter: 2000);
+        cluster.Leave(nodes[1]);
         cluster.Run(25_000);
         CollectionAssert.AreEquivalent(keys.Select(key => (key, "expired")).ToArray(), nodes[0].Notifications);
     }

@@ -73,6 +73,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
                 ReaderThreads = 1,
                 BackgroundWork = false,
                 RunsInline = true,
+                Sync = SyncMode.No,
                 Cluster = cluster,
             },
             _store, Modules.Types, Time, new Random(random.Next()), NullLogger.Instance);
