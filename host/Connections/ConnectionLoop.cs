@@ -6,6 +6,7 @@ using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Resp;
+using Marekvs.Host.Sockets;
 using Marekvs.Storage.Engine;
 using Microsoft.AspNetCore.Connections;
 
@@ -72,6 +73,17 @@ internal sealed class ConnectionLoop
                     _turn.Renew();
                     GoOn();
                 }
+
+                if (next == Step.Send)
+                {
+                    // Here too, where to wait allocates nothing.
+                    if (SocketPoller.Current is { } poller)
+                    {
+                        await poller.WhenRepliesGoOut();
+                    }
+
+                    next = await _turn.Watch(SendAsync()) && !_input.HasEnded && !_session.IsClosing ? Step.Next : Step.Close;
+                }
             }
             while (next == Step.Next);
         }
@@ -133,8 +145,8 @@ internal sealed class ConnectionLoop
     }
 
     /// <summary>Serves what was read, and what came meanwhile.</summary>
-    /// <returns>Next when more is to be read, Rest when others are due before what is left, Close when the connection
-    /// is to end.</returns>
+    /// <returns>Send when all has run and its last replies are due, Rest when others are due before what is left, Close
+    /// when the connection is to end.</returns>
     private async ValueTask<Step> ServeAsync()
     {
         while (true)
@@ -151,15 +163,15 @@ internal sealed class ConnectionLoop
                 _session.Leave();
             }
 
-            if (!await SendAsync() || step == Step.Close)
-            {
-                return Step.Close;
-            }
-
             if (step == Step.Next && _input.IsUsedUp)
             {
                 CountInput(_input.Release(_pipe));
-                return _input.HasEnded || _session.IsClosing ? Step.Close : Step.Next;
+                return Step.Send;
+            }
+
+            if (!await SendAsync() || step == Step.Close)
+            {
+                return Step.Close;
             }
 
             if (step == Step.Rest)

@@ -1,3 +1,5 @@
+using Marekvs.Host.Sockets;
+
 namespace Marekvs.Host.Connections;
 
 /// <summary>
@@ -20,6 +22,7 @@ internal sealed class Turn
 
     private readonly long _ticks;
     private int _commandsLeft;
+    private int _round;
     private long _ticksLeft;
     private long _resumedAt;
     private bool _ownsThread;
@@ -42,14 +45,15 @@ internal sealed class Turn
         return awaited;
     }
 
-    /// <summary>Goes on, or begins anew when others had this thread meanwhile.</summary>
+    /// <summary>Goes on, or begins anew when others had this thread meanwhile, or could have had it.</summary>
     /// <param name="now">A timestamp.</param>
     public void Resume(long now)
     {
         _resumedAt = now;
-        if (_last != this)
+        int round = SocketPoller.Current?.Round ?? 0;
+        if (_last != this || _round != round)
         {
-            _last = this;
+            (_last, _round) = (this, round);
             Renew();
         }
     }

@@ -1,6 +1,8 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Marekvs.Host.Settings;
+using Marekvs.Host.Sockets;
 using Marekvs.Host.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -15,9 +17,14 @@ namespace Marekvs.Host.Startup;
 /// <param name="time">The clock.</param>
 /// <param name="logs">Loggers.</param>
 internal sealed class ClientListenerFactory(LiveSettings settings, NodeSettings atStart, TimeProvider time, ILoggerFactory logs)
-    : IConnectionListenerFactory
+    : IConnectionListenerFactory, IDisposable
 {
     private readonly ClientRoom _room = new();
+    private readonly SocketPoller[] _pollers =
+        [.. Enumerable.Range(0, OperatingSystem.IsLinux() ? atStart.SocketThreads : 0).Select(i => new SocketPoller($"sockets-{i}"))];
+
+    /// <summary>Ends the threads, once all connections are closed.</summary>
+    public void Dispose() => Array.ForEach(_pollers, static poller => poller.Dispose());
 
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
@@ -31,6 +38,7 @@ internal sealed class ClientListenerFactory(LiveSettings settings, NodeSettings 
             return ValueTask.FromResult<IConnectionListener>(new ClientListener(socket, _room, settings, time, logs)
             {
                 IsEncrypted = endpoint is NodePort { IsEncrypted: true },
+                Pollers = endpoint is NodePort { SpeaksHttp: true } ? [] : _pollers,
             });
         }
         catch (Exception e) when (e is SocketException or UnauthorizedAccessException)
@@ -58,6 +66,7 @@ internal sealed class ClientListener : IConnectionListener
     private readonly SocketConnectionContextFactory _connections;
     private readonly CancellationTokenSource _end = new();
     private bool _isShort;
+    private int _lastPoller;
 
     public ClientListener(
         Socket socket, ClientRoom room, LiveSettings settings, TimeProvider time, ILoggerFactory logs)
@@ -77,6 +86,9 @@ internal sealed class ClientListener : IConnectionListener
     /// <summary>Whether its clients speak TLS.</summary>
     public bool IsEncrypted { get; init; }
 
+    /// <summary>Those that take plain connections in turn; without any, Kestrel's transport does.</summary>
+    public IReadOnlyList<SocketPoller> Pollers { get; init; } = [];
+
     /// <inheritdoc/>
     public EndPoint EndPoint => _socket.LocalEndPoint!;
 
@@ -95,9 +107,9 @@ internal sealed class ClientListener : IConnectionListener
 
                 Socket accepted = await _socket.AcceptAsync(cancellationToken);
                 _isShort = false;
-                if (TryPrepare(accepted))
+                if (TryConnect(accepted) is { } connection)
                 {
-                    return IsEncrypted ? new TlsConnection(accepted) : _connections.Create(accepted);
+                    return connection;
                 }
             }
             catch (SocketException e) when (!_end.IsCancellationRequested)
@@ -148,8 +160,8 @@ internal sealed class ClientListener : IConnectionListener
         await Task.Delay(AcceptAgainAfter, _time, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <returns>False when the client has left already.</returns>
-    private bool TryPrepare(Socket accepted)
+    /// <returns>Null when the client has left already, or the system watches no more sockets.</returns>
+    private ConnectionContext? TryConnect(Socket accepted)
     {
         try
         {
@@ -159,12 +171,15 @@ internal sealed class ClientListener : IConnectionListener
                 KeepAlive(accepted, Math.Min(_settings.KeepAliveSeconds, SilentSecondsMax));
             }
 
-            return true;
+            return IsEncrypted ? new TlsConnection(accepted)
+                : Pollers.Count > 0 ? Pollers[_lastPoller = (_lastPoller + 1) % Pollers.Count].Add(accepted)
+                : _connections.Create(accepted);
         }
-        catch (SocketException)
+        catch (Win32Exception e)
         {
+            _logger.Log(e is SocketException ? LogLevel.Debug : LogLevel.Warning, "A new client was closed: {Reason}", e.Message);
             accepted.Dispose();
-            return false;
+            return null;
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed class Listeners : IAsyncDisposable
         });
 
         // The factory that was added last is asked first.
-        builder.Services.AddSingleton<IConnectionListenerFactory>(new ClientListenerFactory(
+        builder.Services.AddSingleton<IConnectionListenerFactory>(_ => new ClientListenerFactory(
             server.Live, settings, server.Time, blueprint.Logs));
         WebApplication application = builder.Build();
         var endpoints = new NodeEndpoints(

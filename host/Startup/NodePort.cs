@@ -11,6 +11,9 @@ internal sealed class NodePort(IPAddress? address, Func<int> number) : EndPoint
     /// <summary>Whether its clients speak TLS.</summary>
     public bool IsEncrypted { get; init; }
 
+    /// <summary>Whether they speak HTTP, not Redis's protocol.</summary>
+    public bool SpeaksHttp { get; init; }
+
     /// <summary>Whether there are others with its number, so that <c>::</c> must leave IPv4 to them.</summary>
     public bool HasSiblings { get; init; }
 

@@ -86,6 +86,7 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
         // Who starts a node as redis-server has not thought of this port, which another node or an exporter may have.
         _http = new NodePort(address.Address, () => address.Port)
         {
+            SpeaksHttp = true,
             Yields = _settings.AllDirectives.Count > 0 && $"{address}" == SettingTable.HttpAddress.Default,
         };
         kestrel.Listen(_http, listen =>

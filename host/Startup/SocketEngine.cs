@@ -4,7 +4,8 @@ namespace Marekvs.Host.Startup;
 
 /// <summary>
 /// Tunes the runtime's socket engine, which reads these variables when the first socket is made. Commands run on the
-/// thread that received them: handing each burst to another thread cost a third of the throughput.
+/// thread that received them: handing each burst to another thread cost a third of the throughput. On Linux it serves TLS,
+/// HTTP and peers; other clients have a <see cref="Sockets.SocketPoller"/>.
 /// </summary>
 internal static class SocketEngine
 {

@@ -5,9 +5,9 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Marekvs.Abstractions;
+using Marekvs.Host.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Tls;
@@ -17,7 +17,7 @@ namespace Marekvs.Host.Tls;
 /// a read can be cancelled to wake the loop. TLS lies right on the socket, for on Kestrel's pipes every byte would be copied
 /// twice more.
 /// </summary>
-internal sealed class TlsConnection : ConnectionContext, IDuplexPipe, IConnectionSocketFeature
+internal sealed class TlsConnection : SocketConnection
 {
     private const int RecordBytes = 16 * 1024;
     private const int UnreadBytesMax = 1024 * 1024;
@@ -34,28 +34,15 @@ internal sealed class TlsConnection : ConnectionContext, IDuplexPipe, IConnectio
     private readonly Pipe _received = new(Inline);
 
     public TlsConnection(Socket socket)
+        : base(socket)
     {
-        (Socket, LocalEndPoint, RemoteEndPoint) = (socket, socket.LocalEndPoint, socket.RemoteEndPoint);
         _stream = new SslStream(new NetworkStream(socket));
         Output = PipeWriter.Create(_stream, WholeRecords);
-        (ConnectionId, Transport) = ($"tls-{socket.Handle}", this);
-        Features.Set<IConnectionSocketFeature>(this);
     }
 
-    public override string ConnectionId { get; set; }
+    public override PipeReader Input => _received.Reader;
 
-    /// <summary>Outlasts the connection: other threads wake a session without knowing that it has ended.</summary>
-    public override IDuplexPipe Transport { get; set; }
-
-    public override IFeatureCollection Features { get; } = new FeatureCollection();
-
-    public override IDictionary<object, object?> Items { get; set; } = new ConnectionItems();
-
-    public Socket Socket { get; }
-
-    public PipeReader Input => _received.Reader;
-
-    public PipeWriter Output { get; }
+    public override PipeWriter Output { get; }
 
     /// <summary>The users that the client's certificate names, where that is asked for.</summary>
     public IReadOnlyList<string> Users { get; private set; } = [];
@@ -145,15 +132,7 @@ internal sealed class TlsConnection : ConnectionContext, IDuplexPipe, IConnectio
     /// <summary>A socket that is disposed of while it is being read would reset, and drop the last replies.</summary>
     private void Close()
     {
-        try
-        {
-            Socket.Shutdown(SocketShutdown.Both);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // It has ended already.
-        }
-
+        ShutDown();
         Socket.Dispose();
     }
 }

@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace Marekvs.Host.Sockets;
+
+/// <summary>
+/// A thread that waits for the sockets of clients and runs their commands, in rounds: each connection that is ready has a
+/// turn, and the replies of several go out together.
+/// </summary>
+/// <remarks>Kestrel's transport, which serves where there is no epoll, reads each socket once more to find it empty, and
+/// knows no rounds. Commands that run in a row find their code in the processor's cache, which a send clears.</remarks>
+internal sealed class SocketPoller : IDisposable
+{
+    /// <summary>So many connections wait with their replies at most: their clients have nothing to do meanwhile.</summary>
+    private const int RepliesMax = 12;
+
+    [ThreadStatic]
+    private static SocketPoller? _current;
+
+    private readonly Epoll _epoll = new();
+    private readonly ConcurrentDictionary<int, PolledConnection> _connections = new();
+    private readonly Queue<Action> _replies = new();
+    private bool _isDisposed;
+
+    /// <summary>Starts the thread.</summary>
+    public SocketPoller(string name) => new Thread(Run) { Name = name, IsBackground = true }.UnsafeStart();
+
+    /// <summary>The one whose thread this is, or null.</summary>
+    public static SocketPoller? Current => _current;
+
+    /// <summary>The number of this round; for its own thread.</summary>
+    public int Round { get; private set; }
+
+    /// <summary>Whether other connections run before replies go out; for its own thread.</summary>
+    public bool GathersReplies { get; private set; }
+
+    /// <summary>Goes on when they have.</summary>
+    public ReplyTurn WhenRepliesGoOut() => new(this);
+
+    /// <summary>Takes over a socket that has had no asynchronous operation.</summary>
+    /// <exception cref="Win32Exception">The system watches no more.</exception>
+    public PolledConnection Add(Socket socket)
+    {
+        socket.Blocking = false;
+        var connection = new PolledConnection(socket, this);
+        _connections[connection.Descriptor] = connection;
+        try
+        {
+            _epoll.Watch(socket);
+            return connection;
+        }
+        catch
+        {
+            Remove(connection);
+            throw;
+        }
+    }
+
+    /// <summary>Forgets a connection, before its socket is closed.</summary>
+    /// <returns>False when it was forgotten already.</returns>
+    public bool Remove(PolledConnection connection) => _connections.TryRemove(new(connection.Descriptor, connection));
+
+    /// <summary>Lets the thread end after its round.</summary>
+    public void Dispose()
+    {
+        if (!Interlocked.Exchange(ref _isDisposed, true))
+        {
+            _epoll.Wake();
+        }
+    }
+
+    private void Run()
+    {
+        _current = this;
+        using (_epoll)
+        {
+            while (Serve(_epoll.Wait()))
+            {
+                Round++;
+            }
+        }
+    }
+
+    /// <returns>False when this round was the last.</returns>
+    private bool Serve(int count)
+    {
+        bool goesOn = true;
+        for (int i = 0; i < count; i++)
+        {
+            (int descriptor, SocketEvents events) = _epoll[i];
+            goesOn &= descriptor != Epoll.Woken;
+            GathersReplies = i + 1 < count && _replies.Count < RepliesMax;
+            if (_connections.TryGetValue(descriptor, out PolledConnection? connection))
+            {
+                connection.Tell(events);
+            }
+
+            while (!GathersReplies && _replies.TryDequeue(out Action? reply))
+            {
+                reply();
+            }
+        }
+
+        return goesOn;
+    }
+
+    /// <summary>What <see cref="WhenRepliesGoOut"/> gives to await.</summary>
+    public readonly struct ReplyTurn(SocketPoller poller) : INotifyCompletion
+    {
+        public bool IsCompleted => !poller.GathersReplies;
+
+        public ReplyTurn GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation) => poller._replies.Enqueue(continuation);
+
+        public void GetResult()
+        {
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+
+namespace Marekvs.Host.Sockets;
+
+/// <summary>Sends to a socket that does not block. A flush ends when the system has everything, or the other side takes
+/// nothing any more.</summary>
+internal sealed class SocketWriter : PipeWriter
+{
+    private const int BufferBytesMin = 64 * 1024;
+
+    private readonly Socket _socket;
+    private readonly SocketOperation<FlushResult> _flush;
+    private byte[] _buffer = [];
+    private int _filled;
+    private int _sent;
+    private bool _hasEnded;
+
+    public SocketWriter(Socket socket) => (_socket, _flush) = (socket, new(Attempt));
+
+    public void Tell(SocketNews news) => _flush.Tell(news);
+
+    public override Memory<byte> GetMemory(int sizeHint = 0) => WithRoomFor(sizeHint).AsMemory(_filled);
+
+    public override Span<byte> GetSpan(int sizeHint = 0) => WithRoomFor(sizeHint).AsSpan(_filled);
+
+    public override void Advance(int bytes) => _filled += bytes;
+
+    /// <remarks>A flush that waits is ended by <see cref="CancelPendingFlush"/>, not by the token.</remarks>
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) => _flush.RunAsync();
+
+    public override void CancelPendingFlush() => Tell(SocketNews.Cancelled);
+
+    public override void Complete(Exception? exception = null) => Tell(SocketNews.Aborted);
+
+    private byte[] WithRoomFor(int bytes)
+    {
+        int needed = _filled + Math.Max(bytes, 1);
+        if (needed > _buffer.Length)
+        {
+            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, BufferBytesMin));
+            _buffer.AsSpan(0, _filled).CopyTo(larger);
+            Replace(larger);
+        }
+
+        return _buffer;
+    }
+
+    private void Replace(byte[] buffer)
+    {
+        if (_buffer.Length > 0)
+        {
+            ArrayPool<byte>.Shared.Return(_buffer);
+        }
+
+        _buffer = buffer;
+    }
+
+    private bool Attempt(SocketNews news, out FlushResult result)
+    {
+        _hasEnded |= news.HasFlag(SocketNews.Aborted);
+        for (SocketError error = SocketError.Success; error == SocketError.Success && _sent < _filled && !_hasEnded;)
+        {
+            _sent += _socket.Send(_buffer.AsSpan(_sent.._filled), SocketFlags.None, out error);
+            _hasEnded = error is not (SocketError.Success or SocketError.WouldBlock);
+        }
+
+        result = new FlushResult(news.HasFlag(SocketNews.Cancelled), _hasEnded);
+        if (_sent < _filled && !_hasEnded)
+        {
+            return result.IsCanceled;
+        }
+
+        (_sent, _filled) = (0, 0);
+        Replace([]);
+        return true;
+    }
+}
