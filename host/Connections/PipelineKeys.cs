@@ -10,6 +10,9 @@ namespace Marekvs.Host.Connections;
 /// like the last, as those of a pipeline mostly are; a wrong guess costs only time.</summary>
 internal static class PipelineKeys
 {
+    /// <summary>After so many commands with one key, as for a queue, no others are expected.</summary>
+    private const int SameKeysMax = 4;
+
     /// <summary>Fetches them from memory.</summary>
     /// <returns>Where the commands end that were looked at.</returns>
     public static int Fetch(Keyspace keyspace, Session session, ReadOnlySpan<byte> received, int at)
@@ -17,9 +20,18 @@ internal static class PipelineKeys
         bool writes = IsLast(session, CommandFlags.Write) || IsLast(session, CommandFlags.RunsCommands);
         KeysAhead keys = writes ? keyspace.LookAheadOfWrites() : keyspace.LookAhead();
         int keyAt = KeyAt(session);
-        for (int i = 0; i < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, keyAt); i++)
+        scoped ReadOnlySpan<byte> last = default;
+        for (int i = 0, same = 0; i < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, keyAt); i++)
         {
-            if (!key.IsEmpty)
+            same = key.SequenceEqual(last) ? same + 1 : 1;
+            last = key;
+            if (same == SameKeysMax)
+            {
+                at = received.Length;
+                break;
+            }
+
+            if (same == 1 && !key.IsEmpty)
             {
                 keys.Add(key);
             }
