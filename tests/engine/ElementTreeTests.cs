@@ -62,6 +62,26 @@ public sealed class ElementTreeTests
         CheckAll(new Random(2), Names);
     }
 
+    /// <summary>Each change lies next to the last of its kind, so most are found by a finger.</summary>
+    [TestMethod]
+    public void Tree_ChangedAtPlacesThatWander_StaysLikeASortedList()
+    {
+        const int Names = 1_000;
+        var random = new Random(1);
+        int[] places = new int[3];
+        foreach ((double growth, int drift) in (ReadOnlySpan<(double, int)>)[(0.9, 1), (0.3, -1), (0.9, -1), (0.05, 1), (0.7, 0)])
+        {
+            for (int i = 0; i < 5 * Names; i++)
+            {
+                int kind = random.Next(places.Length);
+                places[kind] = (places[kind] + Names + drift + random.Next(-2, 3)) % Names;
+                Change(random, $"{(char)('d' + kind)}{places[kind]:D4}", random.NextDouble() < growth);
+            }
+
+            CheckAll(random, Names);
+        }
+    }
+
     [TestMethod]
     public void TakeDirty_ChangesOfAllKinds_AreTakenOnceAndInOrder()
     {

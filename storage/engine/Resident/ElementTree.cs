@@ -23,6 +23,9 @@ internal sealed partial class ElementTree
     /// <summary>Elements from which on a queue has a middle that is seldom read.</summary>
     private const int FoldedFrom = 4096;
 
+    /// <summary>Elements from which on <see cref="TreeFingers"/> are worth their memory.</summary>
+    private const int FingersFrom = 512;
+
     private byte[] _packed = PackedElements.Empty;
     private ElementNode? _root;
     private LeafRow _leaves = null!;
@@ -59,14 +62,19 @@ internal sealed partial class ElementTree
             return new Position(_packed, PackedElements.Search(_packed, suffix));
         }
 
-        UInt128 number = ElementNode.NumberOf(suffix);
-        while (node is ElementInner inner)
+        if (Count < FingersFrom)
         {
-            node = inner.ChildFor(suffix, number);
-            CacheLines.Fetch(node, ElementNode.Lines);
+            return Descend(node, suffix);
         }
 
-        return new Position((ElementLeaf)node, node.Search(suffix, number));
+        ref TreeFingers.Finger finger = ref _leaves.Fingers.For(suffix);
+        if (!finger.TryFind(suffix, out Position found))
+        {
+            found = Descend(node, suffix);
+            finger.Point(found.Leaf!, found.Index);
+        }
+
+        return found;
     }
 
     /// <summary>Adds an element that is not there yet.</summary>
@@ -343,6 +351,18 @@ internal sealed partial class ElementTree
         }
 
         return new Position((ElementLeaf)node, 0).Settle();
+    }
+
+    private static Position Descend(ElementNode node, ReadOnlySpan<byte> suffix)
+    {
+        UInt128 number = ElementNode.NumberOf(suffix);
+        while (node is ElementInner inner)
+        {
+            node = inner.ChildFor(suffix, number);
+            CacheLines.Fetch(node, ElementNode.Lines);
+        }
+
+        return new Position((ElementLeaf)node, node.Search(suffix, number));
     }
 
     private Position Last()

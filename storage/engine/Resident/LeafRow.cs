@@ -11,6 +11,9 @@ internal sealed class LeafRow
     /// <summary>Leaves that hold changes, in the order in which they came to.</summary>
     public List<ElementLeaf> Dirty { get; } = [];
 
+    /// <summary>Where searches ended last; made when first asked for.</summary>
+    public TreeFingers Fingers => field ??= new TreeFingers();
+
     /// <summary>The memory of all leaves.</summary>
     public long Bytes { get; set; }
 
