@@ -390,7 +390,7 @@ internal static class PackedElements
             : dot + state.Length;
     }
 
-    private static int SizeOfSigned(long value) => SizeOfVarint(ZigZag(value));
+    public static int SizeOfSigned(long value) => SizeOfVarint(ZigZag(value));
 
     private static int SizeOfVarint(ulong value) => (BitOperations.Log2(value) / 7) + 1;
 
@@ -454,9 +454,9 @@ internal static class PackedElements
         to = to[bytes.Length..];
     }
 
-    private static void WriteSigned(Span<byte> to, ref int at, long value) => WriteVarint(to, ref at, ZigZag(value));
+    public static void WriteSigned(Span<byte> to, ref int at, long value) => WriteVarint(to, ref at, ZigZag(value));
 
-    private static long ReadSigned(ReadOnlySpan<byte> from, ref int at)
+    public static long ReadSigned(ReadOnlySpan<byte> from, ref int at)
     {
         ulong value = ReadVarint(from, ref at);
         return (long)(value >> 1) ^ -(long)(value & 1);

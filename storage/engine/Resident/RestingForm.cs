@@ -11,7 +11,8 @@ namespace Marekvs.Storage.Engine.Resident;
 ///            | order of its type u8 | name
 ///            | under flag 08: deadline i64 | under flag 20: written through, stamp u64 | content
 /// value:     stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | payload
-/// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | generation u64 | total i64
+/// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64
+///            | signed varints: how much older its generation is, total
 /// row:       the record as the store has it
 /// elements:  under flag 08: stamp of the deadline u64, its origin u32 | RestingElements, or PackedElements under flag 80
 /// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
@@ -35,7 +36,6 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     private const int NameAt = 11;
 
     private const int DotBytes = sizeof(ulong) + sizeof(uint);
-    private const int CounterBytes = sizeof(ulong) + sizeof(long);
 
     private readonly RestingElements _elements = new(types);
 
@@ -162,7 +162,9 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         Stamp givenAt = deadline == Cell.NoDeadline ? Stamp.Zero : new Stamp(ReadUInt64(ref content));
         if ((flags & ContentBits) == Flags.Counter)
         {
-            var counter = RecordState.Counter(dot, new Stamp(ReadUInt64(ref content)), (long)ReadUInt64(ref content));
+            int at = 0;
+            var generation = new Stamp(dot.Stamp.Value - (ulong)PackedElements.ReadSigned(content, ref at));
+            var counter = RecordState.Counter(dot, generation, PackedElements.ReadSigned(content, ref at));
             return counter with { Deadline = deadline, DeadlineStamp = givenAt };
         }
 
@@ -241,8 +243,11 @@ internal sealed class RestingForm(KeyTypeCatalog types)
             return _content.Length;
         }
 
-        return DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) + (value.IsCounter ? CounterBytes : value.Length);
+        return DotBytes + (value.Deadline == Cell.NoDeadline ? 0 : sizeof(ulong)) +
+            (value.IsCounter ? PackedElements.SizeOfSigned(AgeOf(value)) + PackedElements.SizeOfSigned(value.Total) : value.Length);
     }
+
+    private static long AgeOf(in RecordState counter) => (long)(counter.Stamp.Value - counter.Generation.Value);
 
     private int LengthOfElements(KeyEntry entry)
     {
@@ -306,11 +311,14 @@ internal sealed class RestingForm(KeyTypeCatalog types)
 
         if (value.IsCounter)
         {
-            WriteUInt64(ref rest, value.Generation.Value);
-            WriteUInt64(ref rest, (ulong)value.Total);
+            int at = 0;
+            PackedElements.WriteSigned(rest, ref at, AgeOf(value));
+            PackedElements.WriteSigned(rest, ref at, value.Total);
         }
-
-        value.Visible.CopyTo(rest);
+        else
+        {
+            value.Visible.CopyTo(rest);
+        }
     }
 
     private void WriteElements(Span<byte> rest, Collection elements)
