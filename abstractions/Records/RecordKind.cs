@@ -39,6 +39,10 @@ public sealed class RecordKind(byte tag, string name, MergeFunction? merge = nul
     /// in collections larger than memory. Without, the first question about a collection counts all of it.</summary>
     public bool IsRanked { get; init; }
 
+    /// <summary>Whether elements mostly come and are read in the order of their names, as those of a queue: then the middle of
+    /// a long collection takes less memory, and longer to read at random.</summary>
+    public bool IsQueued { get; init; }
+
     /// <summary>Tells what the module could have written from what it could not, or null when it writes anything. What
     /// comes from peers is asked before it is taken in; handlers and indexes read only what passed.</summary>
     public RecordTest? Test { get; init; }

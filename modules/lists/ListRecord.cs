@@ -18,6 +18,7 @@ internal static class ListRecord
     internal static readonly RecordKind Kind = new((byte)'q', "list element", ListValue.Merge)
     {
         IsAmendment = ListValue.IsAmendment,
+        IsQueued = true,
         IsRanked = true,
         Test = static (position, payload) => ListPosition.IsPosition(position) && ListValue.IsValue(payload),
     };

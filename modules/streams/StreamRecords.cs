@@ -49,6 +49,7 @@ internal static class StreamRecords
 
     internal static readonly RecordKind Entry = new((byte)'x', "stream entry")
     {
+        IsQueued = true,
         Test = static (name, payload) => name.Length == EntryNameBytes && EntryFields.AreFields(payload),
     };
 

@@ -194,7 +194,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         }
 
         RememberElement(entry, suffix, was, elements.Knows(at, suffix), state);
-        elements.Set(suffix, at, state);
+        elements.Set(suffix, at, state, _types.KindOf(suffix[0]) is { IsQueued: true });
         Derive(entry, suffix, was, state);
     }
 

@@ -743,7 +743,7 @@ internal sealed class ColdReader : IDisposable
             }
             else
             {
-                elements.Load(suffix, state);
+                elements.Load(suffix, state, _data.Types.KindOf(suffix[0]) is { IsQueued: true });
             }
         }
 

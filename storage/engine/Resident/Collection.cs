@@ -196,7 +196,8 @@ internal sealed class Collection
     /// <param name="suffix">The element's suffix.</param>
     /// <param name="at">Where the element was found, or was not.</param>
     /// <param name="state">The record; not a reference into the collection.</param>
-    public void Set(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state)
+    /// <param name="isQueued">What its kind says.</param>
+    public void Set(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state, bool isQueued = false)
     {
         if (at.IsValid)
         {
@@ -204,11 +205,11 @@ internal sealed class Collection
         }
         else if (!state.IsEmpty || (IsPaged && !IsSurelyAbsent(suffix)))
         {
-            Add(suffix, at, state, isStored: IsPaged && !IsSurelyAbsent(suffix), isQueued: false);
+            Add(suffix, at, state, isStored: IsPaged && !IsSurelyAbsent(suffix), isQueued);
         }
     }
 
-    /// <summary>Adds an element that neither memory nor the store can have, such as that of a list or a stream.</summary>
+    /// <summary>Adds an element that neither memory nor the store can have, such as that of a list.</summary>
     /// <param name="suffix">Its suffix.</param>
     /// <param name="state">The record.</param>
     public void Add(ReadOnlySpan<byte> suffix, in RecordState state) =>
@@ -258,10 +259,10 @@ internal sealed class Collection
     /// <summary>Puts in what the store has; in a paged collection that may be nothing, for which an empty record
     /// stands.</summary>
     /// <returns>Where it is.</returns>
-    public ElementTree.Position Load(ReadOnlySpan<byte> suffix, in RecordState state)
+    public ElementTree.Position Load(ReadOnlySpan<byte> suffix, in RecordState state, bool isQueued = false)
     {
         ElementTree.Position at = Tree.Add(
-            suffix, state, ElementMarks.Used | (state.IsEmpty ? ElementMarks.None : ElementMarks.Stored));
+            Tree.Find(suffix), suffix, state, ElementMarks.Used | (state.IsEmpty ? ElementMarks.None : ElementMarks.Stored), isQueued);
         HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
         if (state.IsVisible && !IsPaged)
         {

@@ -4,7 +4,7 @@ using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests.Streams;
 
-/// <summary>Streams larger than memory.</summary>
+/// <summary>Long streams, and those larger than memory.</summary>
 [TestClass]
 public sealed class LargeStreamTests : IAsyncDisposable
 {
@@ -53,6 +53,21 @@ public sealed class LargeStreamTests : IAsyncDisposable
         Assert.StartsWith("*4\r\n:1000\r\n", pending);
         Assert.AreEqual(Resp.Integer(Entries - 10), Run("XTRIM x MAXLEN 10"));
         Assert.AreEqual(Resp.Integer(10), Run("XLEN x"));
+    }
+
+    [TestMethod]
+    public async Task Entries_ThatAreAlike_TakeLessThanTheirBytes()
+    {
+        const int Many = 20_000;
+        string value = new('v', 100);
+        await using var roomy = new KeyspaceRunner(new StreamsModule());
+        for (int i = 1; i <= Many; i++)
+        {
+            roomy.Run($"XADD x {i}-1 f {value}{i}");
+        }
+
+        Assert.IsLessThan(Many * value.Length * 2 / 3, roomy.Keyspace.Statistics.ResidentBytes);
+        Assert.Contains($"{value}{Many / 2}\r\n", roomy.Run($"XRANGE x {Many / 2} {Many / 2}"));
     }
 
     private string Run(string line) => _keyspace.Run(line);
