@@ -49,6 +49,7 @@ public sealed class LinkTests
         await FaultRun.PassAsync(Long);
         await run.StopAsync();
         await run.CheckAsync(cluster.Nodes, TimeProvider.System.GetTimestamp());
+        Assert.IsEmpty(HistoryCheck.OfCounting(run.History));
     }
 
     [TestMethod]

@@ -10,7 +10,7 @@ internal static class HistoryCheck
 {
     private const int ContradictionsShown = 20;
 
-    /// <summary>Every contradiction; empty when all is well.</summary>
+    /// <summary>What must not be, whatever has happened to nodes and links; empty when all is well.</summary>
     public static IReadOnlyList<string> Contradictions(IReadOnlyList<Operation> history, ObservedState state) =>
         [.. OfState(history, state), .. OfSessions(history)];
 
@@ -25,6 +25,15 @@ internal static class HistoryCheck
         return history.GroupBy(o => (o.Client, o.Session, o.Place))
             .SelectMany(session => SessionContradictions([.. session], uncertain));
     }
+
+    /// <summary>Counters that did not grow for a connection. They must only while all nodes stay connected: the next owner
+    /// of one may lack the last increments.</summary>
+    public static IEnumerable<string> OfCounting(IEnumerable<Operation> history) =>
+        from session in history.Where(o => o is { Verb: Verb.Increment, Outcome: Outcome.Acknowledged })
+            .GroupBy(o => (o.Client, o.Session, o.Place), o => long.Parse(o.Answer!, CultureInfo.InvariantCulture))
+        from step in session.Zip(session.Skip(1))
+        where step.Second <= step.First
+        select $"client {session.Key.Client}, connection {session.Key.Session}, {session.Key.Place}: {step.Second} after {step.First}";
 
     /// <summary>The contradictions as a text for people.</summary>
     public static string Describe(IReadOnlyList<string> contradictions) =>
@@ -108,12 +117,11 @@ internal static class HistoryCheck
         return isLost ? [$"{place} is {observed} and not {last!.Value}, which was written later"] : [];
     }
 
-    /// <summary>What one connection may not see: a counter that does not grow, an earlier value of its own in place of
-    /// its last one, a value that was there, went, and is there again.</summary>
+    /// <summary>What one connection may not see: an earlier value of its own in place of its last one,
+    /// a value that was there, went, and is there again.</summary>
     private static IEnumerable<string> SessionContradictions(
         IReadOnlyList<Operation> operations, HashSet<string> uncertain)
     {
-        long counter = long.MinValue;
         string? written = null;
         string? seen = null;
         HashSet<string> gone = [];
@@ -122,15 +130,6 @@ internal static class HistoryCheck
             string who = $"client {operation.Client}, connection {operation.Session}, {operation.Place}";
             switch (operation.Verb)
             {
-                case Verb.Increment:
-                    long now = long.Parse(operation.Answer!, CultureInfo.InvariantCulture);
-                    if (now <= counter)
-                    {
-                        yield return $"{who}: {now} after {counter}";
-                    }
-
-                    counter = now;
-                    break;
                 case Verb.Write:
                     written = operation.Value;
                     Leave(operation.Value);

@@ -44,7 +44,6 @@ public sealed class HistoryCheckTests
     {
         Operation[][] breaches =
         [
-            [Done(1, Verb.Increment, "counter", "", "2")],
             [Done(1, Verb.Read, "own:1", "", "1:c")],
             [Done(1, Verb.Read, "own:1", "", null)],
             [
@@ -55,10 +54,17 @@ public sealed class HistoryCheckTests
         ];
         foreach (Operation[] breach in breaches)
         {
-            Operation[] history = [.. History, .. breach];
-            string counter = history.Count(o => o.Verb == Verb.Increment && o.Answer is not null).ToString(System.Globalization.CultureInfo.InvariantCulture);
-            Assert.HasCount(1, Check(history, counter, "1:a", "1:d"), breach[^1].ToString());
+            Assert.HasCount(1, Check([.. History, .. breach], "3", "1:a", "1:d"), breach[^1].ToString());
         }
+    }
+
+    [TestMethod]
+    public void CounterThatDoesNotGrow_IsRejectedOnlyOfConnectedNodes()
+    {
+        Operation[] history = [.. History, Done(1, Verb.Increment, "counter", "", "2")];
+        Assert.IsEmpty(Check(history, "4", "1:a", "1:d"));
+        Assert.IsEmpty(HistoryCheck.OfCounting(History));
+        Assert.HasCount(1, HistoryCheck.OfCounting(history));
     }
 
     private static IReadOnlyList<string> Check(IReadOnlyList<Operation> history, string counter, string set, string? own)

@@ -54,6 +54,7 @@ internal static class SoakCheck
         return
         [
             .. HistoryCheck.OfSessions(history),
+            .. HistoryCheck.OfCounting(history),
             .. GivenTwice(answered.Where(o => o.Verb is Verb.Take or Verb.Increment)),
             .. answered.Where(o => o.Verb == Verb.Remove && o.Answer == "0")
                 .Select(o => $"client {o.Client} did not find its own {o.Value} in {o.Place}"),

@@ -9,6 +9,7 @@ public sealed class SoakCheckTests
 {
     [TestMethod]
     [DataRow("1 Increment x 1, 2 Increment y ANSWER", "2", "1", "out 2 times")]
+    [DataRow("1 Increment x 2, 1 Increment y ANSWER", "3", "1", "1 after 2")]
     [DataRow("1 Take - a, 2 Take - ANSWER", "b", "a", "out 2 times")]
     [DataRow("1 Take - a, 1 Remove a ANSWER", "1", "0", "its own")]
     [DataRow("1 Write 1:a OK, 1 Write 1:b OK, 1 Read - ANSWER", "1:b", "1:a", "is back")]
