@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Testing;
@@ -28,6 +29,25 @@ public sealed class JournalTests
         using JournalLog again = Open(directory);
         Assert.AreEqual(Numbers(2000), Read(again, 0));
         Assert.IsGreaterThan(1, again.SegmentCount);
+    }
+
+    /// <summary>A journal is as long as a peer was away.</summary>
+    [TestMethod]
+    [OSCondition(OperatingSystems.Linux)]
+    [DataRow(1)]
+    [DataRow(64)]
+    public void WhatWasRead_LeavesTheMemoryOfTheProcess(int segmentMegabytes)
+    {
+        using var directory = new TemporaryDirectory();
+        using var journal = JournalLog.Open(directory.Path, segmentMegabytes << 20, Identity, repair: false, NullLogger.Instance);
+        byte[] body = new byte[100_000];
+        for (int i = 0; i < 300; i++)
+        {
+            journal.TryAppend(body, 1, Stamp.Zero, Stamp.Zero, Self);
+        }
+
+        Assert.AreEqual(journal.End, journal.ReadWhile(0, long.MaxValue, _ => true));
+        Assert.IsInRange(1, 12_000, ResidentKilobytesOf(directory));
     }
 
     [TestMethod]
@@ -220,6 +240,14 @@ public sealed class JournalTests
             numbers.Add(BinaryPrimitives.ReadUInt64LittleEndian(entry[JournalEntry.HeaderBytes..])));
         return string.Join(',', numbers);
     }
+
+    /// <summary>By address, since the system may list a mapping twice while other threads make theirs.</summary>
+    private static int ResidentKilobytesOf(TemporaryDirectory directory) => Regex
+        .Matches(
+            System.IO.File.ReadAllText("/proc/self/smaps"),
+            $@"(?m)^(\w+)-.*{Regex.Escape(Path.GetFileName(directory.Path))}/(?s:.*?)^Rss: *(\d+)")
+        .DistinctBy(mapping => mapping.Groups[1].Value)
+        .Sum(mapping => int.Parse(mapping.Groups[2].Value, CultureInfo.InvariantCulture));
 
     private static string Numbers(int count) => string.Join(',', Enumerable.Range(0, count));
 

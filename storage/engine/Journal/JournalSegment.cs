@@ -33,6 +33,7 @@ internal sealed class JournalSegment : IDisposable
     private const int ChecksumAt = 48;
     private const int SyncedAt = 56;
     private const int ContinuedAt = 64;
+    private const long ReleaseEveryBytes = 4 * 1024 * 1024;
 
     private readonly MappedFile _file;
 
@@ -123,7 +124,8 @@ internal sealed class JournalSegment : IDisposable
 
     public Span<byte> Bytes(long offset, int count) => _file.Bytes(offset, count);
 
-    /// <summary>Reads the entry at a position.</summary>
+    /// <summary>Reads the entry at a position. Readers go forward, so now and then, and behind the last entry, what lies before
+    /// leaves the memory of the process.</summary>
     /// <param name="position">The position.</param>
     /// <param name="entry">The entry.</param>
     /// <param name="isChecked">Whether its checksum is compared.</param>
@@ -132,15 +134,16 @@ internal sealed class JournalSegment : IDisposable
     {
         entry = default;
         long offset = position - First;
-        if (Length - offset < JournalEntry.HeaderBytes)
+        uint length = Length - offset < JournalEntry.HeaderBytes ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(Bytes(offset, 4));
+        if (length < JournalEntry.HeaderBytes || length > Length - offset)
         {
+            _file.Release(0, Length);
             return false;
         }
 
-        uint length = BinaryPrimitives.ReadUInt32LittleEndian(Bytes(offset, 4));
-        if (length < JournalEntry.HeaderBytes || length > Length - offset)
+        if ((offset % ReleaseEveryBytes) + JournalEntry.Padded(length) >= ReleaseEveryBytes)
         {
-            return false;
+            _file.Release(0, offset);
         }
 
         ReadOnlySpan<byte> bytes = Bytes(offset, (int)length);
