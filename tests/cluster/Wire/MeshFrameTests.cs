@@ -36,6 +36,17 @@ public sealed class MeshFrameTests
     }
 
     [TestMethod]
+    public async Task LongMessage_IsCopiedOnce()
+    {
+        // Short enough to be read in one turn, on this thread.
+        const int Length = 4 * MeshFrames.FrameBytesMax;
+        using var reader = new FrameReader(new MemoryStream(Pack(compresses: false, new byte[Length])), decompresses: false);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        await reader.ReadAsync(() => { }, CancellationToken.None);
+        Assert.IsInRange(Length, Length * 5L / 2, GC.GetAllocatedBytesForCurrentThread() - before);
+    }
+
+    [TestMethod]
     public void Frame_Bytes_AreFrozen()
     {
         Assert.AreEqual("03000000" + "3B73AE32" + "010203", Convert.ToHexString(MeshFrames.Wrap([1, 2, 3])));

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using Marekvs.Abstractions.Crdt;
 using ZstdSharp;
@@ -35,8 +34,8 @@ internal sealed class FrameReader(Stream stream, bool decompresses) : IDisposabl
             return bytes;
         }
 
-        var message = new ArrayBufferWriter<byte>(2 * MeshFrames.FrameBytesMax);
-        message.Write(bytes);
+        // A buffer that grows would leave several times the message as garbage, of the kind that is collected last.
+        List<byte[]> parts = [bytes];
         while (goesOn)
         {
             expect();
@@ -46,15 +45,15 @@ internal sealed class FrameReader(Stream stream, bool decompresses) : IDisposabl
             }
 
             (bytes, goesOn) = await ReadFrameAsync(cancellation);
-            if (bytes.Length == 0 || message.WrittenCount + bytes.Length > MeshFrames.MessageBytesMax)
+            if (bytes.Length == 0 || ((long)parts.Count * MeshFrames.FrameBytesMax) + bytes.Length > MeshFrames.MessageBytesMax)
             {
                 throw new RecordFormatException("a message without an end");
             }
 
-            message.Write(bytes);
+            parts.Add(bytes);
         }
 
-        return message.WrittenSpan.ToArray();
+        return Join(parts);
     }
 
     /// <summary>Whether so much was read in a row that others are due to have the thread; then a new turn begins.
@@ -68,6 +67,19 @@ internal sealed class FrameReader(Stream stream, bool decompresses) : IDisposabl
     }
 
     public void Dispose() => _decompressor?.Dispose();
+
+    private static byte[] Join(List<byte[]> parts)
+    {
+        byte[] message = GC.AllocateUninitializedArray<byte>(parts.Sum(part => part.Length));
+        int at = 0;
+        foreach (byte[] part in parts)
+        {
+            part.CopyTo(message, at);
+            at += part.Length;
+        }
+
+        return message;
+    }
 
     private async ValueTask<(byte[] Bytes, bool GoesOn)> ReadFrameAsync(CancellationToken cancellation)
     {
