@@ -8,9 +8,6 @@ internal static class FaultRun
 {
     public const int Nodes = 3;
 
-    /// <summary>Nodes that share partitions of which there are three copies.</summary>
-    public const int Owners = 5;
-
     /// <summary>Long enough for a node that is out of reach to be taken for down.</summary>
     public static readonly TimeSpan UntilDown = TimeSpan.FromSeconds(7);
 
@@ -35,36 +32,9 @@ internal static class FaultRun
         await RunAsync(cluster, () => harm(network), network.Heal);
     }
 
-    /// <summary>Harms the processes of five nodes in network namespaces, each of which keeps only what it owns.</summary>
-    /// <param name="harm">Does so, and mends it.</param>
-    public static async Task OfOwnersAsync(Func<ProcessCluster, Task> harm)
-    {
-        using NodeNetwork network = MakeNetwork(Owners);
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(
-            Owners, secret: "hush", network: network, settings: new Dictionary<string, string>
-            {
-                ["MAREKVS_PARTIAL"] = "true",
-                ["MAREKVS_DROP_SECONDS"] = "1",
-            });
-        await cluster.WaitForOwnersAsync();
-        await RunAsync(cluster, () => harm(cluster), () => { });
-    }
-
     public static Task PassAsync(TimeSpan time) => Task.Delay(time, TimeProvider.System);
 
-    private static async Task RunAsync(ProcessCluster cluster, Func<Task> harm, Action heal)
-    {
-        using var run = new RecordedRun();
-        run.StartOnEach(cluster.Nodes);
-        await PassAsync(CalmBefore);
-        await harm();
-        await run.StopAsync();
-        long healed = TimeProvider.System.GetTimestamp();
-        heal();
-        await run.CheckAsync(cluster.Nodes, healed);
-    }
-
-    private static NodeNetwork MakeNetwork(int nodes)
+    public static NodeNetwork MakeNetwork(int nodes)
     {
         if (Environment.GetEnvironmentVariable("MAREKVS_SKIP_NETNS") == "1")
         {
@@ -80,5 +50,17 @@ internal static class FaultRun
             throw new AssertFailedException(
                 "network namespaces cannot be made here; run as root, or set MAREKVS_SKIP_NETNS=1: " + e.Message);
         }
+    }
+
+    private static async Task RunAsync(ProcessCluster cluster, Func<Task> harm, Action heal)
+    {
+        using var run = new RecordedRun();
+        run.StartOnEach(cluster.Nodes);
+        await PassAsync(CalmBefore);
+        await harm();
+        await run.StopAsync();
+        long healed = TimeProvider.System.GetTimestamp();
+        heal();
+        await run.CheckAsync(cluster.Nodes, healed);
     }
 }

@@ -45,16 +45,20 @@ internal sealed class ClusterWatch(ProcessCluster cluster)
         }
     }
 
-    /// <summary>Null when all nodes are connected and keep what they own, and nothing else; else what is not so.</summary>
+    /// <summary>Null when all nodes are in step and keep what they own, and nothing else; else what is not so.</summary>
     public string? FindUnrest() => cluster.Nodes.Select(FindUnrestAt).FirstOrDefault(found => found is not null);
 
     /// <summary>A text that stays the same as long as no connection between nodes breaks, and none changes its mind about
     /// another.</summary>
-    public string? ReadLinks() => Ask(() => string.Join(' ', cluster.Nodes.Select(node =>
+    /// <exception cref="IOException">A node does not answer.</exception>
+    public string ReadLinks() => string.Join(' ', cluster.Nodes.Select(node =>
     {
         using RespClient client = node.Connect();
         return $"{Figures(client, "CLUSTER", "INFO")["cluster_current_epoch"]}:{string.Join(',', LinksOf(client))}";
-    })));
+    }));
+
+    /// <summary>Whether all nodes answer, and <see cref="ReadLinks"/> is as it was.</summary>
+    public bool HasKept(string? links) => Ask(ReadLinks) == links;
 
     private static string? Ask(Func<string?> question)
     {
@@ -80,11 +84,11 @@ internal sealed class ClusterWatch(ProcessCluster cluster)
         using RespClient client = node.Connect();
         Dictionary<string, string> info = Figures(client, "INFO", "cluster");
         string?[] partitions = [.. new[] { "owned", "held", "kept" }.Select(w => info.GetValueOrDefault("cluster_partitions_" + w))];
-        string members = Figures(client, "CLUSTER", "INFO")["cluster_size"];
+        string? members = info.GetValueOrDefault("cluster_members_in_step");
         int links = LinksOf(client).Count();
         return members == $"{cluster.Nodes.Count}" && links == 2 * (cluster.Nodes.Count - 1) &&
             partitions[0] is not (null or "0") && partitions.Distinct().Count() == 1
             ? null
-            : $"node {index + 1} sees {members} members over {links} links; owned, held, kept: {string.Join(", ", partitions)}";
+            : $"node {index + 1} is in step with {members} members over {links} links; owned, held, kept: {string.Join(", ", partitions)}";
     }
 }

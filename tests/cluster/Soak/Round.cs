@@ -23,6 +23,10 @@ internal sealed class Round(int number)
 
     public string Set => Key("set");
 
+    public string Hash => Key("hash");
+
+    public string Zset => Key("zset");
+
     /// <summary>A collection whose elements are keys of their own.</summary>
     public string Loose => Key("loose");
 
@@ -34,8 +38,13 @@ internal sealed class Round(int number)
 
     private static IEnumerable<int> Clients => Enumerable.Range(0, SoakRun.Clients);
 
-    /// <summary>A value of megabytes that says the same all along.</summary>
-    public static string Lengthen(string value) => string.Concat(Enumerable.Repeat(value + " ", LongBytes / (value.Length + 1)));
+    /// <summary>A value of megabytes that follows from its first word, and takes its room on a disk that compresses.</summary>
+    public static string Lengthen(string value)
+    {
+        byte[] noise = new byte[LongBytes / 4 * 3];
+        new Random(value.GetHashCode(StringComparison.Ordinal)).NextBytes(noise);
+        return $"{value} {Convert.ToBase64String(noise)}";
+    }
 
     /// <summary>What was lengthened.</summary>
     public static string? Shorten(string? value) =>
@@ -54,8 +63,8 @@ internal sealed class Round(int number)
 
     public string[] AllKeys =>
     [
-        Counter, Register, Long, Set, Jobs, Lock, Stream, .. Tickets, .. Clients.Select(Work), .. Clients.SelectMany(Pair),
-        .. AddedTo(Loose),
+        Counter, Register, Long, Set, Hash, Zset, Jobs, Lock, Stream, .. Tickets, .. Clients.Select(Work),
+        .. Clients.SelectMany(Pair), .. AddedTo(Loose),
     ];
 
     public string[] AddedTo(string place) => [.. History.Where(o => o.Place == place && o.Verb == Verb.Add).Select(o => o.Value)];
@@ -76,6 +85,8 @@ internal sealed class Round(int number)
         return new ObservedState(values, new Dictionary<string, IReadOnlyList<string>>
         {
             [Set] = [.. client.DemandAll("SMEMBERS", Set).Order(StringComparer.Ordinal)],
+            [Hash] = [.. client.DemandAll("HVALS", Hash).Order(StringComparer.Ordinal)],
+            [Zset] = client.DemandAll("ZRANGE", Zset, "0", "-1"),
             [Loose] = client.DemandAll(["MGET", Loose, .. AddedTo(Loose)]),
             [LastingData.LargeSet] = [.. added.Where((_, i) => areThere[i] == "1")],
             [Jobs] = [.. Clients.Select(Work).Prepend(Jobs).SelectMany(list => client.DemandAll("LRANGE", list, "0", "-1"))],

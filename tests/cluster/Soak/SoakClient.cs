@@ -79,14 +79,17 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
     {
         string element = Fresh();
         string set = random.Next(2) == 0 ? round.Set : LastingData.LargeSet;
-        if (Do(Verb.Add, set, element, "SADD", set, element) is not null && random.Next(2) == 0)
-        {
-            Do(Verb.Remove, set, element, "SREM", set, element);
-        }
+        Use(set, ["SADD", set, element], ["SREM", set, element]);
+        Use(round.Hash, ["HSET", round.Hash, element, element], ["HDEL", round.Hash, element]);
+        Use(round.Zset, ["ZADD", round.Zset, $"{_made}", element], ["ZREM", round.Zset, element]);
+        Use(round.Loose, ["SET", element, element], ["DEL", element]);
 
-        if (Do(Verb.Add, round.Loose, element, "SET", element, element) is not null && random.Next(2) == 0)
+        void Use(string place, string[] add, string[] remove)
         {
-            Do(Verb.Remove, round.Loose, element, "DEL", element);
+            if (Do(Verb.Add, place, element, add) is not null && random.Next(2) == 0)
+            {
+                Do(Verb.Remove, place, element, remove);
+            }
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
     public static readonly IReadOnlyList<string> Names =
         ["kill", "kill-two", "kill-all", "restart", "wipe", "pause", "isolate", "split", "one-way", "loss"];
 
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan BeforeAndAfter = TimeSpan.FromSeconds(3);
 
     /// <summary>Lets a fault happen, and mends it.</summary>
@@ -25,6 +25,8 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
         NodeProcess[] nodes = [.. numbers.Select(number => cluster.Nodes[number - 1])];
         if (fault == "wipe")
         {
+            // Not the first seed, which begins an empty cluster when the others are slow to find it.
+            nodes = [.. nodes.Where(node => node != cluster.Nodes[0])];
             nodes[0].Kill();
             cluster.Wipe(nodes[0]);
         }

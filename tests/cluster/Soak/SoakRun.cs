@@ -23,29 +23,24 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     private readonly Queue<Round> _deleted = [];
     private readonly List<string> _violations = [];
 
-    /// <param name="faults">Each happens once, in an order of chance, before any happens again.</param>
-    /// <param name="end">No round begins after it.</param>
-    /// <returns>Whether all promises were kept.</returns>
-    public async Task<bool> RunAsync(string[] faults, CancellationToken end)
+    /// <summary>Starts nodes, and plays a round for each fault.</summary>
+    /// <returns>The promises that were broken.</returns>
+    public static async Task<IReadOnlyList<string>> RunAsync(
+        NodeNetwork network, IEnumerable<string> faults, Random random, TextWriter output)
     {
-        _report.Begin();
-        await RequireAsync(_watch.FindUnrest);
-        await DoAsync(LastingData.Write);
-        await RequireOfAllAsync(LastingData.FindLoss);
-        for (int i = 0; _violations.Count == 0 && (i == 0 || !end.IsCancellationRequested); i++)
+        var settings = new Dictionary<string, string>(ProcessCluster.Partial)
         {
-            if (i % (2 * faults.Length) == 0)
-            {
-                random.Shuffle(faults);
-            }
+            ["MAREKVS_MEMORY_MAX"] = "128mb",
+            ["MAREKVS_DROP_SECONDS"] = "8",
 
-            await PlayAsync(new Round(i + 1), i % 2 == 0 ? SoakFaults.None : faults[i / 2 % faults.Length]);
-            await LookBackAsync();
-        }
-
-        await RequireOfAllAsync(LastingData.FindLoss);
-        _report.End(_violations, _deleted.Concat(_kept));
-        return _violations.Count == 0;
+            // Nodes live for minutes, at an easy pace: else compiling takes nearly half of their processor time.
+            ["DOTNET_TieredPGO"] = "0",
+            ["DOTNET_EnableWriteXorExecute"] = "0",
+            ["DOTNET_TC_CallCountThreshold"] = "0x800",
+        };
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(0, secret: "hush", settings, network, showsLogs: false);
+        await Task.WhenAll(Enumerable.Range(0, Nodes).Select(_ => cluster.AddAsync(within: ClusterWatch.Patience)));
+        return await new SoakRun(cluster, network, random, output).PlayAllAsync(faults);
     }
 
     private static T At<T>(NodeProcess node, Func<RespClient, T> ask)
@@ -54,9 +49,30 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         return ask(client);
     }
 
+    private static string? FindUnserved(IEnumerable<Operation> calls) => Enumerable.Range(0, Clients)
+        .Except(calls.Where(o => o is { Outcome: Outcome.Acknowledged, Answer: not null }).Select(o => o.Client))
+        .Select(client => $"client {client} is not served").FirstOrDefault();
+
     private static string? FindReturned(Round round, RespClient client) =>
         client.Demand(["EXISTS", .. round.AllKeys]).Integer == 0 ? null
         : $"deleted keys are there: {string.Join(' ', round.AllKeys.Where(key => client.Demand("EXISTS", key).Integer > 0))}";
+
+    private async Task<IReadOnlyList<string>> PlayAllAsync(IEnumerable<string> faults)
+    {
+        _report.Begin();
+        await RequireAsync(_watch.FindUnrest);
+        await DoAsync(LastingData.Write);
+        await RequireOfAllAsync(LastingData.FindLoss);
+        foreach ((int index, string fault) in faults.TakeWhile(_ => _violations.Count == 0).Index())
+        {
+            await PlayAsync(new Round(index + 1), fault);
+            await LookBackAsync();
+        }
+
+        await RequireAtOnceAsync(() => FindAtAny(LastingData.FindLoss));
+        _report.End(_violations, _deleted.Concat(_kept));
+        return _violations;
+    }
 
     private async Task PlayAsync(Round round, string fault)
     {
@@ -67,12 +83,19 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
             return client.Demand("XINFO", "GROUPS", round.Stream).Items.Count == 1 ? null : "a group is missing";
         });
 
-        // Read first: what breaks after the look at the nodes is noticed then.
-        string? links = _watch.ReadLinks();
-        await RequireAsync(_watch.FindUnrest);
+        string? links = null;
+        await RequireAsync(() =>
+        {
+            // Read first: what breaks after the look at the nodes is noticed then.
+            links = _watch.ReadLinks();
+            return _watch.FindUnrest();
+        });
         SoakClient[] clients = await WorkAsync(round, fault);
-        bool wasConnected = fault is SoakFaults.None or "loss" && links == _watch.ReadLinks();
         long ended = TimeProvider.System.GetTimestamp();
+
+        // A call that its client gave up may still run, behind later ones.
+        bool wasConnected = fault is SoakFaults.None or "loss" && _watch.HasKept(links) &&
+            !round.History.Any(o => o is { Outcome: Outcome.Indeterminate, Answer: null });
         ObservedState? state = await AgreeAsync(round);
         _report.Add(round, fault, wasConnected, clients.SelectMany(c => c.Waits), TimeProvider.System.GetElapsedTime(ended));
         _violations.AddRange(SoakCheck.OfAnswers([.. round.History]));
@@ -88,6 +111,8 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         try
         {
             await _faults.InflictAsync(fault, () => running = Task.WhenAll(clients.Select(c => c.RunAsync(stop.Token))));
+            int before = round.History.Count;
+            await RequireAsync(() => FindUnserved(round.History.Skip(before)));
         }
         catch (TimeoutException e)
         {
@@ -107,7 +132,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     {
         await RequireAsync(_watch.FindUnrest);
         NodeProcess any = cluster.Nodes[random.Next(Nodes)];
-        await RequireAsync(() => At(any, LastingData.FindLoss));
+        await RequireAtOnceAsync(() => At(any, LastingData.FindLoss));
         if (_kept.Count <= RoundsKept)
         {
             return;
@@ -153,6 +178,13 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         .FirstOrDefault(found => found is not null);
 
     private Task RequireOfAllAsync(Func<RespClient, string?> complaint) => RequireAsync(() => FindAtAny(complaint));
+
+    /// <summary>Waits for an answer, but not for a better one.</summary>
+    private Task RequireAtOnceAsync(Func<string?> complaint) => RequireAsync(() =>
+    {
+        _violations.AddRange(complaint() is { } found ? [found] : []);
+        return null;
+    });
 
     private async Task RequireAsync(Func<string?> complaint)
     {

@@ -38,19 +38,23 @@ internal static class SoakTool
             signal.Cancel = !end.IsCancellationRequested;
             end.Cancel();
         });
-        var settings = new Dictionary<string, string>(ProcessCluster.Partial)
-        {
-            ["MAREKVS_MEMORY_MAX"] = "128mb",
-            ["MAREKVS_DROP_SECONDS"] = "8",
+        var random = new Random(seed);
+        IEnumerable<string> rounds = InTurns(faults, random).TakeWhile((_, round) => round == 0 || !end.IsCancellationRequested);
+        return await SoakRun.RunAsync(network, rounds, random, Console.Out) is [] ? 0 : 1;
+    }
 
-            // Nodes live for minutes, at an easy pace: else compiling takes nearly half of their processor time.
-            ["DOTNET_TieredPGO"] = "0",
-            ["DOTNET_EnableWriteXorExecute"] = "0",
-            ["DOTNET_TC_CallCountThreshold"] = "0x800",
-        };
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(
-            SoakRun.Nodes, secret: "hush", settings, network, showsLogs: false);
-        return await new SoakRun(cluster, network, new Random(seed), Console.Out).RunAsync(faults, end.Token) ? 0 : 1;
+    /// <summary>Each fault happens once, in an order of chance, before any happens again.</summary>
+    private static IEnumerable<string> InTurns(string[] faults, Random random)
+    {
+        while (true)
+        {
+            random.Shuffle(faults);
+            foreach (string fault in faults)
+            {
+                yield return SoakFaults.None;
+                yield return fault;
+            }
+        }
     }
 
     private static bool TryRead(string text, out int number) =>

@@ -84,10 +84,12 @@ public sealed class ProcessCluster : IDisposable
 
     /// <summary>Starts one more node and waits until it listens.</summary>
     /// <param name="settings">Variables of this node only.</param>
-    public async Task<NodeProcess> AddAsync(IReadOnlyDictionary<string, string>? settings = null)
+    /// <param name="within">How long it may take, if not as long as usual.</param>
+    public async Task<NodeProcess> AddAsync(IReadOnlyDictionary<string, string>? settings = null, TimeSpan? within = null)
     {
         var data = new TemporaryDirectory();
-        var node = NodeProcess.Begin(SettingsOf(Nodes.Count + 1, data, settings ?? new Dictionary<string, string>()));
+        NodeSettings usual = SettingsOf(Nodes.Count + 1, data, settings ?? new Dictionary<string, string>());
+        var node = NodeProcess.Begin(usual with { ReadyWithin = within ?? usual.ReadyWithin });
         _directories.Add(node, data);
         Nodes.Add(node);
         await node.WaitForReadyAsync();

@@ -1,0 +1,20 @@
+using Marekvs.Cluster.Tests.Faults;
+using Marekvs.Cluster.Tests.Histories;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.Cluster.Tests.Soak;
+
+/// <summary>About two minutes of the long run. It counts rounds, so a slow machine takes longer and leaves no fault out.
+/// </summary>
+[TestClass]
+public sealed class SoakTests
+{
+    [TestMethod]
+    public async Task FiveNodes_KilledCutAndWiped_KeepAllPromises()
+    {
+        using NodeNetwork network = FaultRun.MakeNetwork(SoakRun.Nodes);
+        string[] faults = [SoakFaults.None, "kill", "split", "kill-two", "wipe"];
+        IReadOnlyList<string> violations = await SoakRun.RunAsync(network, faults, new Random(1), Console.Out);
+        Assert.IsEmpty(violations, HistoryCheck.Describe(violations));
+    }
+}
