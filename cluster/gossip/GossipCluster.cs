@@ -172,9 +172,10 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     {
         lock (_advancing)
         {
-            _replication.Follow(View, _membership.IsSettled, _membership.Refusal is not null, _membership.ExpectsOthers);
+            bool isSettled = _membership.IsSettled;
+            _replication.Follow(View, isSettled, _membership.Refusal is not null, _membership.ExpectsOthers);
             bool isJoining = View.Self.State == MemberState.Joining;
-            if (isJoining && _membership.IsSettled && _membership.Refusal is null &&
+            if (isJoining && isSettled && _membership.Refusal is null &&
                 _replication.ClockError is null && Volatile.Read(ref _isAnnounced) != 0 && _replication.IsCaughtUp &&
                 HasHostCaughtUp())
             {

@@ -46,7 +46,7 @@ internal sealed class MembershipProtocol
     private ulong _foreignGeneration;
     private long _lastTick;
     private long _listened;
-    private long _heardFirst = long.MaxValue;
+    private long? _listenedInVain;
     private long _retractedAt;
     private bool _tellsState;
     private bool _hasRead;
@@ -107,13 +107,14 @@ internal sealed class MembershipProtocol
         _map.Records.All(r => r == Self || r.State == MemberState.Left || _liveness.IsAlive(r.Number));
 
     /// <summary>Whether what this node knows can be relied on: everybody it remembers has told all, and everybody it has
-    /// heard of lives; or it has exchanged with others for a few rounds; or nobody answers.</summary>
+    /// heard of lives; or it has exchanged with others for a few rounds; or nobody answers. Only time counts in which it listened.
+    /// </summary>
     public bool IsSettled(long now)
     {
         double interval = _options.Interval.TotalMilliseconds;
         bool isAlone = _options.Seeds.Count == 0 && _options.Memory.Peers.Count == 0;
-        return _heardFirst < long.MaxValue
-            ? HasMetAll || now - _heardFirst >= SettleRounds * interval
+        return _listenedInVain is { } before
+            ? HasMetAll || _listened - before >= SettleRounds * interval
             : isAlone || _listened + Math.Min(now - _lastTick, interval) >= AloneRounds * interval;
     }
 
@@ -281,7 +282,7 @@ internal sealed class MembershipProtocol
     private void Reconcile(
         PeerAddress from, GossipKind kind, GossipBody body, long now, List<OutgoingDatagram> outbox)
     {
-        _heardFirst = Math.Min(_heardFirst, now);
+        _listenedInVain ??= _listened;
         bool isNews = false;
         foreach (MemberDelta delta in body.Deltas)
         {

@@ -58,7 +58,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
     /// <summary>Why this node must not serve, or null.</summary>
     public string? Refusal => Volatile.Read(ref _refusal);
 
-    /// <summary>See <see cref="MembershipProtocol.IsSettled"/>.</summary>
+    /// <summary>See <see cref="MembershipProtocol.IsSettled"/>. It speaks for a <see cref="View"/> that is read after it.</summary>
     public bool IsSettled => Volatile.Read(ref _isSettled);
 
     /// <summary>See <see cref="MembershipProtocol.ExpectsOthers"/>.</summary>
@@ -221,13 +221,15 @@ internal sealed class MembershipDriver : IAsyncDisposable
         {
             PeerMemory memory;
             ClusterView view;
+            bool isSettled;
             lock (_lock)
             {
-                (memory, view) = (_protocol.Memory, _protocol.View);
+                (memory, view, isSettled) = (_protocol.Memory, _protocol.View, _protocol.IsSettled(Now));
             }
 
             _file.Write(memory);
             View = view;
+            Volatile.Write(ref _isSettled, isSettled);
         }
     }
 
@@ -243,7 +245,6 @@ internal sealed class MembershipDriver : IAsyncDisposable
 
         Volatile.Write(ref _refusal, _protocol.Refusal);
         Volatile.Write(ref _expectsOthers, _protocol.ExpectsOthers);
-        Volatile.Write(ref _isSettled, isSettled);
         return isNews;
     }
 }

@@ -57,6 +57,22 @@ public sealed class MembershipTests
         Assert.HasCount(3, slow.Protocol.View.Members);
     }
 
+    /// <summary>Who was heard of only once has yet to show that it lives, and would not be waited for.</summary>
+    [TestMethod]
+    public void Start_ThatStandsStillAfterTheFirstAnswer_TakesNobodyForDown()
+    {
+        var cluster = new SimulatedCluster(seed: 1);
+        cluster.Form(3);
+        SimulatedNode slow = cluster.Start(4);
+        cluster.RunUntil(() => slow.Protocol.View.Members.Count > 1, within: 5_000);
+        slow.IsStopped = true;
+        cluster.Run(10_000);
+        slow.IsStopped = false;
+
+        cluster.RunUntil(() => slow.Protocol.IsSettled(cluster.Now), within: 5_000);
+        Assert.AreEqual(3, slow.Protocol.View.Members.Count(m => m.State == MemberState.Active));
+    }
+
     [TestMethod]
     public void Seeds_TellOfOthers_UnlessTheFirstIsTheNodeItself()
     {
