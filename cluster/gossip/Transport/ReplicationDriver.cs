@@ -23,6 +23,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private const long InboxBytesMax = 256 * 1024 * 1024;
     private const int EventsPerTurn = 64;
     private const int EventsMilliseconds = 10;
+    private const int RepairMilliseconds = 2;
     private const int BusyMilliseconds = 5;
     private const int WatchfulMilliseconds = 10;
     private const int IdleMilliseconds = 100;
@@ -44,6 +45,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly Conversations _conversations;
     private readonly MeshTransport _mesh;
     private readonly ConcurrentQueue<MeshEvent> _inbox = [];
+    private readonly RepairInbox _repairs = new();
     private readonly AutoResetEvent _arrival = new(initialState: false);
     private readonly CancellationTokenSource _end = new();
     private readonly OutgoingBatches _batches = new();
@@ -301,6 +303,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                     TakeAll(happened);
                 }
 
+                TakeRepairs();
                 Turn(Now);
             }
             catch (StorageException e)
@@ -320,7 +323,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             return true;
         }
 
-        _arrival.WaitOne(Patience());
+        _arrival.WaitOne(_repairs.IsEmpty ? Patience() : 0);
         return _inbox.TryDequeue(out happened);
     }
 
@@ -341,12 +344,33 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private void TakeAll(MeshEvent happened)
     {
-        // A question of a comparison may take long to answer, and every peer waits to hear from this node.
+        // A batch may take long to apply, and every peer waits to hear from this node.
         long until = Now + EventsMilliseconds;
         Take(happened);
         for (int i = 1; i < EventsPerTurn && Now < until && _inbox.TryDequeue(out MeshEvent next); i++)
         {
             Take(next);
+        }
+    }
+
+    /// <summary>Repair has its share of every turn, however much else there is to do.</summary>
+    private void TakeRepairs()
+    {
+        long until = Now + RepairMilliseconds;
+        for (bool hasTime = true; hasTime && !_repairs.IsEmpty; hasTime = Now < until)
+        {
+            (ushort node, byte[] message) = _repairs.Take();
+            Receive(node, message);
+        }
+    }
+
+    private void Receive(ushort node, byte[] message)
+    {
+        Interlocked.Add(ref _inboxBytes, -MeshFrames.WeightOf(message));
+        if (_conversations.Receive(node, message, Now) is string mistake)
+        {
+            _complaints.Tell($"Node {node} sent what cannot be", mistake);
+            _mesh.Drop(node);
         }
     }
 
@@ -369,17 +393,12 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 _conversations.Expect(happened.Node, Now);
                 break;
             case MeshEventKind.Down:
+                Interlocked.Add(ref _inboxBytes, -_repairs.Drop(happened.Node));
                 _batches.Disconnect(happened.Node);
                 _conversations.Disconnect(happened.Node);
                 break;
-            default:
-                Interlocked.Add(ref _inboxBytes, -MeshFrames.WeightOf(happened.Message));
-                if (_conversations.Receive(happened.Node, happened.Message, Now) is string mistake)
-                {
-                    _complaints.Tell($"Node {happened.Node} sent what cannot be", mistake);
-                    _mesh.Drop(happened.Node);
-                }
-
+            case MeshEventKind.Message when !_repairs.TryAdd(happened.Node, happened.Message):
+                Receive(happened.Node, happened.Message);
                 break;
         }
     }
