@@ -154,6 +154,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _view.Members.Any(m => m is { IsSelf: false, State: MemberState.Active }) &&
         _view.Self.State != MemberState.Active && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)));
 
+    /// <summary>Whether a node that leaves has nothing to wait for. When all stop at once, nobody takes anything over.</summary>
+    public bool MayStop => IsHandedOver || !_view!.Members.Any(m => m.State is MemberState.Active or MemberState.Joining);
+
     private bool IsAnyDown => _isAnyDown || _takeOver.IsCutOff;
 
     private PartitionSet HeldByPeers => _ordered.Aggregate(PartitionSet.None, (held, peer) => held.Union(peer.Held));

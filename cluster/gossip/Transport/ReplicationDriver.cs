@@ -450,7 +450,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         if (Volatile.Read(ref _drained) is { Task.IsCompleted: false } drained)
         {
             Volatile.Write(ref _isDispensable, _replicator.IsDispensable);
-            if (_keeper.IsHandedOver && _replicator.IsTakenIn)
+            if (_keeper.MayStop && _replicator.IsTakenIn)
             {
                 drained.TrySetResult();
             }

@@ -45,6 +45,25 @@ public sealed class JoinTests
     public void Nodes_ThatAllStartAtOnce_WaitForWhatEachOtherHas() => ComeBack(OwnershipFault.None, allRestart: true);
 
     [TestMethod]
+    public void Nodes_ThatAllStopAtOnce_DoNotWaitToHandOverToEachOther()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        string key = cluster.KeyOf(nodes[0], nodes[2]);
+        cluster.Run(nodes[0], "SET", key, "1");
+        cluster.Kill(nodes[2], backAfter: 8000);
+        cluster.Leave(nodes[0], backAfter: 1000);
+        cluster.Leave(nodes[1], backAfter: 1000);
+
+        Assert.IsFalse(nodes[0].Keeper.MayStop);
+        cluster.Run(3000);
+        Assert.IsTrue(nodes[..2].All(node => node.Keeper is { MayStop: true, IsDispensable: false }));
+        Array.ForEach(nodes[..2], node => cluster.Stop(node, backAfter: 1000));
+        cluster.Settle();
+        Assert.AreEqual(2, cluster.Run(nodes[1], "INCR", key).Number);
+    }
+
+    [TestMethod]
     public void Node_WhoseFirstStartBrokeOff_HoldsNothing()
     {
         using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
