@@ -62,6 +62,11 @@ public interface IPartitionStore
     /// <param name="buckets">256 bits, the lowest of the first byte first.</param>
     IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets);
 
+    /// <summary>Their names alone, for which no key is brought into memory; in some nothing may be live.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="buckets">As for <see cref="ListKeys"/>.</param>
+    IEnumerable<byte[]> ListNames(ushort partition, ReadOnlySpan<byte> buckets) => ListKeys(partition, buckets).Select(key => key.Name);
+
     /// <summary>Writes records of a key, dead tombstones included, in the form <see cref="Join"/> takes; its name comes first.
     /// </summary>
     /// <param name="partition">0 to 4095.</param>

@@ -32,6 +32,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private uint _round;
     private (uint Round, long SilentSince)? _overdue;
     private long _begunAt;
+    private long _joinedBefore;
     private int _closer;
     private long _beginAt;
     private long _allAt;
@@ -43,6 +44,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private long _vectorsPause;
     private bool _isUnderWay;
     private bool _wantedVectors;
+    private bool _hasMore;
 
     /// <summary>Chunks joined since the start.</summary>
     public long Joined { get; private set; }
@@ -159,7 +161,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             if (isAll || isSuspect || isHollow || shared.IsGivenUp(partition) ||
                 (_partitions.VersionOf(partition) != _agreed[partition] && _candidates.IsWorthAsking(partition)))
             {
-                bool looksCloser = isBehind || (isSuspect && closer < options.CloserPartitions);
+                // The peer takes the first that differ: many urgent ones have come by now, from it or another.
+                bool looksCloser = isBehind || isUrgent || (isSuspect && closer < options.CloserPartitions);
                 closer += looksCloser ? 1 : 0;
                 long version = _partitions.VersionOf(partition);
                 _asked.Add(partition, looksCloser, version, shared.DropsOf(partition));
@@ -176,6 +179,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         _round++;
         _isUnderWay = true;
         _progressAt = _begunAt = now;
+        _joinedBefore = Joined;
         _closer = -1;
         _wantedVectors = wantsVectors;
         if (wantsVectors)
@@ -234,6 +238,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             }
         }
 
+        _hasMore = _closer > options.CloserPartitions;
         _closer = Math.Min(_closer, options.CloserPartitions);
         foreach ((VersionVector applied, IReadOnlyList<ushort> partitions) in verdict.Same)
         {
@@ -443,7 +448,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _slowness = Math.Min(_slowness, 2 * (now - _begunAt));
             _settledAt = now + (options.CompareMilliseconds / 2);
             bool isUrgent = _asked.All.Any(shared.IsUrgent);
-            _beginAt = now + (isUrgent ? UrgentMilliseconds
+            _beginAt = now + (isUrgent ? (_hasMore && Joined > _joinedBefore ? 0 : UrgentMilliseconds)
                 : _candidates.Count > 0 ? options.CompareMilliseconds / 2
                 : options.CompareMilliseconds);
         }

@@ -157,6 +157,13 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return;
         }
 
+        IEnumerable<byte[]> names = keys.Keys.Count == 0 ? _partitions.ListNames(keys.Partition, keys.Buckets) : FindDiffering(keys);
+        _served.Enqueue(new ServedPartition(
+            keys.Partition, new Queue<byte[]>(_read[keys.Partition].Removals), new Queue<byte[]>(names)));
+    }
+
+    private List<byte[]> FindDiffering(KeysMessage keys)
+    {
         var theirs = new Dictionary<string, ulong>(StringComparer.Ordinal);
         var names = new List<byte[]>();
         foreach (KeyDigest key in keys.Keys)
@@ -174,8 +181,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
 
         // What only the peer has: it learns that this node has nothing of it.
         names.AddRange(theirs.Keys.Select(Convert.FromBase64String));
-        _served.Enqueue(new ServedPartition(
-            keys.Partition, new Queue<byte[]>(_read[keys.Partition].Removals), new Queue<byte[]>(names)));
+        return names;
     }
 
     public void Take(JoinedMessage joined)

@@ -16,34 +16,28 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed record KeyChunk(byte[] Name, byte[] From, byte[]? To, List<(byte[] Suffix, byte[] Record)> Records)
 {
+    [ThreadStatic]
+    private static RecordWriter? _record;
+
     public static void Write(
         RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to, List<StoredElement> records)
     {
-        var encoded = new List<(byte[] Suffix, byte[] Record)>(records.Count);
-        var record = new RecordWriter();
+        WriteHead(writer, name, from, to, records.Count);
+        RecordWriter record = _record ??= new RecordWriter();
         foreach ((byte[] suffix, RecordState state) in records)
         {
             record.Clear();
             state.Write(record);
-            encoded.Add((suffix, record.ToArray()));
+            WriteBytes(writer, suffix);
+            WriteBytes(writer, record.Written);
         }
-
-        Write(writer, name, from, to, encoded);
     }
 
     public static void Write(
         RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to,
         List<(byte[] Suffix, byte[] Record)> records)
     {
-        WriteBytes(writer, name);
-        WriteBytes(writer, from);
-        writer.WriteByte(to is null ? (byte)1 : (byte)0);
-        if (to is not null)
-        {
-            WriteBytes(writer, to);
-        }
-
-        writer.WriteLength(records.Count);
+        WriteHead(writer, name, from, to, records.Count);
         foreach ((byte[] suffix, byte[] record) in records)
         {
             WriteBytes(writer, suffix);
@@ -73,6 +67,19 @@ internal sealed record KeyChunk(byte[] Name, byte[] From, byte[]? To, List<(byte
 
         RecordFormat.Require(reader.Remaining == 0, "bytes follow a chunk");
         return new KeyChunk(name, from, to, records);
+    }
+
+    private static void WriteHead(RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to, int records)
+    {
+        WriteBytes(writer, name);
+        WriteBytes(writer, from);
+        writer.WriteByte(to is null ? (byte)1 : (byte)0);
+        if (to is not null)
+        {
+            WriteBytes(writer, to);
+        }
+
+        writer.WriteLength(records);
     }
 
     private static void WriteBytes(RecordWriter writer, ReadOnlySpan<byte> bytes)

@@ -116,13 +116,21 @@ internal sealed class PartitionExchange(
         return digests;
     }
 
+    public IEnumerable<byte[]> ListNames(ushort partition, ReadOnlySpan<byte> buckets)
+    {
+        byte[] wanted = buckets.ToArray();
+        return reader.KeysOf(partition).Select(key => key.Name).Where(name => IsWanted(wanted, XxHash3.HashToUInt64(name)));
+    }
+
     public byte[]? ReadChunk(
         ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, int bytesMax, RecordWriter chunk)
     {
         var supplies = new CallSupplies();
         try
         {
-            KeyEntry? entry = reader.Bring(partition, name.ToArray(), supplies);
+            // A key that takes several chunks is not read anew for each.
+            KeyEntry? entry = (from.IsEmpty ? reader.CopyAsleep(partition, name) : null) ??
+                reader.Bring(partition, name.ToArray(), supplies);
             lock (data.ShardOf(partition).Lock)
             {
                 byte[]? next = null;
@@ -157,7 +165,8 @@ internal sealed class PartitionExchange(
 
             RecordFormat.Require(
                 KeyspaceData.PartitionOf(brought.Name) == partition, "a key is in a partition that is not its own");
-            if (!IsAcceptable(theirs))
+            Stamp latest = context.LatestAcceptable;
+            if (!IsAcceptable(theirs, latest))
             {
                 return ApplyOutcome.TooEarly;
             }
@@ -166,7 +175,7 @@ internal sealed class PartitionExchange(
             {
                 RecordCheck.Suffix(data.Types, suffix, _scratch);
                 ReadOnlySpan<byte> name = RecordCheck.NameIn(data.Types, suffix);
-                if (RecordCheck.Delta(data.Types, context.Origins, suffix[0], name, record) > context.LatestAcceptable)
+                if (RecordCheck.Delta(data.Types, context.Origins, suffix[0], name, record) > latest)
                 {
                     return ApplyOutcome.TooEarly;
                 }
@@ -199,7 +208,7 @@ internal sealed class PartitionExchange(
     {
         lock (peerLock)
         {
-            if (!IsAcceptable(theirs))
+            if (!IsAcceptable(theirs, context.LatestAcceptable))
             {
                 return false;
             }
@@ -320,8 +329,7 @@ internal sealed class PartitionExchange(
         }
     }
 
-    private bool IsAcceptable(VersionVector vector) =>
-        vector.Entries.All(entry => entry.Value <= context.LatestAcceptable);
+    private static bool IsAcceptable(VersionVector vector, Stamp latest) => vector.Entries.All(entry => entry.Value <= latest);
 
     /// <summary>Joins a chunk. The lock of its key is held and the key, if there is one, is in memory.</summary>
     /// <returns>False when the journal cannot take it.</returns>
@@ -391,6 +399,14 @@ internal sealed class PartitionExchange(
             byte[] suffix = order <= 0 ? mine[m].Suffix : chunk.Records[t].Suffix;
             RecordState left = order <= 0 ? mine[m++].State : default;
             Cell? right = order >= 0 ? CellCodec.Read(chunk.Records[t++].Record) : null;
+            if (order > 0 && CellCodec.TryReadSimple(chunk.Records[t - 1].Record, out Dot dot, out _, out _) &&
+                !isMine(dot) && context.Clears.Spares(dot))
+            {
+                // Nearly all that a new node is sent: one write, of which nothing is known here.
+                changes.Add((suffix, RecordState.From(right!), right!));
+                continue;
+            }
+
             Cell before = left.ToCell();
             Cell joined = CausalJoin.Of(before, right, isMine, isTheirs, now);
             context.Clears.Filter(partition, chunk.Name, joined);

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 
@@ -15,7 +16,7 @@ internal sealed class PartitionWatches(Lock peerLock)
     /// <summary>More is not told apart: the partition is compared again.</summary>
     private const int NotedMax = 1000;
 
-    private readonly List<Watch> _watches = [];
+    private readonly Watch[][] _watches = [.. Enumerable.Repeat<Watch[]>([], Limits.Partitions)];
 
     private Lock Lock => peerLock;
 
@@ -25,16 +26,16 @@ internal sealed class PartitionWatches(Lock peerLock)
     public IPartitionWatch Begin(ushort partition, VersionVector theirs)
     {
         var watch = new Watch(this, partition, theirs);
-        _watches.Add(watch);
+        _watches[partition] = [.. _watches[partition], watch];
         return watch;
     }
 
     /// <summary>Whether some peer whose partition is being compared has seen a write.</summary>
     public bool IsWatched(ushort partition, Dot dot)
     {
-        foreach (Watch watch in _watches)
+        foreach (Watch watch in _watches[partition])
         {
-            if (watch.Partition == partition && watch.Theirs.Covers(dot))
+            if (watch.Theirs.Covers(dot))
             {
                 return true;
             }
@@ -46,9 +47,9 @@ internal sealed class PartitionWatches(Lock peerLock)
     /// <summary>The stream of a peer has changed a record.</summary>
     public void Note(ushort partition, Dot dot, byte[] name, byte[] suffix)
     {
-        foreach (Watch watch in _watches)
+        foreach (Watch watch in _watches[partition])
         {
-            if (watch.Partition == partition && watch.Theirs.Covers(dot))
+            if (watch.Theirs.Covers(dot))
             {
                 watch.Note(name, suffix);
             }
@@ -63,13 +64,8 @@ internal sealed class PartitionWatches(Lock peerLock)
     public void Join(
         ushort partition, KeyChunk chunk, VersionVector theirs, IEnumerable<(byte[] Suffix, Cell Joined)> changes)
     {
-        foreach (Watch watch in _watches)
+        foreach (Watch watch in _watches[partition])
         {
-            if (watch.Partition != partition)
-            {
-                continue;
-            }
-
             if (ReferenceEquals(watch.Theirs, theirs))
             {
                 watch.Forget(chunk);
@@ -96,8 +92,6 @@ internal sealed class PartitionWatches(Lock peerLock)
         private readonly List<(byte[] Name, byte[] Suffix)> _noted = [];
         private bool _isFull;
 
-        public ushort Partition => partition;
-
         public VersionVector Theirs => theirs;
 
         public bool IsDisturbed => _isFull || _noted.Count > 0;
@@ -119,7 +113,7 @@ internal sealed class PartitionWatches(Lock peerLock)
         {
             lock (watches.Lock)
             {
-                watches._watches.Remove(this);
+                watches._watches[partition] = Array.FindAll(watches._watches[partition], other => other != this);
             }
         }
     }

@@ -216,6 +216,38 @@ internal sealed class ColdReader : IDisposable
         return entry;
     }
 
+    /// <summary>Copies a key that is at rest or only in the store. Memory stays as it is: who passes over a whole partition
+    /// would else push out what clients use.</summary>
+    /// <returns>Null when it is awake, absent or larger than memory, or has changed meanwhile.</returns>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public KeyEntry? CopyAsleep(ushort partition, ReadOnlySpan<byte> name)
+    {
+        Shard shard = _data.ShardOf(partition);
+        ulong hash = _data.HashOf(name);
+        long epoch;
+        lock (shard.Lock)
+        {
+            if (shard.Resting.Find(hash, name) is not 0 and uint block)
+            {
+                return shard.Resting.Copy(hash, block);
+            }
+
+            if (shard.Table.Find(hash, name) is not null || !shard.MayHaveCold(hash))
+            {
+                return null;
+            }
+
+            epoch = shard.StoreVersion;
+        }
+
+        KeyEntry entry = Read(new ColdKey(hash, partition, name.ToArray()));
+        lock (shard.Lock)
+        {
+            bool isCurrent = shard.StoreVersion == epoch && !shard.Has(hash, name) && !_data.Purge.IsPending;
+            return isCurrent && entry.Elements is not { IsPaged: true } ? entry : null;
+        }
+    }
+
     /// <summary>Brings a key into memory, where it stays as long as the supplies are kept.</summary>
     /// <returns>Its entry, or null when there is none.</returns>
     /// <exception cref="StorageException">The store failed.</exception>

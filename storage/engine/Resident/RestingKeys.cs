@@ -136,10 +136,17 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
     /// <summary>Makes an entry of a key, which then rests no longer.</summary>
     public KeyEntry Take(ulong hash, uint block)
     {
+        KeyEntry entry = Copy(hash, block);
+        Remove(hash, block);
+        return entry;
+    }
+
+    /// <summary>An entry like a key, which rests on.</summary>
+    public KeyEntry Copy(ulong hash, uint block)
+    {
         ReadOnlySpan<byte> bytes = _blocks.At(block);
         var entry = new KeyEntry(RestingForm.NameIn(bytes).ToArray(), hash, RestingForm.PartitionIn(bytes));
         Form.Read(bytes, entry);
-        Remove(hash, block);
         return entry;
     }
 
