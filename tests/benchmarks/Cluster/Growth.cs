@@ -1,4 +1,4 @@
-using Marekvs.Benchmarks.Compare;
+using System.Globalization;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
@@ -9,27 +9,54 @@ namespace Marekvs.Benchmarks.Cluster;
 internal static class Growth
 {
     private const int ValueBytes = 500;
-    private const int UsedKeys = 1000;
+    private const int UsedKeys = 100;
 
     public static async Task MeasureAsync(ClusterOptions options)
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: ProcessCluster.Partial, showsLogs: false);
         NodeProcess first = cluster.Nodes[0];
-        await LoadGenerator.RunAsync(
-            first.Resp, () => first.ProcessorTime, ["SET", "fill:__rand_int__", new string('v', ValueBytes)], 16, options.Keys,
-            options.Keys * 100);
-        await UseAsync(first, PassAsync(options.Seconds));
+        Fill(first, options.Keys);
         while (cluster.Nodes.Count < 4)
         {
+            cluster.Nodes.ForEach(node => ProcessCluster.Ask(node, "SAVE"));
+
+            // The client's keys may lie in partitions that are still being removed: that is not the usual.
+            await UseAsync(first, PassAsync(options.Seconds));
             double usual = await UseAsync(first, PassAsync(options.Seconds));
-            double joining = await UseAsync(first, JoinAsync(cluster, await cluster.AddAsync()));
+            NodeProcess added = await cluster.AddAsync();
+            double joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, added)));
             double dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)));
             Console.WriteLine($"  p99 of a client: {usual:F2} ms before, {joining:F2} ms meanwhile ({joining / usual:F1} times), " +
                 $"{dropping:F2} ms while the others let go");
         }
 
         long[] keys = [.. cluster.Nodes.Select(ProcessCluster.KeysHeldBy)];
-        Console.WriteLine($"  four nodes have {string.Join(", ", keys)} keys: {keys.Sum() / 2.0 / keys.Max():F2} times what the fullest holds");
+        long all = long.Parse(ProcessCluster.Ask(first, "DBSIZE"), CultureInfo.InvariantCulture);
+        Console.WriteLine($"  four nodes hold {string.Join(", ", keys)} of {all} keys: the cluster has {(double)all / keys.Max():F2} " +
+            "times what the fullest holds");
+    }
+
+    /// <summary>Writes values that compress to about half.</summary>
+    private static void Fill(NodeProcess node, int keys)
+    {
+        using RespClient client = node.Connect();
+        var random = new Random(1);
+        var burst = new CommandBuffer();
+        foreach (int[] numbers in Enumerable.Range(0, keys).Chunk(500))
+        {
+            burst.Clear();
+            Array.ForEach(numbers, i => burst.Add("SET", $"fill:{i}", random.GetHexString(ValueBytes)));
+            client.Send(burst.Written);
+            Array.ForEach(numbers, _ => Require(client.Read()));
+        }
+    }
+
+    private static void Require(RespReply reply)
+    {
+        if (reply.IsError || reply.IsNull)
+        {
+            throw new InvalidOperationException($"a node has answered {reply}");
+        }
     }
 
     private static async Task JoinAsync(ProcessCluster cluster, NodeProcess node)
@@ -43,8 +70,8 @@ internal static class Growth
 
         double seconds = TimeProvider.System.GetElapsedTime(began).TotalSeconds;
         long keys = ProcessCluster.KeysHeldBy(node);
-        Console.WriteLine($"  node {cluster.Nodes.Count} takes {keys} keys in {seconds:F1} s: {keys * ValueBytes / 1e6 / seconds:F1} MB/s of values, " +
-            $"{(used() - before) * 1e6 / keys:F0} us of processor for each on all nodes together");
+        Console.WriteLine($"  node {cluster.Nodes.Count} serves {keys} keys {seconds:F1} s after it listens: {keys / seconds:N0} keys/s, " +
+            $"{keys * ValueBytes / 1e6 / seconds:F1} MB/s of values, {(used() - before) * 1e6 / keys:F0} µs of all nodes for each");
     }
 
     private static async Task RestAsync(ProcessCluster cluster)
@@ -68,7 +95,7 @@ internal static class Growth
         {
             string key = $"used:{milliseconds.Count / 2 % UsedKeys}";
             long began = TimeProvider.System.GetTimestamp();
-            client.Call(milliseconds.Count % 2 == 0 ? ["SET", key, $"{began}"] : new[] { "GET", key });
+            Require(client.Call(milliseconds.Count % 2 == 0 ? ["SET", key, $"{began}"] : new[] { "GET", key }));
             milliseconds.Add(TimeProvider.System.GetElapsedTime(began).TotalMilliseconds);
             await PassAsync(0.001);
         }
