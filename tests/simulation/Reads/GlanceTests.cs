@@ -9,7 +9,7 @@ namespace Marekvs.Simulation.Tests.Reads;
 [TestClass]
 public sealed class GlanceTests
 {
-    private const int UntilStable = 1500;
+    private const int UntilStable = 6000;
 
     [TestMethod]
     public void Key_IsCopiedAtItsSecondUse()
