@@ -12,6 +12,9 @@ namespace Marekvs.Simulation.Tests;
 /// <param name="widest">How many times, where ten would take too long.</param>
 internal sealed class Pace(Random random, double widest = 10)
 {
+    /// <summary>A lease counts from the question: a shorter one is over when the answer comes.</summary>
+    private const long LeaseMin = 250;
+
     /// <summary>How many times slower than usual the slowest of all is.</summary>
     public double Slowest { get; private set; } = 1;
 
@@ -64,7 +67,7 @@ internal sealed class Pace(Random random, double widest = 10)
     /// <summary>A lease outlives its renewal, and silence some signs of life; else there would be none.</summary>
     public ReadOptions Vary(ReadOptions options)
     {
-        long lease = Time(options.LeaseMilliseconds);
+        long lease = Math.Max(LeaseMin, Time(options.LeaseMilliseconds));
         long beat = Time(options.BeatMilliseconds);
         return options with
         {

@@ -283,9 +283,10 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             }
         }
 
-        // A peer that gives the partition up waits for an answer, even if it finds nothing to tell.
+        // A peer that gives the partition up waits for an answer, even if it finds nothing to tell. So does one
+        // that holds it by now and still offers what it wrote at copies.
         bool wantsRemovals = shared.IsGivenUp(buckets.Partition) ||
-            (buckets.HasRemovals && _partitions.IsBehind(buckets.Partition, buckets.Applied));
+            (buckets.HasRemovals && (shared.MayOffer || _partitions.IsBehind(buckets.Partition, buckets.Applied)));
         var open = new OpenPartition(buckets.Applied, watch);
         if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && !wantsRemovals)
         {

@@ -138,8 +138,11 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         var read = new ReadPartition(
             version, written, context.Applied, options.Fault == ExchangeFault.WithholdRemovals ? [] : context.Removals);
         _read[partition] = read;
+
+        // A peer that has nothing to ask for says nothing, and what is owed to it would never be confirmed.
+        bool hasToAsk = read.Removals.Count > 0 || shared.Owes(partition, version);
         _message.Clear();
-        new BucketsMessage(_round, partition, read.Removals.Count > 0, read.Applied, _sums).Write(_message);
+        new BucketsMessage(_round, partition, hasToAsk, read.Applied, _sums).Write(_message);
         return _message.ToArray();
     }
 

@@ -17,6 +17,9 @@ internal sealed class PeerPartitions(
     /// <summary>See <see cref="PartitionKeeper.HasHoles"/>.</summary>
     public bool HasHoles => keeper.HasHoles;
 
+    /// <summary>Whether the peer may have written at copies.</summary>
+    public bool MayOffer => keeper.IsPartial;
+
     /// <summary>The peer is about to be asked.</summary>
     public void BeginRound() => _epoch = peer.Epoch;
 

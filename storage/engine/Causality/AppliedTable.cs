@@ -412,6 +412,16 @@ internal sealed class AppliedTable
         }
     }
 
+    /// <summary>Up to where a partition has all that the common vector says of other origins than this node's.</summary>
+    public Stamp EvenThrough(ushort partition, Origin self)
+    {
+        lock (_lock)
+        {
+            return _base.Entries.Where(entry => entry.Key != self && Of(partition, entry.Key) < entry.Value)
+                .Select(entry => Of(partition, entry.Key)).Append(Stamp.Latest).Min();
+        }
+    }
+
     /// <summary>Something beyond the vector was heard of.</summary>
     public void Mention(ushort partition, Dot dot)
     {

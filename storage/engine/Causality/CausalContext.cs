@@ -257,6 +257,22 @@ internal sealed class CausalContext
         Times.Read().Passed - Cluster.ClocksBehind(),
         StableIn(JournalEntry.EveryPartition).UnixMilliseconds);
 
+    /// <summary>The same in one partition. One that comes or goes may lack what has prolonged a life everywhere else, and
+    /// its vector would tell the owners that the key was deleted.</summary>
+    public long ReapedThroughIn(ushort partition) => Applied.IsAttached(partition) || !Presence.IsWhole(partition)
+        ? ReapedThrough
+        : Math.Min(ReapedThrough, Applied.EvenThrough(partition, Origin).UnixMilliseconds);
+
+    /// <summary>Something expired is removed. A copy may have missed that its life was prolonged, so what this node
+    /// wrote there must not count as deleted for being gone.</summary>
+    public void NoteReaped(ushort partition)
+    {
+        if (!Presence.IsWhole(partition))
+        {
+            Applied.ForgetOwn(partition, new Dot(ClosedStamp(), Origin));
+        }
+    }
+
     /// <summary>Whether the applied vector says anything of a partition: one that is not held has its own or none.
     /// </summary>
     private bool HasVector(ushort partition) => Presence.IsHere(partition) || !Applied.IsAttached(partition);

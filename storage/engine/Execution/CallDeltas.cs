@@ -72,9 +72,10 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return false;
     }
 
-    /// <summary>Whether the vector of a delete covers all there is in a key's partition. A copy's holds next to nothing.
-    /// </summary>
-    public bool IsTidy(KeyEntry entry) => context.Presence.IsHere(entry.Partition) && context.IsTidy(entry.Partition);
+    /// <summary>Whether the vector of a delete covers all there is in a key's partition. A copy's holds next to nothing,
+    /// and that of a detached partition may lack what this node wrote there before a start.</summary>
+    public bool IsTidy(KeyEntry entry) =>
+        context.Presence.IsHere(entry.Partition) && context.Applied.IsAttached(entry.Partition) && context.IsTidy(entry.Partition);
 
     /// <summary>Whether a write over a record needs to say nothing of what it replaces.</summary>
     public bool IsPlain(in RecordState old, in PutOptions options) =>

@@ -1153,12 +1153,13 @@ internal sealed class EngineCall : KeyspaceCall
     /// everywhere. Of a paged collection what has to be read first is noted as missing.</summary>
     public void ReapElements(KeyEntry entry, int atMost)
     {
-        long through = Math.Min(_moment.Passed, _context.ReapedThrough);
+        long through = Math.Min(_moment.Passed, _context.ReapedThroughIn(entry.Partition));
         if (entry.Elements!.NextDeadline > through)
         {
             return;
         }
 
+        _context.NoteReaped(entry.Partition);
         List<byte[]>? subkeys = Notifies(KeyspaceEvents.Subkeys) ? _elements.NamesDue(entry, through, atMost) : null;
         if (_types.TypeOf(_elements.ReapDue(entry, through, atMost)) is { } type)
         {

@@ -28,7 +28,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
             return TryReapElements(call, entry, now);
         }
 
-        if (!entry.IsExpired(context.ReapedThrough))
+        if (!entry.IsExpired(context.ReapedThroughIn(entry.Partition)))
         {
             // Hidden already; it goes when no node can have prolonged its life unheard.
             return true;
@@ -36,6 +36,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
 
         // Nothing tells of it but the deadline: what is written next must be stamped later.
         context.Clock.Observe(Stamp.FromUnixMilliseconds(entry.Deadline));
+        context.NoteReaped(entry.Partition);
         call.Effects.Vanish(entry);
         changes.Conclude(call.Effects, ChangeCause.Expiry);
         shard.Expired++;

@@ -81,7 +81,8 @@ internal sealed class Reaper(
             {
                 shard.Deadlines.Remove(entry);
                 bool isComplete = TryReap(call, shard, entry, now);
-                if (entry.IsExpired(now) || !isComplete)
+                if (entry.IsExpired(now) || !isComplete ||
+                    (!entry.IsDropped && entry.Attention <= now && entry.Attention > context.ReapedThroughIn(entry.Partition)))
                 {
                     // It cannot go yet. Queued again at once, it would be looked at until the round is over.
                     _kept.Add((shard, entry));

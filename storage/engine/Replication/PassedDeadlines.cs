@@ -32,7 +32,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
             return;
         }
 
-        if (!IsFinal(entry.Deadline) && data.Tombstones.Has(new Tombstone(entry, Tombstones.Late)))
+        if (!IsFinal(entry, entry.Deadline) && data.Tombstones.Has(new Tombstone(entry, Tombstones.Late)))
         {
             Doubt(entry, effects);
         }
@@ -61,7 +61,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         }
 
         long deadline = entry.Deadline;
-        bool isFinal = IsFinal(deadline);
+        bool isFinal = IsFinal(entry, deadline);
         if (!isFinal && then < deadline && !context.IsReplaying)
         {
             effects.Tombstones.Add((entry, Tombstones.Late));
@@ -109,7 +109,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
             return false;
         }
 
-        if (!IsFinal(entry.GivenDeadline))
+        if (!IsFinal(entry, entry.GivenDeadline))
         {
             return true;
         }
@@ -173,7 +173,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         changed.ForEach(element => effects.SetElement(entry, element.Suffix, element.State));
     }
 
-    private bool IsFinal(long deadline) => deadline <= context.ReapedThrough;
+    private bool IsFinal(KeyEntry entry, long deadline) => deadline <= context.ReapedThroughIn(entry.Partition);
 
     private List<StoredElement> NewerThan(long deadline, KeyEntry entry)
     {

@@ -45,7 +45,8 @@ internal static class MovingRun
             }
 
             workload.Settle();
-            if (seed % 2 == 0 && cluster.Nodes.TrueForAll(node => node.IsUp || cluster.Of(node).State == MemberState.Left))
+            if (seed % 2 == 0 && cluster.Nodes.TrueForAll(node => node.IsUp || cluster.Active.All(
+                other => cluster.Of(other).View.Find(node.Number)?.State == MemberState.Left)))
             {
                 Assert.IsTrue(cluster.BecomesStable(), "what all have applied stands still");
             }
