@@ -103,7 +103,7 @@ internal sealed class StabilityTracker(IReplica replica, ExchangeFault fault = E
             List<VersionVector> vectors = [own, .. _active.Select(node => _heard[node].Applied)];
             HashSet<Origin> writers = [replica.Origin, .. _active.Select(node => _heard[node].Origin)];
             var agreed = new HashSet<Origin>(writers);
-            Stamp least = _active.Min(node => _heard[node].ExpiredThrough);
+            Stamp least = _active.Select(node => _heard[node].ExpiredThrough).Append(replica.ExpiredThrough).Min();
             var all = new VersionVector();
             vectors.ForEach(all.Join);
             foreach (Origin origin in all.Entries.Select(entry => entry.Key).Concat(writers.Where(writer => all[writer] == Stamp.Zero)))
