@@ -59,8 +59,24 @@ public sealed record ClusterMember(Origin Origin, bool IsSelf, MemberState State
     /// <summary>Whether this node and it know the record kinds that the other one uses, and so may exchange data.</summary>
     public bool IsCompatible { get; init; } = true;
 
+    /// <summary>How much of the data it keeps.</summary>
+    public Keeping Keeps { get; init; }
+
     /// <summary>Milliseconds since 1970 when it was last heard of, by this node's clock.</summary>
     public long HeardAt { get; init; }
+}
+
+/// <summary>How much of the data a member keeps. The numbers reach the wire; they are append-only.</summary>
+public enum Keeping : byte
+{
+    /// <summary>Everything, or it is of a version that does not say.</summary>
+    All = 0,
+
+    /// <summary>Everything, until the cluster has more nodes than copies.</summary>
+    AllWhileFew = 1,
+
+    /// <summary>The partitions that it owns.</summary>
+    Part = 2,
 }
 
 /// <summary>The life of a member. The numbers reach the wire; they are append-only.</summary>

@@ -88,6 +88,12 @@ public interface IKeyCopies
     {
     }
 
+    /// <summary>A node that kept everything keeps a part from now on, and uses fences for good.</summary>
+    /// <param name="leases">What it may answer from of the partitions that it will not hold.</param>
+    void UseLeases(IKeyLeases leases)
+    {
+    }
+
     /// <summary>What clients of this node want to hear of keys that are not held here.</summary>
     KeyEventKinds WantedEvents => KeyEventKinds.None;
 

@@ -28,16 +28,16 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     public GossipCluster(ClusterContext context, GossipSettings settings)
     {
         (_context, _settings) = (context, settings);
-        if (!settings.IsPartial && !context.Replica.Holdings.Held.IsAll)
+        if (settings.Keeps == Keeping.All && !context.Replica.Holdings.Held.IsAll)
         {
             throw new ClusterException(
                 "This data directory has only some of the partitions, and every node is to keep all: set MAREKVS_PARTIAL=true " +
-                "again, or start with an empty directory.");
+                "or auto, or start with an empty directory.");
         }
 
         WarnOfOpenness();
         _replication = new ReplicationDriver(context, settings) { OnCaughtUp = Advance };
-        _membership = new MembershipDriver(context, settings) { OnRound = Advance };
+        _membership = new MembershipDriver(context, settings, () => _replication.Keeps) { OnRound = Advance };
         _membership.TellPorts(mesh: _replication.Port);
         _refusal = Reason();
         context.Logger.LogInformation(
@@ -98,7 +98,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     public Task WhenGrown() => _replication.Acknowledgements.WhenGrown();
 
-    public IKeyLeases? Leases => _settings.IsPartial ? _replication.Leases : null;
+    public IKeyLeases? Leases => _replication.Keeps == Keeping.Part ? _replication.Leases : null;
 
     public void Announce(int respPort, int httpPort)
     {

@@ -63,8 +63,8 @@ internal sealed class SimulatedNode : IDisposable
 
     public IReplica Replica => Keyspace;
 
-    /// <summary>Whether it keeps everything from its next start on, whatever the others do.</summary>
-    public bool KeepsAll { get; set; }
+    /// <summary>What it keeps from its next start on, if not what the options of all say.</summary>
+    public Keeping? Keeps { get; set; }
 
     /// <summary>What subscribers would hear, once a test has switched that on.</summary>
     public List<(string Key, string Event)> Notifications { get; } = [];
@@ -132,13 +132,13 @@ internal sealed class SimulatedNode : IDisposable
         Keyspace.TickAsync().GetAwaiter().GetResult();
         Replicator.TakeSafeIncarnation(_keyspace, _random);
         var outbox = new Queue<Outgoing>();
-        Keeper = new PartitionKeeper(_keyspace, KeepsAll ? new OwnershipOptions() : _options.Ownership, outbox);
+        Keeper = new PartitionKeeper(_keyspace, _options.Ownership with { Keeps = Keeps ?? _options.Ownership.Keeps }, outbox);
         Replicator = new Replicator(
             _keyspace, Keeper, _options.Replication with { Fault = _options.ExchangeFault }, _random, outbox);
         Reads = _options.Reads is { } reads
             ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, wake: static () => { })
             : null;
-        cluster.Leases = KeepsAll ? null : Reads?.Table;
+        cluster.Leases = Keeper.IsPartial ? Reads?.Table : null;
         Clients = new RoutedClients(this, Replicator, outbox);
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox);
         IPeerProtocol[] protocols = [Keeper, Replicator, Clients.Protocol, clocks];

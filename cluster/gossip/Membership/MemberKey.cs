@@ -32,6 +32,9 @@ internal enum MemberKey : ushort
     /// that they use.</summary>
     Kinds = 9,
 
+    /// <summary>One byte of <see cref="Abstractions.Cluster.Keeping"/>.</summary>
+    Keeps = 10,
+
     /// <summary>From here on keys are free for what else nodes tell each other.</summary>
     FirstFree = 256,
 }

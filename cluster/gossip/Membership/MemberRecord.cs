@@ -80,6 +80,9 @@ internal sealed class MemberRecord(ushort number, ulong generation)
     /// <summary>Whether it can have its first owners in blocks.</summary>
     public bool Gathers => Read(MemberKey.Gathers) is [1];
 
+    /// <summary>What a later version says that this one does not know counts as everything.</summary>
+    public Keeping Keeps => Read(MemberKey.Keeps) is [<= (byte)Keeping.Part and byte keeps] ? (Keeping)keeps : Keeping.All;
+
     /// <summary>Where it is reached by datagrams; null while that is unknown.</summary>
     public PeerAddress? Address =>
         PeerAddress.IsHost(Host) && GossipPort != 0 ? new PeerAddress(Host, GossipPort) : null;

@@ -90,6 +90,7 @@ internal sealed class ViewBuilder(string clusterName, int replicas)
             JournalIdentity = record.Journal,
             RecordFingerprint = record.Fingerprint,
             IsCompatible = KindAgreement.IsCompatible(map, record),
+            Keeps = record.Keeps,
             HeardAt = isSelf ? now : liveness.HeardAt(record.Number),
         };
     }

@@ -30,6 +30,17 @@ internal static class OwnershipPlan
         return OwnedBy(Rendezvous.Place(nodes, view.Replicas, partitions), self.Origin.Node, partitions);
     }
 
+    /// <summary>Whether a node that keeps everything while there are few is to keep a part: another one does, or more live than
+    /// there are copies and no member holds on to everything. Nodes that are down do not count, for one of them may be what
+    /// a newcomer replaces.</summary>
+    public static bool IsLarge(ClusterView view)
+    {
+        ClusterMember[] members = [.. view.Members.Where(m => m.State != MemberState.Left)];
+        return Array.Exists(members, m => m.Keeps == Keeping.Part) ||
+            (members.Count(m => m.State is MemberState.Active or MemberState.Joining) > view.Replicas &&
+                view.Unmet.Count == 0 && Array.TrueForAll(members, m => m.Keeps != Keeping.All));
+    }
+
     /// <summary>Whether owners will change again when a member is back or has joined, and nobody waits to leave.</summary>
     public static bool IsPassing(ClusterView view) => view.Members.All(m => m.State != MemberState.Leaving) &&
         (view.Unmet.Count > 0 || view.Members.Any(m => m.State is MemberState.Down or MemberState.Joining));

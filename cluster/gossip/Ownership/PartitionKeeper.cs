@@ -33,9 +33,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private ClusterView? _view;
     private Shares? _shares;
     private PartitionSet _wanted = PartitionSet.None;
-    private HolderMap _holders;
+    private HolderMap _holders = HolderMap.Everything;
+    private volatile bool _isPartial;
     private long? _begunAt;
     private bool _isAnyDown;
+    private bool _hasMet;
     private bool _isStale = true;
     private long _lookAt;
     private long _tellAt;
@@ -45,25 +47,21 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         (_replica, _options) = (replica, options);
         _holdings = replica.Holdings;
-        _holders = options.IsPartial ? HolderMap.Unknown : HolderMap.Everything;
         _takeOver = new TakeOver(replica, options);
         _handOver = new HandOver(replica, options);
         _deliveries = new Deliveries(replica, options);
         _freshStarts = new FreshStarts(replica, options);
         _retired = new RetiredOrigins(replica);
         _own = new OwnHolding(replica, _handOver, _deliveries, outbox);
-        if (options.IsPartial && options.Fault != OwnershipFault.ClaimAll)
+        if (options.Keeps == Keeping.Part ||
+            (options.Keeps == Keeping.AllWhileFew && !(_holdings.Held.IsAll && _holdings.Attached.IsAll)))
         {
-            // Before anybody is told what is here, or asks for it.
-            DisclaimIfEmpty();
-            _own.Update([]);
-        }
-
-        if (options.IsPartial)
-        {
-            SetWants();
+            KeepPart();
         }
     }
+
+    /// <summary>Is told when this node has kept everything since its start, and keeps a part from now on.</summary>
+    public Action WentOver { get; init; } = static () => { };
 
     /// <summary>Whether it is known who the members are; until then nothing changes hands, and nothing of the journal is let
     /// go.</summary>
@@ -76,7 +74,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
         set => _takeOver.ExpectsOthers = value;
     }
 
-    public bool IsPartial => _options.IsPartial;
+    /// <summary>Whether this node keeps only what it owns; once true, it stays so. Any thread may ask.</summary>
+    public bool IsPartial => _isPartial;
+
+    /// <summary>The same, as the others are told.</summary>
+    public Keeping Keeps => IsPartial ? Keeping.Part : _options.Keeps;
 
     /// <summary>Whether this node waits to serve until all that it holds was compared.</summary>
     public bool IsCatchingUp { get; set; }
@@ -156,6 +158,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Whether a node that leaves has nothing to wait for. When all stop at once, nobody takes anything over.</summary>
     public bool MayStop => IsHandedOver || !_view!.Members.Any(m => m.State is MemberState.Active or MemberState.Joining);
+
+    /// <summary>Whether neither a peer nor a client has been told what is here, or has written to it, since the start.</summary>
+    private bool IsUnknown => !_hasMet && _view is null or { Self.State: MemberState.Joining };
+
+    /// <summary>Whether this node is empty, and cut off from a cluster that seems large. With everything its own it would deny
+    /// all keys.</summary>
+    private bool IsLostNewcomer => _options.HasManySeeds && ExpectsOthers && _view is { Members.Count: 1 } && IsUnknown && IsEmpty();
 
     private bool IsAnyDown => _isAnyDown || _takeOver.IsCutOff;
 
@@ -241,6 +250,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Follow(ClusterView view, long now)
     {
         _view = view;
+        if (Keeps == Keeping.AllWhileFew && OwnershipPlan.IsLarge(view))
+        {
+            GoOver();
+        }
+
         if (!IsPartial)
         {
             return;
@@ -274,7 +288,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     public void Connect(ushort node, long now)
     {
-        PeerOf(node).Connect();
+        PeerOf(node).Connect(isTold: IsPartial);
+        _hasMet = true;
         _handOver.Doubt(node);
         if (IsPartial)
         {
@@ -324,6 +339,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     public void Tick(long now)
     {
+        if (Keeps == Keeping.AllWhileFew && IsSettled && IsLostNewcomer)
+        {
+            GoOver();
+            Follow(_view!, now);
+        }
+
         if (!IsPartial || _view is null || !IsSettled || now < _lookAt)
         {
             return;
@@ -379,6 +400,28 @@ internal sealed class PartitionKeeper : IPeerProtocol
         Volatile.Write(ref _holders, HolderMap.Of(Holding, _replica.Origin, _ordered, _view));
     }
 
+    private void KeepPart()
+    {
+        Volatile.Write(ref _holders, HolderMap.Unknown);
+        if (IsUnknown && _options.Fault != OwnershipFault.ClaimAll)
+        {
+            DisclaimIfEmpty();
+            _own.Update([]);
+        }
+
+        SetWants();
+        _isPartial = true;
+    }
+
+    /// <summary>The connections stay: to peers it is as if this node had come back with another setting.</summary>
+    private void GoOver()
+    {
+        KeepPart();
+        _own.Update(_ordered);
+        TellAll(_lookAt);
+        WentOver();
+    }
+
     private void Begin(long now)
     {
         if (_options.Fault == OwnershipFault.ClaimAll)
@@ -393,13 +436,15 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>A node without data has complete copies of nothing; so has one whose first start broke off.</summary>
     private void DisclaimIfEmpty()
     {
-        if (_replica.Start == ReplicaStart.New || (_holdings.Held.IsAll &&
-            _replica.Applied.Entries.All(entry => entry.Key.Node == _replica.Origin.Node) &&
-            PartitionSet.All.Members.All(partition => _holdings.KeysIn(partition) == 0)))
+        if (IsEmpty())
         {
             _holdings.HoldNothing();
         }
     }
+
+    private bool IsEmpty() => _replica.Start == ReplicaStart.New || (_holdings.Held.IsAll &&
+        _replica.Applied.Entries.All(entry => entry.Key.Node == _replica.Origin.Node) &&
+        PartitionSet.All.Members.All(partition => _holdings.KeysIn(partition) == 0));
 
     private void Level()
     {
@@ -547,7 +592,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         if (!_peers.TryGetValue(node, out PeerHoldings? peer))
         {
-            peer = new PeerHoldings(node, IsPartial);
+            peer = new PeerHoldings(node);
             _peers.Add(node, peer);
             _ordered = [.. _peers.Values.OrderBy(one => one.Node)];
         }

@@ -7,7 +7,7 @@ using Marekvs.Cluster.Gossip.Wire;
 namespace Marekvs.Cluster.Gossip.Ownership;
 
 /// <summary>What one peer has of the partitions, as it says; where nodes keep everything, nothing is said.</summary>
-internal sealed class PeerHoldings(ushort node, bool isPartial)
+internal sealed class PeerHoldings(ushort node)
 {
     /// <summary>The most that <see cref="FreshnessOf"/> answers.</summary>
     public const int FreshnessMax = 4;
@@ -60,13 +60,14 @@ internal sealed class PeerHoldings(ushort node, bool isPartial)
         ? status.Applied
         : null;
 
-    public void Connect()
+    /// <param name="isTold">Whether it is waited for to say what it has; else it has everything until it says otherwise.</param>
+    public void Connect(bool isTold)
     {
         IsConnected = true;
         ForgetSyncs();
         CompareAnew();
         NoteMove();
-        (Holding, _version) = isPartial ? (null, 0u) : (Ownership.Holding.Everything, 1u);
+        (Holding, _version, KeepsAll) = isTold ? (null, 0u, KeepsAll) : (Ownership.Holding.Everything, 1u, true);
         _status = null;
     }
 

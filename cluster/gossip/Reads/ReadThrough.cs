@@ -20,6 +20,7 @@ internal sealed class ReadThrough : IPeerProtocol
     private readonly ushort _self;
     private readonly Action _wake;
     private long _seenAt;
+    private bool _isPartial;
     private bool _isBesidePartial;
 
     /// <param name="replica">This node.</param>
@@ -34,7 +35,7 @@ internal sealed class ReadThrough : IPeerProtocol
         IStreamProgress streams, Action wake)
     {
         (_options, _partitions, _outbox, _self, _wake) = (options, partitions, outbox, replica.Origin.Node, wake);
-        _copies = replica.Copies;
+        (_copies, _isPartial) = (replica.Copies, partitions.IsPartial);
         _journals = new PeerJournals(streams, outbox, wake);
         var fences = new FenceTable(replica.Copies, wake);
         Table = new LeaseTable(options, seed, fences, wake);
@@ -72,6 +73,7 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public void Follow(ClusterView view, long now)
     {
+        FollowKeeping();
         Holder.Follow(view);
         Glancer.Follow(view);
     }
@@ -176,13 +178,8 @@ internal sealed class ReadThrough : IPeerProtocol
             _partitions.FindSeen(now, Table.SetSeen);
         }
 
-        if (!_partitions.IsPartial && _isBesidePartial != _partitions.Peers.Any(KeepsPart))
-        {
-            // Before a fence is granted: a peer says what it holds first.
-            _isBesidePartial = !_isBesidePartial;
-            _copies.UseFences(_isBesidePartial ? Table : null);
-        }
-
+        // Before a fence is granted: a peer says what it holds first.
+        FollowKeeping();
         Fences.Tick(now);
         Glancer.Tick(now);
         Holder.Tick(now);
@@ -219,6 +216,21 @@ internal sealed class ReadThrough : IPeerProtocol
 
     /// <summary>Only such a peer says what it holds.</summary>
     private static bool KeepsPart(PeerHoldings peer) => peer.IsConnected && !ReferenceEquals(peer.Holding, Holding.Everything);
+
+    /// <summary>Tells the calls of this node whether it, or a connected one, keeps a part.</summary>
+    private void FollowKeeping()
+    {
+        if (_isPartial != _partitions.IsPartial)
+        {
+            _isPartial = true;
+            _copies.UseLeases(Table);
+        }
+        else if (!_isPartial && _isBesidePartial != _partitions.Peers.Any(KeepsPart))
+        {
+            _isBesidePartial = !_isBesidePartial;
+            _copies.UseFences(_isBesidePartial ? Table : null);
+        }
+    }
 
     private void Send(ushort node, SurveyMessage question)
     {

@@ -23,15 +23,6 @@ internal sealed class Replicator(
     private const int UncleanStepMax = 16;
     private const int LostStepMax = 1024;
 
-    // Where partitions move, nodes wait for what the others say: none of them is idle.
-    private readonly ReplicationOptions _options = keeper.IsPartial
-        ? options with
-        {
-            IdleBeatMilliseconds = options.BeatMilliseconds,
-            IdleStatusMilliseconds = options.StatusMilliseconds,
-        }
-        : options;
-
     private readonly BulkBudget _budget = new(options.BulkBytesPerSecond);
     private readonly Dictionary<ushort, PeerSession> _sessions = [];
     private readonly RecordWriter _message = new();
@@ -91,7 +82,7 @@ internal sealed class Replicator(
     public void Follow(ClusterView view, long now)
     {
         // Everybody who may come back with data, heard of since the start or not.
-        IEnumerable<ushort> unmet = _options.Fault == ExchangeFault.ForgetPeers ? [] : view.Unmet;
+        IEnumerable<ushort> unmet = options.Fault == ExchangeFault.ForgetPeers ? [] : view.Unmet;
         ILookup<bool, ushort> others = view.Members.Where(m => !m.IsSelf)
             .ToLookup(m => m.State == MemberState.Left, m => m.Origin.Node);
         _members = [.. others[false], .. unmet];
@@ -112,7 +103,7 @@ internal sealed class Replicator(
         session.FirstEnd = -1;
         session.HeardAt = now;
         session.HasReported = false;
-        session.Reported = (now - _options.StatusMilliseconds, -1, keeper.Version);
+        session.Reported = (now - options.StatusMilliseconds, -1, keeper.Version);
         session.Sender.Stop();
         session.Receiver.Start(now);
         _rounds += 1000;
@@ -178,7 +169,7 @@ internal sealed class Replicator(
 
     public void Tick(long now)
     {
-        if (now - _activeAt >= _options.StatusMilliseconds)
+        if (now - _activeAt >= options.StatusMilliseconds)
         {
             UpdateActive(now);
         }
@@ -225,7 +216,7 @@ internal sealed class Replicator(
     {
         if (!_sessions.TryGetValue(node, out PeerSession? session))
         {
-            session = new PeerSession(node, replica, keeper, _options) { HeardAt = now };
+            session = new PeerSession(node, replica, keeper, options) { HeardAt = now };
             _sessions.Add(node, session);
             _ordered = [.. _sessions.Values.OrderBy(one => one.Node)];
         }
@@ -236,11 +227,14 @@ internal sealed class Replicator(
     private void Pump(PeerSession session, long now)
     {
         JournalCursor end = replica.Journal.End;
-        bool isIdle = end.Position == session.Reported.End;
+
+        // Where partitions move, nodes wait for what the others say: none of them is idle.
+        session.Sender.MayIdle = session.Receiver.MayIdle = !keeper.IsPartial;
+        bool isIdle = !keeper.IsPartial && end.Position == session.Reported.End;
         SyncRequests syncs = keeper.SyncsWith(session.Node);
         ulong syncDone = syncs.Serve(replica);
         if (session.Reported.Holding != keeper.Version || session.SyncDone != syncDone ||
-            now - session.Reported.At >= (isIdle ? _options.IdleStatusMilliseconds : _options.StatusMilliseconds))
+            now - session.Reported.At >= (isIdle ? options.IdleStatusMilliseconds : options.StatusMilliseconds))
         {
             keeper.Refresh();
             session.Reported = (now, end.Position, keeper.Version);
@@ -307,9 +301,9 @@ internal sealed class Replicator(
 
     /// <summary>Whether more than a window of some journal is on its way to this node, or of this node's to a peer: under
     /// such a load a closer look at what differs would find only what comes anyway.</summary>
-    private bool IsFlooded(PeerSession session) => session.Sender.Lag > _options.WindowBytes ||
+    private bool IsFlooded(PeerSession session) => session.Sender.Lag > options.WindowBytes ||
         _ordered.Any(writer => writer.IsConnected && writer.Status is { } status &&
-            status.End.Position - replica.Streams.CursorOf(writer.Node).Position > _options.WindowBytes);
+            status.End.Position - replica.Streams.CursorOf(writer.Node).Position > options.WindowBytes);
 
     private void HurryWhereBehind(long now)
     {
@@ -476,7 +470,7 @@ internal sealed class Replicator(
     {
         _activeAt = now;
         bool wasHeard(ushort node) =>
-            _sessions.TryGetValue(node, out PeerSession? session) && now - session.HeardAt < _options.EvictMilliseconds;
+            _sessions.TryGetValue(node, out PeerSession? session) && now - session.HeardAt < options.EvictMilliseconds;
 
         // Who has left is not waited for, but may start again while it sees nobody, and add to what was reset
         // meanwhile.

@@ -27,6 +27,11 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     private long _synced;
     private long _kept;
 
+    /// <summary>See <see cref="StreamSender.MayIdle"/>.</summary>
+    public bool MayIdle { get; set; } = true;
+
+    private long SlowestBeat => MayIdle ? options.IdleBeatMilliseconds : options.BeatMilliseconds;
+
     /// <summary>Entries that came and could not be taken in yet: the clocks disagree, or there is no room.</summary>
     public long PutOff { get; private set; }
 
@@ -88,8 +93,8 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
             Obstacle = null;
             _patience = options.RetryMilliseconds;
             _isAwaited |= isAwaited;
-            _owesAcknowledgement |= isAwaited || range.To != _acknowledged || now - _acknowledgedAt >= 2 * options.IdleBeatMilliseconds;
-            _askAt = now + Math.Max(10 * options.BeatMilliseconds, options.IdleBeatMilliseconds * 3 / 2);
+            _owesAcknowledgement |= isAwaited || range.To != _acknowledged || now - _acknowledgedAt >= 2 * SlowestBeat;
+            _askAt = now + Math.Max(10 * options.BeatMilliseconds, SlowestBeat * 3 / 2);
             return;
         }
 

@@ -36,6 +36,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     private bool _isHurried;
     private bool _isAwaited;
 
+    /// <summary>Whether it beats less often while the journal does not grow.</summary>
+    public bool MayIdle { get; set; } = true;
+
     /// <summary>What the peer has of this journal.</summary>
     public long Acknowledged => _acknowledged;
 
@@ -160,7 +163,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
 
     /// <summary>A journal that does not grow closes its stamps less often.</summary>
     private bool IsBeatDue(long now) => now - _saidAt >=
-        (now - _activeAt < options.IdleAfterMilliseconds ? options.BeatMilliseconds : options.IdleBeatMilliseconds);
+        (MayIdle && now - _activeAt >= options.IdleAfterMilliseconds ? options.IdleBeatMilliseconds : options.BeatMilliseconds);
 
     private byte[] Resume(JournalCursor reader)
     {

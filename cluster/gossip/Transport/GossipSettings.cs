@@ -1,5 +1,6 @@
 using System.Net;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport;
@@ -52,9 +53,11 @@ internal sealed record GossipSettings
             Variable = "MAREKVS_REPLICAS",
             Form = new("a whole number from 1 to 16", text => IsBetween(text, 1, 16)),
         },
-        new("partial", SettingKind.Boolean, "false", "Whether a node keeps only the partitions it owns; else every node keeps all.")
+        new("partial", SettingKind.Text, Auto,
+            "Whether a node keeps only the partitions it owns: true, false, or auto for once there are more nodes than copies.")
         {
             Variable = "MAREKVS_PARTIAL",
+            Form = new("auto, true or false", text => ReadKeeping(text) is not null),
         },
         new("outOfReach", SettingKind.Text, "refuse",
             "What partial nodes do about a key for which no owner answers: refuse, or answer from what is here.")
@@ -112,7 +115,7 @@ internal sealed record GossipSettings
 
     public required int Replicas { get; init; }
 
-    public required bool IsPartial { get; init; }
+    public required Keeping Keeps { get; init; }
 
     /// <summary>Whether keys are refused for which no owner answers.</summary>
     public bool AwaitsOwners { get; init; }
@@ -154,7 +157,7 @@ internal sealed record GossipSettings
             Mesh = mesh,
             Advertise = advertise == Auto ? null : advertise,
             Replicas = (int)settings.Number("replicas"),
-            IsPartial = settings.Boolean("partial"),
+            Keeps = ReadKeeping(settings.Text("partial"))!.Value,
             AwaitsOwners = settings.Text("outOfReach") == "refuse",
             DropAfter = TimeSpan.FromSeconds(settings.Number("dropSeconds")),
             BulkBytesPerSecond = settings.Number("bulkMiBPerSecond") * 1024 * 1024,
@@ -166,6 +169,11 @@ internal sealed record GossipSettings
             ForgetAfter = TimeSpan.FromHours(settings.Number("forgetHours")),
         };
     }
+
+    private static Keeping? ReadKeeping(string text) =>
+        bool.TryParse(text, out bool isPartial) ? (isPartial ? Keeping.Part : Keeping.All)
+        : text.Equals(Auto, StringComparison.OrdinalIgnoreCase) ? Keeping.AllWhileFew
+        : null;
 
     private static bool TrySeeds(string text, out List<PeerAddress> seeds)
     {

@@ -12,6 +12,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
 {
     private readonly ClusterContext _context;
     private readonly GossipSettings _settings;
+    private readonly Func<Keeping> _keeps;
     private readonly MembershipProtocol _protocol;
     private readonly UdpTransport _transport;
     private readonly MemoryFile _file;
@@ -28,9 +29,9 @@ internal sealed class MembershipDriver : IAsyncDisposable
     private Task _receiving = Task.CompletedTask;
 
     /// <exception cref="ClusterException">The address cannot be bound.</exception>
-    public MembershipDriver(ClusterContext context, GossipSettings settings)
+    public MembershipDriver(ClusterContext context, GossipSettings settings, Func<Keeping> keeps)
     {
-        (_context, _settings) = (context, settings);
+        (_context, _settings, _keeps) = (context, settings, keeps);
         _file = new MemoryFile(context.Directory, context.Logger);
         _startedTicks = context.Time.GetTimestamp();
         _startedAt = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -159,7 +160,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
         PublishOrigin();
         _protocol.Publish(MemberKey.Journal, replica.JournalIdentity.ToByteArray(), Now);
         _protocol.AgreeOnKinds(replica, Now);
-        _protocol.Publish(MemberKey.Gathers, [_settings.IsPartial ? (byte)0 : (byte)1], Now);
+        PublishKeeping();
         _protocol.Publish(MemberKey.Zone, Encoding.UTF8.GetBytes(_settings.Zone), Now);
     }
 
@@ -169,6 +170,13 @@ internal sealed class MembershipDriver : IAsyncDisposable
         byte[] origin = new byte[4];
         BinaryPrimitives.WriteUInt32LittleEndian(origin, _context.Replica.Origin.Value);
         _protocol.Publish(MemberKey.Origin, origin, Now);
+    }
+
+    private void PublishKeeping()
+    {
+        Keeping keeps = _keeps();
+        _protocol.Publish(MemberKey.Keeps, [(byte)keeps], Now);
+        _protocol.Publish(MemberKey.Gathers, [keeps == Keeping.Part ? (byte)0 : (byte)1], Now);
     }
 
     private void SetPort(int index, int port)
@@ -185,6 +193,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
         lock (_lock)
         {
             PublishOrigin();
+            PublishKeeping();
             _protocol.AgreeOnKinds(_context.Replica, Now);
             _protocol.Tick(Now, outbox, _transport.HasUnread);
             Look();

@@ -79,12 +79,18 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             context.Replica,
             new OwnershipOptions
             {
-                IsPartial = settings.IsPartial,
+                Keeps = settings.Keeps,
+                HasManySeeds = settings.Seeds.Count > settings.Replicas,
                 AwaitsOwners = settings.AwaitsOwners,
                 DropMilliseconds = (long)settings.DropAfter.TotalMilliseconds,
                 StandInMilliseconds = (long)settings.DropAfter.TotalMilliseconds / 2,
             },
-            outbox);
+            outbox)
+        {
+            WentOver = () => context.Logger.LogInformation(
+                "The cluster has more nodes than copies ({Replicas}): from now on this node keeps only what it owns, " +
+                "and its backups have that part", settings.Replicas),
+        };
         _replicator = new Replicator(
             context.Replica, _keeper, new ReplicationOptions { BulkBytesPerSecond = settings.BulkBytesPerSecond },
             new Random(context.Random.Next()), outbox);
@@ -126,11 +132,14 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>What this node may answer from.</summary>
     public IKeyLeases Leases => _reads.Table;
 
+    /// <summary>How much of the data this node keeps.</summary>
+    public Keeping Keeps => _keeper.Keeps;
+
     /// <summary>Whether this node has what the others had when it met them.</summary>
     public bool IsCaughtUp => _catchUp.IsDone;
 
     /// <summary>See <see cref="Replicator.IsDispensable"/>; as of the last drain.</summary>
-    public bool IsDispensable => !_settings.IsPartial || Volatile.Read(ref _isDispensable);
+    public bool IsDispensable => !_keeper.IsPartial || Volatile.Read(ref _isDispensable);
 
     /// <summary>Called once, when that has come about, on the thread of the protocols.</summary>
     public Action OnCaughtUp { get; init; } = () => { };
@@ -338,7 +347,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         // Where partitions move, each step waits for what the others say.
-        bool isQuiet = !_settings.IsPartial && Now - _busyAt >= QuietAfter;
+        bool isQuiet = !_keeper.IsPartial && Now - _busyAt >= QuietAfter;
         return _replicator.AwaitsDisk ? WatchfulMilliseconds : isQuiet ? QuietMilliseconds : IdleMilliseconds;
     }
 
@@ -385,6 +394,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             case MeshEventKind.Up:
                 // What was said for the link before must not take this one: the peer may be another process by now.
                 Send(Now);
+
+                // What is said first depends on what the peer keeps.
+                FollowView(Now);
                 _batches.Connect(happened.Link!);
                 _conversations.Connect(happened.Node, Now, happened.Link!.Version);
                 _catchUp.Forget(happened.Node);
@@ -403,9 +415,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
     }
 
-    private void Turn(long now)
+    private void FollowView(long now)
     {
-        _seenEnd = _context.Replica.Journal.End.Position;
         ClusterView? view = Volatile.Read(ref _nextView);
         if (view is not null && view.Number != _view?.Number)
         {
@@ -414,7 +425,12 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _view = view;
             _conversations.Follow(view, now);
         }
+    }
 
+    private void Turn(long now)
+    {
+        _seenEnd = _context.Replica.Journal.End.Position;
+        FollowView(now);
         _keeper.IsSettled = Volatile.Read(ref _isSettled);
         _keeper.ExpectsOthers = Volatile.Read(ref _expectsOthers);
         _routed.TakeTold(now);
@@ -429,7 +445,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         if (now >= _figuresAt || _membersInStep != _routed.Protocol.MembersInStep)
         {
             (_figuresAt, _membersInStep) = (now + FiguresEvery, _routed.Protocol.MembersInStep);
-            if (_settings.IsPartial && _view is not null)
+            if (_keeper.IsPartial && _view is not null)
             {
                 Volatile.Write(ref _copies, OwnershipFigures.Count(_keeper, _view));
             }

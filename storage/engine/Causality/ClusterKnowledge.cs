@@ -74,7 +74,12 @@ public sealed class ClusterKnowledge
     {
         ArgumentNullException.ThrowIfNull(cluster);
         bool isDistributed = cluster.IsDistributed;
-        Leases = cluster.Leases;
+        if (cluster.Leases is { } leases)
+        {
+            // Else the cluster says so by itself when it goes over, and may have done that by now.
+            Leases = leases;
+        }
+
         AwaitedWriters = awaitsWriters ? () => cluster.ConnectedWriters : null;
         IsSeenElsewhere = (_, _) => isDistributed;
         IsAlone = !isDistributed;

@@ -162,6 +162,12 @@ internal sealed class KeyCopies(
         }
     }
 
+    public void UseLeases(IKeyLeases leases)
+    {
+        UseFences(leases);
+        context.Cluster.Leases = leases;
+    }
+
     public KeyEventKinds WantedEvents => events.Wanted;
 
     public void Notify(KeyEvent happened) => events.Notify(happened);

@@ -68,8 +68,8 @@ public sealed class HandOverTests
     /// <returns>How many have gone.</returns>
     private static long DropWith(HandOver handOver, VersionVector applied)
     {
-        var owner = new PeerHoldings(Owner, isPartial: true);
-        owner.Connect();
+        var owner = new PeerHoldings(Owner);
+        owner.Connect(isTold: true);
         owner.Hear(new HoldingMessage(1, Holding.Everything));
         owner.Hear(new StatusMessage(new Origin(Owner, 1), default, 1, applied));
         var owners = new OwnerTable(1, [.. Enumerable.Repeat(Owner, Limits.Partitions)]);

@@ -35,7 +35,7 @@ internal sealed class Site : IAsyncDisposable
             Keyspace,
             new OwnershipOptions
             {
-                IsPartial = true,
+                Keeps = Keeping.Part,
                 AwaitsOwners = awaitsOwners,
                 TakeOverMilliseconds = 0,
                 DropMilliseconds = 0,

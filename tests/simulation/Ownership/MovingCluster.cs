@@ -83,14 +83,14 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     /// <summary>Starts the first nodes, and waits until they serve.</summary>
     public SimulatedNode[] Form(int nodes, bool keepAll = false)
     {
-        SimulatedNode[] first = [.. Enumerable.Range(0, nodes).Select(_ => Add(keepAll))];
+        SimulatedNode[] first = [.. Enumerable.Range(0, nodes).Select(_ => Add(keepAll ? Keeping.All : null))];
         Await(() => !IsOnTheMove, DescribeMoves);
         return first;
     }
 
-    public SimulatedNode Add(bool keepsAll = false)
+    public SimulatedNode Add(Keeping? keeps = null)
     {
-        var node = new SimulatedNode((ushort)(Nodes.Count + 1), options, _random, Now) { KeepsAll = keepsAll };
+        var node = new SimulatedNode((ushort)(Nodes.Count + 1), options, _random, Now) { Keeps = keeps };
         Nodes.Add(node);
         _byNumber.Add(node.Number, node);
         _members.Add(new MovingMember(node, replicas, DownAfter));
@@ -257,7 +257,8 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         {
             Holding holding = node.Keeper.Holding;
             PartitionSet owned = Partitions.Filter(partition => table.Owns(partition, node.Number));
-            if (!holding.Held.Equals(owned) || !holding.Kept.Equals(owned) || !node.Keeper.Wants.Partitions.Equals(owned))
+            if ((node.Keeper.IsPartial || owned.Count < Partitions.Count) &&
+                (!holding.Held.Equals(owned) || !holding.Kept.Equals(owned) || !node.Keeper.Wants.Partitions.Equals(owned)))
             {
                 return $"{node} owns {owned.Count} partitions, holds {holding.Held.Count} and keeps {holding.Kept.Count}: " +
                     node.Keeper.LeftOver + node.Keeper.Missing +

@@ -8,7 +8,7 @@ namespace Marekvs.Simulation.Tests.Ownership;
 /// <summary>Where a node is in its life, and what gossip has told it of the others.</summary>
 internal sealed class MovingMember(SimulatedNode node, int replicas, long downAfter)
 {
-    private readonly SortedList<ushort, (MemberState State, long At)> _heard = [];
+    private readonly SortedList<ushort, News> _heard = [];
     private ushort[] _remembered = [];
     private long _startedAt;
 
@@ -39,9 +39,10 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         _remembered = [.. _remembered.Union(_heard.Keys)];
         _heard.Clear();
         (State, _startedAt) = (MemberState.Joining, now);
-        Beat(now);
+        _heard[node.Number] = new News(State, Keeping.All, now);
         View = ViewAt(now, number: 1);
         node.Start(View, now);
+        Beat(now);
         node.Keeper.IsSettled = false;
         node.Keeper.ExpectsOthers = true;
         CatchUp = new CatchUp(node.Replica, node.Keeper);
@@ -66,12 +67,12 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         }
     }
 
-    public void Beat(long now) => _heard[node.Number] = (State, now);
+    public void Beat(long now) => _heard[node.Number] = new News(State, node.Keeper.Keeps, now);
 
     /// <summary>Hears what another knows of everybody.</summary>
     public void Learn(MovingMember other)
     {
-        foreach ((ushort number, (MemberState State, long At) news) in other._heard)
+        foreach ((ushort number, News news) in other._heard)
         {
             if (news.At > _heard.GetValueOrDefault(number).At)
             {
@@ -83,7 +84,7 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     /// <summary>Lets the node follow what was heard.</summary>
     public void Look(long now)
     {
-        if (!_heard.Values.Select(news => StateOf(news, now)).SequenceEqual(View.Members.Select(m => m.State)))
+        if (!_heard.Values.Select(news => (StateOf(news, now), news.Keeps)).SequenceEqual(View.Members.Select(m => (m.State, m.Keeps))))
         {
             View = ViewAt(now, View.Number + 1);
             node.Follow(View, now);
@@ -92,13 +93,16 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         node.Keeper.IsSettled = now - _startedAt >= SettlesAfter + (_heard.Count > 1 ? 0 : downAfter);
     }
 
-    private MemberState StateOf((MemberState State, long At) news, long now) =>
+    private MemberState StateOf(News news, long now) =>
         news.State != MemberState.Left && now - news.At >= downAfter ? MemberState.Down : news.State;
 
     private ClusterView ViewAt(long now, long number)
     {
         ClusterMember[] members =
-            [.. _heard.Select(of => new ClusterMember(new Origin(of.Key, 1), of.Key == node.Number, StateOf(of.Value, now)))];
+        [
+            .. _heard.Select(of =>
+                new ClusterMember(new Origin(of.Key, 1), of.Key == node.Number, StateOf(of.Value, now)) { Keeps = of.Value.Keeps }),
+        ];
         ushort[] nodes(params MemberState[] states) => [.. members.Where(m => states.Contains(m.State)).Select(m => m.Origin.Node)];
         ushort[] holding = nodes(MemberState.Active, MemberState.Leaving);
         ushort[] active = nodes(MemberState.Active);
@@ -108,4 +112,6 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
             Unmet = [.. _remembered.Except(_heard.Keys)],
         };
     }
+
+    private readonly record struct News(MemberState State, Keeping Keeps, long At);
 }

@@ -23,7 +23,8 @@ internal static class MovingOptions
         Reads = HastyReads.Draw(new Random(1)),
         Ownership = new OwnershipOptions
         {
-            IsPartial = true,
+            Keeps = Keeping.Part,
+            HasManySeeds = true,
             AwaitsOwners = true,
             TakeOverMilliseconds = 200,
             DropMilliseconds = 1000,
@@ -54,6 +55,7 @@ internal static class MovingOptions
             Ownership = pace.Vary(options.Ownership) with
             {
                 StandInMilliseconds = random.Next(2) * pace.Time(500),
+                Keeps = seed % 11 < 4 ? Keeping.AllWhileFew : Keeping.Part,
                 AwaitsOwners = seed % 4 != 3,
                 Partitions = seed % 250 == 0 ? PartitionSet.All : Few,
             },

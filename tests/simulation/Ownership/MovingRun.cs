@@ -31,8 +31,15 @@ internal static class MovingRun
         try
         {
             cluster.Trace($"{cluster.Replicas} copies; journals keep {options.RetainBytes} bytes for peers");
-            cluster.Form(options.Nodes);
+            bool grows = options.Ownership.Keeps == Keeping.AllWhileFew && seed % 11 < 2;
+            cluster.Form(grows ? cluster.Replicas : options.Nodes);
             workload.Write(500);
+            while (cluster.Nodes.Count < options.Nodes)
+            {
+                cluster.Add();
+                workload.Write(random.Next(1000));
+            }
+
             if (random.Next(2) == 0)
             {
                 workload.Settle();

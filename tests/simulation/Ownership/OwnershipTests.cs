@@ -99,7 +99,9 @@ public sealed class OwnershipTests
     }
 
     [TestMethod]
-    public void Nodes_ThatKeptEverything_GoOverOneByOne_AndKeepItUntilTheLastHas()
+    [DataRow(Keeping.Part)]
+    [DataRow(Keeping.AllWhileFew)]
+    public void Nodes_ThatKeptEverything_GoOverOneByOne_AndKeepItUntilTheLastHas(Keeping keeps)
     {
         using var cluster = new MovingCluster(MovingOptions.AllPartitions, replicas: 2);
         var workload = new MovingWorkload(cluster, new Random(1));
@@ -107,7 +109,7 @@ public sealed class OwnershipTests
         {
             workload.Write(2000);
             Assert.IsTrue(cluster.Nodes.TrueForAll(one => one.Replica.Holdings.Held.IsAll));
-            node.KeepsAll = false;
+            node.Keeps = keeps;
             cluster.Leave(node, backAfter: 2000);
             workload.Write(3000);
             cluster.Await(() => !cluster.IsOnTheMove);

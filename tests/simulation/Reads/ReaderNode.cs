@@ -83,7 +83,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
             _keyspace,
             new OwnershipOptions
             {
-                IsPartial = true,
+                Keeps = Keeping.Part,
                 TakeOverMilliseconds = 100,
                 DropMilliseconds = 500,
                 UnreachedMilliseconds = 3000,

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
@@ -41,7 +42,7 @@ internal sealed class Story : IDisposable
 
     public void Restart(int node, bool keepsAll)
     {
-        Cluster.Nodes[node - 1].KeepsAll = keepsAll;
+        Cluster.Nodes[node - 1].Keeps = keepsAll ? Keeping.All : null;
         Cluster.Leave(Cluster.Nodes[node - 1], backAfter: 100);
         Cluster.Await(() => !Cluster.IsOnTheMove);
     }
