@@ -8,6 +8,9 @@ public interface IJournalSource
     /// <summary>The position after the newest entry.</summary>
     JournalCursor End { get; }
 
+    /// <summary>A position behind which lies only what other nodes wrote.</summary>
+    long OwnEnd => End.Position;
+
     /// <summary>The position up to which the journal is on disk.</summary>
     long Synced { get; }
 

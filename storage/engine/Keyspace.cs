@@ -70,6 +70,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ILogger logger)
     {
         (_options, _store, _journal, _time, _random, _logger) = (options, store, journal, time, random, logger);
+        journal.Node = options.Node;
         Start = state is null ? ReplicaStart.New
             : state.IsClean && journal.End == (long)store.Watermark ? ReplicaStart.Clean
             : ReplicaStart.Unclean;

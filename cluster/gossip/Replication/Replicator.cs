@@ -138,8 +138,10 @@ internal sealed class Replicator(
     }
 
     /// <summary>Whether a connected peer has all that this node wrote, and all that it has of those who write no more:
-    /// who lost power may have lost what only this node has got.</summary>
-    public bool IsTakenInBy(PeerSession session) => session.Sender is { IsStreaming: true, Lag: <= 0 } &&
+    /// who lost power may have lost what only this node has got. The end of the journal says nothing, for what others write
+    /// moves it without a pause.</summary>
+    public bool IsTakenInBy(PeerSession session) =>
+        session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd &&
         (keeper.IsPartial || replica.Applied.Entries.All(entry =>
             entry.Key == replica.Origin || ConnectedWriters.Contains(entry.Key) ||
             session.Status?.Applied[entry.Key] >= entry.Value));

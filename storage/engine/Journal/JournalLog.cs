@@ -47,6 +47,7 @@ internal sealed class JournalLog : IDisposable
     private JournalSegment _current;
     private JournalSegment? _next;
     private long _end;
+    private long _ownEnd;
     private long _synced;
     private ulong _sequence;
     private Action? _tellGrowth;
@@ -75,7 +76,7 @@ internal sealed class JournalLog : IDisposable
         _syncFile = syncFile ?? DiskSync.SyncFile;
         _segments = segments;
         _current = segments[^1];
-        _end = end;
+        _end = _ownEnd = end;
         Stored = end;
         _synced = Math.Min(end, segments.Max(segment => segment.Synced));
         _sequence = sequence;
@@ -92,6 +93,12 @@ internal sealed class JournalLog : IDisposable
 
     /// <summary>Position after the last entry.</summary>
     public long End => Volatile.Read(ref _end);
+
+    /// <summary>The number of the node whose journal it is.</summary>
+    public ushort Node { get; set; }
+
+    /// <summary>A position behind which lies nothing that this node wrote.</summary>
+    public long OwnEnd => Volatile.Read(ref _ownEnd);
 
     /// <summary>Position up to which the journal is on disk.</summary>
     public long Synced => Volatile.Read(ref _synced);
@@ -231,6 +238,7 @@ internal sealed class JournalLog : IDisposable
             body.CopyTo(entry[JournalEntry.HeaderBytes..]);
             JournalEntry.Seal(entry, _end, ++_sequence, stamp, closed, origin, records);
             end = _end + padded;
+            Volatile.Write(ref _ownEnd, origin.Node == Node ? end : _ownEnd);
             Volatile.Write(ref _end, end);
             Appended++;
             tell = _tellGrowth;

@@ -31,6 +31,8 @@ internal sealed class JournalReader(
 
     public JournalCursor End => new(journal.Identity, context.Origin.Incarnation, journal.End);
 
+    public long OwnEnd => journal.OwnEnd;
+
     public long Synced => journal.Synced;
 
     public long Resume(JournalCursor reader)

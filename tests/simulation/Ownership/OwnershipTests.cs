@@ -70,6 +70,20 @@ public sealed class OwnershipTests
     }
 
     [TestMethod]
+    public void Leave_WhileAnotherNodeWritesWithoutAPause_ComesToAnEnd()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        cluster.Settle();
+        string key = cluster.KeyOf(nodes[1], nodes[0]);
+        cluster.Network.Slow(nodes[2].Number, 100);
+        cluster.Stepped = () => nodes[1].Run("INCR", key);
+        cluster.Leave(nodes[0]);
+
+        Assert.IsTrue(cluster.RunUntil(() => !nodes[0].IsUp, 20_000));
+    }
+
+    [TestMethod]
     public void Loss_OfANode_OthersTakeItsPartitionsOver()
     {
         using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 3);
