@@ -95,7 +95,8 @@ public sealed class StagingTests : IAsyncDisposable
     [TestMethod]
     public void StagedCollection_WokenAndTrimmed_KeepsItsElements()
     {
-        Stage("HSET k a 1 b 2 c 3");
+        Stage("HSET k a 1 b 2");
+        _runner.Run("HSET k c 3");
         KeyspaceData data = _runner.Keyspace.Data;
         KeyEntry entry = Shard.Find(data.HashOf("k"u8), "k"u8)!;
         entry.Elements!.Trim(!entry.IsDirty, isUrgent: true, data.Runs);

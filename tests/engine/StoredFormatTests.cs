@@ -22,7 +22,7 @@ public sealed class StoredFormatTests
         var writer = new RecordWriter();
         state.Write(writer);
         Assert.AreEqual(
-            "04000000" + "33221100554477668899AABBCCDDEEFF" + "03000100" + "8877665544332211" + "01" + "AB",
+            "05000000" + "33221100554477668899AABBCCDDEEFF" + "03000100" + "8877665544332211" + "01" + "AB",
             Convert.ToHexString(writer.Written));
         CheckpointState read = CheckpointState.Read(writer.Written);
         Assert.AreEqual(state.Identity, read.Identity);
@@ -35,6 +35,7 @@ public sealed class StoredFormatTests
     public void CheckpointState_AnotherVersionOrCutShort_Stops()
     {
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([1, 0, 0, 0]));
+        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([6, .. new byte[40]]));
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([4, 0, 0, 0, 9]));
     }
 
@@ -86,7 +87,7 @@ public sealed class StoredFormatTests
     public async Task Rows_OfAStringAndABag_HaveTheseBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new StringsModule(), new BagModule());
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new StringsModule(), new BagModule());
         runner.Run("SET k v PX 1000");
         runner.Run("BAG.PUT bag name value");
         await runner.Keyspace.CheckpointAsync();
@@ -115,7 +116,7 @@ public sealed class StoredFormatTests
     public async Task Rows_OfABagOrderedByHash_HaveTheseBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new BagModule(order: ElementOrder.ByHash));
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new BagModule(order: ElementOrder.ByHash));
         runner.Run("BAG.PUT bag name value");
         await runner.Keyspace.CheckpointAsync();
         AssertRow(
@@ -123,6 +124,23 @@ public sealed class StoredFormatTests
             [1, 0x04, 0x54],
             "010454" + "03626167" + "C8" + "C24A77D5" + "6E616D65",
             "00" + "0000007C291F9401" + "01000100" + "76616C7565");
+    }
+
+    [TestMethod]
+    public async Task Row_OfASmallBag_HasTheseBytes()
+    {
+        var store = new SortedStore();
+        await using var runner = new KeyspaceRunner(store, new BagModule());
+        runner.Run("BAG.PUT bag name value");
+        runner.Run("BAG.ADD bag n 3");
+        await runner.Keyspace.CheckpointAsync();
+        AssertRow(
+            store,
+            [1, 0x04, 0x54],
+            "010454" + "03626167",
+            "0000007C291F9401" + "01000100" + "22" + "0203" + "C86E" + "02" + "02" + "06" +
+            "12" + "0506" + "C86E616D65" + "00" + "76616C7565");
+        Assert.EndsWith("05", Rows(store, 2)["626167"], "it is bundled, and something in it counts");
     }
 
     private static void AssertRow(SortedStore store, byte[] prefix, string key, string value)

@@ -238,4 +238,8 @@ public sealed record RunnerSettings(
     bool HasTimers = false,
     bool StagesEagerly = false,
     TimeSpan CheckpointIntervalUnderLoad = default,
-    int ReaderThreads = 4);
+    int ReaderThreads = 4)
+{
+    /// <summary>No collection counts as small, so the store has a row for each element.</summary>
+    public static RunnerSettings RowForEach => new(ResidentElementsMax: 0);
+}

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 4 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 5 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -17,7 +17,11 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 internal sealed record CheckpointState(
     Guid Identity, Origin Origin, ulong HashSeed, bool IsClean, byte[] Replication)
 {
-    private const uint Version = 4;
+    private const uint Version = 5;
+
+    /// <summary>Its stores are like today's without an <see cref="Resident.ElementBundle"/>, and get those as keys are written.
+    /// </summary>
+    private const uint FirstVersion = 4;
 
     public void Write(RecordWriter writer)
     {
@@ -37,7 +41,7 @@ internal sealed record CheckpointState(
         {
             var reader = new RecordReader(bytes);
             uint version = reader.ReadUInt32();
-            if (version != Version)
+            if (version is < FirstVersion or > Version)
             {
                 throw new JournalException(
                     $"The store was written by format version {version}; this program reads version {Version}. Use the program that wrote it.");

@@ -39,7 +39,7 @@ internal sealed class Checkpointer
     public Checkpointer(KeyspaceData data, JournalLog journal, IStore store)
     {
         (_data, _journal, _store) = (data, journal, store);
-        _rows = new KeyRows(data.Types, _batch);
+        _rows = new KeyRows(data.Types, data.ResidentElementsMax, _batch);
         _collections = new CollectionWriter(_rows);
     }
 

@@ -24,6 +24,9 @@ internal sealed class CollectionWriter(KeyRows rows)
 
     private readonly List<Taken> _taken = [];
 
+    /// <summary>Collections whose bundle was written or removed, and whether the store had one before.</summary>
+    private readonly List<(Shard Shard, Collection Elements, bool WasBundled)> _bundles = [];
+
     /// <summary>Copies of the packed elements that were taken last, each a block of its own.</summary>
     private readonly RecordWriter _copies = new(kept: LeavesAtOnce * ushort.MaxValue);
 
@@ -37,9 +40,18 @@ internal sealed class CollectionWriter(KeyRows rows)
     /// <param name="elements">What is in it.</param>
     public void Write(Shard shard, KeyEntry entry, Collection elements)
     {
+        bool hasLost = elements.RemovedCount > 0 || elements.IsPurgePending;
         TakeRemovals(shard, entry, elements)?.Write();
-        TakeLeaves(entry, elements, int.MaxValue);
-        WriteCopies(entry);
+        if (rows.CanBundle(elements))
+        {
+            WriteBundle(shard, entry, elements, hasLost);
+        }
+        else
+        {
+            TakeLeaves(entry, elements, int.MaxValue);
+            WriteCopies(entry);
+        }
+
         if (elements.NoteTaken())
         {
             shard.Account(entry);
@@ -71,12 +83,26 @@ internal sealed class CollectionWriter(KeyRows rows)
     }
 
     /// <summary>The store has everything.</summary>
-    public void Confirm() => _taken.Clear();
+    public void Confirm()
+    {
+        _taken.Clear();
+        _bundles.Clear();
+    }
 
     /// <summary>The store refused: what was written is changed again.</summary>
     public void GiveBack()
     {
         _copies.Clear();
+        foreach ((Shard shard, Collection elements, bool wasBundled) in Enumerable.Reverse(_bundles))
+        {
+            lock (shard.Lock)
+            {
+                elements.IsBundled = wasBundled;
+                elements.MarkAllChanged();
+            }
+        }
+
+        _bundles.Clear();
         KeyEntry? last = null;
         foreach (Taken taken in _taken)
         {
@@ -145,7 +171,37 @@ internal sealed class CollectionWriter(KeyRows rows)
 
         RemovedElements? removed = elements.TakeRemoved();
         _taken.Add(new Taken(shard, entry, removed, isPurged));
-        return removed is null ? null : new ElementRemovals(rows, entry, removed);
+        if (!elements.IsBundled)
+        {
+            return removed is null ? null : new ElementRemovals(rows, entry, removed);
+        }
+
+        if (!rows.CanBundle(elements))
+        {
+            _bundles.Add((shard, elements, WasBundled: true));
+            rows.RemoveBundle(entry);
+            elements.IsBundled = false;
+            elements.MarkAllChanged();
+        }
+
+        // What it has lost goes with the bundle that it was in.
+        return null;
+    }
+
+    private void WriteBundle(Shard shard, KeyEntry entry, Collection elements, bool hasLost)
+    {
+        if (!hasLost && !PackedElements.HasDirty(elements.Tree.Packed))
+        {
+            return;
+        }
+
+        _bundles.Add((shard, elements, elements.IsBundled));
+        rows.WriteBundle(entry, elements);
+        elements.IsBundled = true;
+        foreach (ElementTree.Position at in elements.Tree.TakeDirty())
+        {
+            at.Marks |= ElementMarks.Stored;
+        }
     }
 
     private void TakeLeaves(KeyEntry entry, Collection elements, int leavesMax)

@@ -75,7 +75,15 @@ public sealed class KeyspaceSnapshot : IDisposable
                 call.Begin(next, _doubts.GetValueOrDefault(next));
             }
 
-            call.Add(suffix, Rows.Value);
+            if (suffix.IsEmpty)
+            {
+                ElementBundle.Read(Rows.Value).ForEach(element => call.Add(element.Suffix, element.State));
+            }
+            else
+            {
+                call.Add(suffix, RecordState.Read(Rows.Value));
+            }
+
             if (++rows % RowsInSilenceMax == 0)
             {
                 file.KeepAlive();

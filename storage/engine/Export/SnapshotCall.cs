@@ -31,7 +31,7 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         records.Clear();
     }
 
-    public void Add(ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> row)
+    public void Add(ReadOnlySpan<byte> suffix, RecordState state)
     {
         byte tag = suffix[0];
         if (tag is StorageKeys.ElementDeadlineTag or StorageKeys.RunTag)
@@ -39,7 +39,6 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
             return;
         }
 
-        RecordState state = RecordState.Read(row);
         state = _doubt is not null && types.CanHide(tag) ? state.Hiding(_doubt) : state;
         if (tag == StorageKeys.RegisterTag)
         {

@@ -711,7 +711,7 @@ internal sealed class ColdReader : IDisposable
         }
 
         CollectionRow counts = CollectionRow.Read(row.AsSpan(KeyRowBytes));
-        Collection elements = counts.Elements > _data.ResidentElementsMax
+        Collection elements = counts.Elements > _data.ResidentElementsMax && !counts.IsBundled
             ? ReadPaged(entry, counts)
             : ReadResident(entry, counts);
         entry.Elements = entry.IsValueStored && elements.IsBlank ? null : elements;
@@ -755,30 +755,43 @@ internal sealed class ColdReader : IDisposable
 
     private Collection ReadResident(KeyEntry entry, CollectionRow counts)
     {
-        var elements = new Collection { DigestSum = counts.DigestSum };
-        byte? single = _data.Types.Single?.Kind.Tag;
-        foreach ((byte[] suffix, RecordState state) in _elements.ReadAll(entry))
+        var elements = new Collection();
+        bool hasRows = false;
+        using IStoreScan scan = _elements.Open(entry, [], [byte.MaxValue], reverse: false, out int prefix);
+        while (scan.MoveNext())
         {
-            if (suffix[0] == single)
+            ReadOnlySpan<byte> suffix = scan.Key[prefix..];
+            if (suffix.IsEmpty)
             {
-                continue;
+                ElementBundle.Check(scan.Value);
+                elements = Collection.Packed(scan.Value.ToArray(), default, counts.HasCounters, isBundled: true);
             }
-
-            if (suffix[0] == StorageKeys.RegisterTag)
+            else if (suffix[0] == StorageKeys.RegisterTag)
             {
-                elements.Register = state;
+                elements.Register = RecordState.Read(scan.Value);
                 elements.IsRegisterStored = true;
             }
             else if (suffix[0] == StorageKeys.RunTag)
             {
                 elements.Runs.Ignore();
             }
-            else
+            else if (suffix[0] != _data.Types.Single?.Kind.Tag)
             {
-                elements.Load(suffix, state, _data.Types.KindOf(suffix[0]) is { IsQueued: true });
+                hasRows = true;
+                if (!elements.IsBundled || !elements.Tree.Find(suffix).IsValid)
+                {
+                    elements.Load(suffix, RecordState.Read(scan.Value), _data.Types.KindOf(suffix[0]) is { IsQueued: true });
+                }
             }
         }
 
+        if (hasRows && elements.IsBundled)
+        {
+            // A value masked them, in a version that did not list such keys, so who wrote the bundle knew nothing of them.
+            elements.WriteAnew();
+        }
+
+        elements.DigestSum = counts.DigestSum;
         return elements;
     }
 

@@ -71,6 +71,9 @@ internal sealed class Collection
     /// <summary>The store's rows of this key are to be removed as a range before anything is written.</summary>
     public bool IsPurgePending { get; private set; }
 
+    /// <summary>Whether what the store has of the elements is an <see cref="ElementBundle"/>. All are in memory then.</summary>
+    public bool IsBundled { get; set; }
+
     public bool IsRegisterDirty { get; set; }
 
     /// <summary>Elements that the store has yet to be told are gone.</summary>
@@ -120,7 +123,7 @@ internal sealed class Collection
 
     /// <summary>Whether one packed block and at most a plain deadline are all there is to say of it.</summary>
     public bool IsSimple =>
-        !IsPaged && Tree.IsPacked && !HasRuns && NextDeadline == Cell.NoDeadline &&
+        !IsPaged && Tree.IsPacked && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
         (Register.IsEmpty || Register.IsDeadline);
 
     public ref readonly ElementCounts Counts => ref _visible;
@@ -148,13 +151,15 @@ internal sealed class Collection
     /// <param name="elements">Packed; taken over.</param>
     /// <param name="register">Its time to live.</param>
     /// <param name="hasCounters">See <see cref="HasCounters"/>.</param>
-    public static Collection Packed(byte[] elements, in RecordState register, bool hasCounters)
+    /// <param name="isBundled">See <see cref="IsBundled"/>.</param>
+    public static Collection Packed(byte[] elements, in RecordState register, bool hasCounters, bool isBundled)
     {
         var packed = new Collection
         {
             Register = register,
             IsRegisterStored = !register.IsEmpty,
             HasCounters = hasCounters,
+            IsBundled = isBundled,
         };
         int count = 0;
         for (int at = PackedElements.First; at < elements.Length; at = PackedElements.Next(elements, at))
@@ -349,7 +354,7 @@ internal sealed class Collection
     /// <returns>False when nothing that the step looked at can go soon.</returns>
     public bool Trim(bool isClean, bool isUrgent, RunRules rules)
     {
-        if (IsPurgePending)
+        if (IsPurgePending || IsBundled)
         {
             return false;
         }
@@ -426,6 +431,7 @@ internal sealed class Collection
         IsPurgePending = false;
         if (purge)
         {
+            IsBundled = false;
             _runs?.Forget();
         }
 
@@ -467,6 +473,13 @@ internal sealed class Collection
             at.Marks |= ElementMarks.Written;
             at.MarkDirty();
         }
+    }
+
+    /// <summary>The next checkpoint that writes the key removes all of it from the store first.</summary>
+    public void WriteAnew()
+    {
+        MarkAllChanged();
+        IsPurgePending = IsRegisterDirty = true;
     }
 
     /// <summary>The store may not have what it was given last: everything that changed in memory is changed again.</summary>

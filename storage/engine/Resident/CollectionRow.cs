@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// What a key's row says of its elements, so that neither a count nor a delete has to read them.
 /// <code>
 /// n u8 | n x { tag u8, count varint } | when n is not 0: digest u64
-///      | flags u8 (1: some element counts, or once did; 2: some element has a deadline)
+///      | flags u8 (1: some element counts, or once did; 2: some element has a deadline; 4: they are bundled)
 ///      | under flag 2: a time before which no element's deadline passes, i64
 /// </code>
 /// </summary>
@@ -15,6 +15,10 @@ internal sealed record CollectionRow(
 {
     private const byte CountersFlag = 1;
     private const byte DeadlinesFlag = 2;
+    private const byte BundledFlag = 4;
+
+    /// <summary>See <see cref="Collection.IsBundled"/>.</summary>
+    public bool IsBundled { get; init; }
 
     /// <summary>Visible elements of all kinds.</summary>
     public long Elements => Counts.Sum(pair => pair.Count);
@@ -34,7 +38,8 @@ internal sealed record CollectionRow(
         {
             row.WriteUInt64(elements!.DigestSum);
             bool hasDeadlines = elements.NextDeadline != Cell.NoDeadline;
-            row.WriteByte((byte)((elements.HasCounters ? CountersFlag : 0) | (hasDeadlines ? DeadlinesFlag : 0)));
+            row.WriteByte((byte)(
+                (elements.HasCounters ? CountersFlag : 0) | (hasDeadlines ? DeadlinesFlag : 0) | (elements.IsBundled ? BundledFlag : 0)));
             if (hasDeadlines)
             {
                 row.WriteInt64(elements.NextDeadline);
@@ -63,6 +68,9 @@ internal sealed record CollectionRow(
             counts,
             digest,
             (flags & CountersFlag) != 0,
-            (flags & DeadlinesFlag) != 0 ? reader.ReadInt64() : Cell.NoDeadline);
+            (flags & DeadlinesFlag) != 0 ? reader.ReadInt64() : Cell.NoDeadline)
+        {
+            IsBundled = (flags & BundledFlag) != 0,
+        };
     }
 }

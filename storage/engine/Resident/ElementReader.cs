@@ -89,7 +89,16 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         using IStoreScan scan = store.Scan(StorageKey(entry, suffix), [.. prefix, byte.MaxValue]);
         while (scan.MoveNext())
         {
-            yield return new StoredElement(scan.Key[prefix.Length..].ToArray(), RecordState.Read(scan.Value));
+            if (scan.Key.Length > prefix.Length)
+            {
+                yield return new StoredElement(scan.Key[prefix.Length..].ToArray(), RecordState.Read(scan.Value));
+                continue;
+            }
+
+            foreach (StoredElement element in ElementBundle.Read(scan.Value))
+            {
+                yield return element;
+            }
         }
     }
 

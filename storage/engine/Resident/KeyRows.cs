@@ -6,8 +6,9 @@ namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Writes the rows that tell the store what a key is now; see <see cref="StorageKeys"/>.</summary>
 /// <param name="types">What the modules brought.</param>
+/// <param name="bundledMax">Elements up to which a collection is resident as a whole, and so may be one row.</param>
 /// <param name="batch">Receives them.</param>
-internal sealed class KeyRows(KeyTypeCatalog types, WriteBatch batch)
+internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch batch)
 {
     private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
@@ -68,6 +69,30 @@ internal sealed class KeyRows(KeyTypeCatalog types, WriteBatch batch)
         PackedElements.WriteRecord(block, at, _value);
         batch.Put(KeyOf(entry, PackedElements.SuffixAt(block, at)), _value.Written);
     }
+
+    /// <summary>Whether the elements of a collection belong into an <see cref="ElementBundle"/>.</summary>
+    public bool CanBundle(Collection elements) =>
+        elements is { IsPaged: false, Tree: { IsPacked: true, Count: > 0 and int count } } && count <= bundledMax;
+
+    /// <summary>Writes all elements as one row, in place of those that the store has of them.</summary>
+    public void WriteBundle(KeyEntry entry, Collection elements)
+    {
+        ReadOnlySpan<byte> block = elements.Tree.Packed;
+        for (int at = PackedElements.First; !elements.IsBundled && at < block.Length; at = PackedElements.Next(block, at))
+        {
+            if ((PackedElements.MarksAt(block, at) & ElementMarks.Stored) != 0)
+            {
+                batch.Delete(KeyOf(entry, PackedElements.SuffixAt(block, at)));
+            }
+        }
+
+        _value.Clear();
+        _value.WriteBytes(block);
+        PackedElements.MarkStored(_value.At(0, block.Length));
+        batch.Put(KeyOf(entry, []), _value.Written);
+    }
+
+    public void RemoveBundle(KeyEntry entry) => batch.Delete(KeyOf(entry, []));
 
     /// <summary>Removes the records of a key from one suffix up to another.</summary>
     public void RemoveRange(KeyEntry entry, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>

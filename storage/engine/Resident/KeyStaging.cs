@@ -9,7 +9,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 /// <remarks>Its objects die young then, and its rows are made while it is in the processor's cache. A key that is written
 /// again before the checkpoint is woken and stays so, since it may be written often.</remarks>
-internal sealed class KeyStaging(KeyTypeCatalog types)
+internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
 {
     /// <summary>So many changed keys wait as they are: most loads have no more, and what comes and goes among them costs
     /// the store nothing.</summary>
@@ -54,16 +54,21 @@ internal sealed class KeyStaging(KeyTypeCatalog types)
     public void Stage(Shard shard, long now)
     {
         _batch ??= new WriteBatch();
-        _rows ??= new KeyRows(types, _batch);
+        _rows ??= new KeyRows(types, bundledMax, _batch);
         while (IsDue)
         {
             KeyEntry entry = _written.Dequeue();
-            if (CanStage(entry) && entry.Attention - now >= LifeMillisecondsMin)
+            if (CanStage(entry) && (entry.Elements is null || _rows.CanBundle(entry.Elements)) &&
+                entry.Attention - now >= LifeMillisecondsMin)
             {
                 _firstDeadline = Math.Min(_firstDeadline, entry.Attention);
+                bool wasBundled = entry.Elements is { IsBundled: true };
                 WriteRows(_rows, entry);
                 shard.TryStage(entry, _batch);
                 _batch.Clear();
+
+                // If it has stayed awake, the store has not been told.
+                entry.Elements?.IsBundled = wasBundled;
             }
         }
     }
@@ -79,22 +84,19 @@ internal sealed class KeyStaging(KeyTypeCatalog types)
     private static bool CanStage(KeyEntry entry) =>
         entry is { IsDirty: true, IsDropped: false, IsFlushing: false, IsTouched: false, HasContent: true } &&
         entry.Value.Length < BlockSlabs.BlockBytesMax && entry.Name.Length <= RestingForm.NameBytesMax &&
-        entry.Elements is null or { IsSimple: true, IsPurgePending: false, RemovedCount: 0 } &&
+        entry.Elements is null or { IsSimple: true, RemovedCount: 0 } &&
         Volatile.Read(ref entry.Pins) == 0;
 
     private static void WriteRows(KeyRows rows, KeyEntry entry)
     {
-        for (ElementTree.Position at = entry.Elements?.Tree.First() ?? default; at.IsValid; at = at.Next())
+        if (entry.Elements is { } elements)
         {
-            if (at.Has(ElementMarks.Dirty))
+            rows.WriteBundle(entry, elements);
+            elements.IsBundled = true;
+            if (elements.IsRegisterDirty)
             {
-                rows.WritePacked(entry, at.Block, at.Place);
+                rows.WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
             }
-        }
-
-        if (entry.Elements is { IsRegisterDirty: true } elements)
-        {
-            rows.WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
         }
 
         rows.WriteKey(entry);

@@ -29,7 +29,7 @@ internal sealed class KeyspaceData
         Types = types;
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
-        Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, types, _hashSeed))];
+        Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, types, _hashSeed, residentElementsMax))];
         Memory = new MemoryBound(this, memoryMax);
         Resident = new ResidentKeys(this, clock, times);
     }

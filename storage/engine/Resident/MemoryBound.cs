@@ -198,7 +198,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             shard.Table.NextUnderHand(page);
             foreach (KeyEntry entry in page)
             {
-                if (entry.Elements is { } elements && !entry.IsFlushing && !entry.IsTouched &&
+                if (entry.Elements is { IsBundled: false } elements && !entry.IsFlushing && !entry.IsTouched &&
                     (elements.IsPaged || elements.Tree.Count > data.ResidentElementsMax))
                 {
                     Trim(shard, entry, elements, limit);

@@ -23,7 +23,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 /// <remarks>Each change of an element makes a new block, so whoever still reads an old value, or walks, is not
 /// disturbed. Only a record as long as the one before is written into its place, when nobody reads that any more: old
-/// memory would else refer to new after each write, and every young collection would have to look at it.</remarks>
+/// memory would else refer to new after each write, and every young collection would have to look at it. Blocks reach the
+/// store (<see cref="ElementBundle"/>), so a change of this layout is a new format.</remarks>
 internal static class PackedElements
 {
     /// <summary>Bytes that a block may have: a search reads half of it, a change copies it.</summary>
@@ -137,6 +138,18 @@ internal static class PackedElements
         {
             SetMarks(block, at, ElementMarks.Stored);
         }
+    }
+
+    /// <summary>Whether the store has yet to be told of some element.</summary>
+    public static bool HasDirty(ReadOnlySpan<byte> block)
+    {
+        int at = HeaderBytes;
+        while (at < block.Length && (MarksAt(block, at) & ElementMarks.Dirty) == 0)
+        {
+            at = Next(block, at);
+        }
+
+        return at < block.Length;
     }
 
     /// <summary>What the first byte of an element says besides its marks.</summary>

@@ -7,8 +7,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// How a small key lies in one block while it is at rest: the store has it as it is or it is staged, and nobody
 /// holds it.
 /// <code>
-/// block:     length u16 | flags u8 | name length u8 | last used, unix seconds, u32 | lot 4 bits, partition 12
-///            | order of its type u8 | name
+/// block:     elements are bundled 1 bit, length 15 | flags u8 | name length u8 | last used, unix seconds, u32
+///            | lot 4 bits, partition 12 | order of its type u8 | name
 ///            | under flag 08: deadline i64 | under flag 20: written through, stamp u64 | content
 /// value:     stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | payload
 /// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64
@@ -26,6 +26,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public const int NameBytesMax = byte.MaxValue;
 
     private const int PartitionBits = 12;
+    private const int BundledBit = 0x8000;
     private const Flags ContentBits = Flags.Counter | Flags.Row;
 
     private const int FlagsAt = 2;
@@ -89,7 +90,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder, int lot)
     {
         Flags flags = FlagsOf(entry) | (_isVerbatim ? Flags.Verbatim : 0);
-        BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)length);
+        BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)(length | (entry.Elements is { IsBundled: true } ? BundledBit : 0)));
         block[FlagsAt] = (byte)flags;
         block[NameLengthAt] = (byte)entry.Name.Length;
         BinaryPrimitives.WriteUInt32LittleEndian(block[LastUsedAt..], entry.LastUsedSeconds);
@@ -174,7 +175,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
 
     /// <summary>The payload of a plain value in its place.</summary>
     public static Span<byte> PayloadIn(Span<byte> block, int length) =>
-        block[..BinaryPrimitives.ReadUInt16LittleEndian(block)][^length..];
+        block[..LengthIn(block)][^length..];
 
     /// <summary>The elements of a key that has some.</summary>
     public Collection ReadElements(ReadOnlySpan<byte> block)
@@ -189,7 +190,8 @@ internal sealed class RestingForm(KeyTypeCatalog types)
 
         Flags flags = FlagsIn(block);
         byte[] packed = (flags & Flags.Verbatim) != 0 ? content.ToArray() : _elements.Read(content);
-        return Collection.Packed(packed, register, (flags & Flags.HasCounters) != 0);
+        bool isBundled = (BinaryPrimitives.ReadUInt16LittleEndian(block) & BundledBit) != 0;
+        return Collection.Packed(packed, register, (flags & Flags.HasCounters) != 0, isBundled);
     }
 
     /// <summary>Whether it is one plain value, whose payload lies in the block.</summary>
@@ -225,6 +227,8 @@ internal sealed class RestingForm(KeyTypeCatalog types)
 
     public static void SetUsed(Span<byte> block, bool isUsed) =>
         block[FlagsAt] = (byte)(isUsed ? FlagsIn(block) | Flags.IsUsed : FlagsIn(block) & ~Flags.IsUsed);
+
+    private static int LengthIn(ReadOnlySpan<byte> block) => BinaryPrimitives.ReadUInt16LittleEndian(block) & ~BundledBit;
 
     private static Flags FlagsIn(ReadOnlySpan<byte> block) => (Flags)block[FlagsAt];
 
@@ -294,7 +298,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     private static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> block, out long deadline, out Stamp writtenLater)
     {
         Flags flags = FlagsIn(block);
-        ReadOnlySpan<byte> rest = block[(NameAt + block[NameLengthAt])..BinaryPrimitives.ReadUInt16LittleEndian(block)];
+        ReadOnlySpan<byte> rest = block[(NameAt + block[NameLengthAt])..LengthIn(block)];
         deadline = (flags & Flags.HasDeadline) != 0 ? (long)ReadUInt64(ref rest) : Cell.NoDeadline;
         writtenLater = (flags & Flags.WrittenLater) != 0 ? new Stamp(ReadUInt64(ref rest)) : Stamp.Zero;
         return rest;

@@ -64,12 +64,12 @@ internal sealed class Shard
     /// <summary>New keys that were laid to rest.</summary>
     public long Rested;
 
-    public Shard(int index, PartitionTable partitions, KeyTypeCatalog types, long hashSeed)
+    public Shard(int index, PartitionTable partitions, KeyTypeCatalog types, long hashSeed, int bundledMax)
     {
         (Index, _hashSeed) = (index, hashSeed);
         (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
         Resting = new RestingKeys(types, hashSeed);
-        Staging = new KeyStaging(types);
+        Staging = new KeyStaging(types, bundledMax);
         Waiters = new KeyWaiters(Lock);
     }
 

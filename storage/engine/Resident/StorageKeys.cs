@@ -9,11 +9,12 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x00 name                                            meta: "state" (see CheckpointState)
 /// 0x01 partition u16 | klen varint | key | suffix      a replicated record (canonical bytes of a Cell, or of the
 ///                                                      register of a collection under tag 'm'); the suffix is a
-///                                                      tag and a name, see ElementSuffix
+///                                                      tag and a name, see ElementSuffix. Without a suffix: all
+///                                                      elements of a small collection, see ElementBundle
 /// 0x02 hash u64 | key                                  one row per existing key: partition u16 | type order u8
 ///                                                      | deadline i64 | n u8 | n x { tag u8, count varint }
 ///                                                      | when n is not 0: digest u64 (XOR over the key's elements)
-///                                                      | flags u8 (1: some element counts, or once did)
+///                                                      | flags u8, see CollectionRow
 /// 0x03 partition u16                                   keys u64 | keys with deadline u64 | 256 x digest u64 | the same
 ///                                                      counts of each space of keys but the first, see Databases
 /// 0x04 deadline u64 | partition u16 | key              one row per key with a deadline of its own or of an element,

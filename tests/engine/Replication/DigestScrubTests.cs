@@ -190,7 +190,7 @@ public sealed class DigestScrubTests
             {
                 Assert.IsTrue(scan.MoveNext());
             }
-            while (scan.Key[prefix.Length] < (byte)'a');
+            while (scan.Key[prefix.Length..] is [< (byte)'a', ..]);
             (row, value) = (scan.Key.ToArray(), scan.Value.ToArray());
         }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Rdb;
+using Marekvs.Modules.Arrays;
 using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests.Arrays;
@@ -56,14 +57,14 @@ public sealed class ArrayKeyTests : ArrayCommandTests
     [TestMethod]
     public async Task Rows_OfAnArray_HaveTheseBytes()
     {
-        Given("ARSET bag 258 v", "ARSEEK bag 772");
-        await Keyspace.Keyspace.CheckpointAsync();
-        Assert.AreEqual("000000007C291F940101000100" + "76", Row("61" + "0000000000000102"));
-        Assert.AreEqual("000100007C291F940101000100" + "0000000000000304", Row("41"));
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, new SortedStore(), new ArraysModule());
+        string row(string suffix) => Convert.ToHexString(runner.Store.Get(Convert.FromHexString("010454" + "03626167" + suffix)) ?? []);
+        runner.Run("ARSET bag 258 v");
+        runner.Run("ARSEEK bag 772");
+        await runner.Keyspace.CheckpointAsync();
+        Assert.AreEqual("000000007C291F940101000100" + "76", row("61" + "0000000000000102"));
+        Assert.AreEqual("000100007C291F940101000100" + "0000000000000304", row("41"));
     }
-
-    private string Row(string suffix) =>
-        Convert.ToHexString(Keyspace.Store.Get(Convert.FromHexString("010454" + "03626167" + suffix)) ?? []);
 
     private string Restore(byte[] payload) =>
         Keyspace.Connection.RunArguments("RESTORE", "restored", "0", Encoding.Latin1.GetString(payload));

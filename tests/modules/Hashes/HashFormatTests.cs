@@ -12,7 +12,7 @@ public sealed class HashFormatTests
     public async Task Row_OfAField_HasTheseBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new HashesModule());
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new HashesModule());
         runner.Run("HSET bag name value");
         await runner.Keyspace.CheckpointAsync();
 

@@ -57,7 +57,7 @@ public sealed class ListValueTests
     public async Task Row_OfAnElement_HasTheseBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new ListsModule());
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new ListsModule());
         runner.Run("RPUSH bag value");
         await runner.Keyspace.CheckpointAsync();
 

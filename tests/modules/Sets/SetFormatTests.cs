@@ -12,7 +12,7 @@ public sealed class SetFormatTests
     public async Task Row_OfAMember_HasTheseBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new SetsModule());
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new SetsModule());
         runner.Run("SADD bag name");
         await runner.Keyspace.CheckpointAsync();
 

@@ -12,7 +12,7 @@ public sealed class ZsetFormatTests
     public async Task Rows_OfAMember_HaveTheseBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new ZsetsModule());
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new ZsetsModule());
         runner.Run("ZADD bag 1.5 name");
         await runner.Keyspace.CheckpointAsync();
 
@@ -32,7 +32,7 @@ public sealed class ZsetFormatTests
     public async Task Order_OfScores_IsThatOfBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new ZsetsModule());
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new ZsetsModule());
         runner.Run("ZADD bag -inf a -2 b -0.5 c 0 d 1e-9 e 3 f inf g");
         await runner.Keyspace.CheckpointAsync();
         string[] names = [.. Rows(store).Where(row => row[14..16] == "5A").Select(row => row.Split(' ')[0][^2..])];

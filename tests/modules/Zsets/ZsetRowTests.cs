@@ -18,7 +18,7 @@ public sealed class ZsetRowTests
     public async Task Rows_OfAZset_HaveTheseBytes()
     {
         var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new ZsetsModule());
+        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new ZsetsModule());
         runner.Run("ZADD z 1.5 name");
         runner.Run("ZADD y -1.5 name");
         runner.Run("ZINCRBY x 2.5 name");

@@ -1,0 +1,156 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Modules.Hashes;
+using Marekvs.Modules.Keys;
+using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>Small collections are one row of the store, and others a row for each element, whatever comes in between.</summary>
+[TestClass]
+public sealed class BundleTests
+{
+    private const int BundledMax = 4;
+    private const int Fields = 7;
+
+    [TestMethod]
+    public async Task Collection_ThatGrowsAndShrinks_IsInOneFormAtATime()
+    {
+        await using KeyspaceRunner runner = Open(stagesEagerly: false);
+        (string Command, int Rows)[] steps =
+            [("HSET k a 1 b 2", 1), ("HSET k c 3 d 4 e 5", 5), ("HDEL k a b", 1), ("EXPIRE k 100", 2), ("DEL k", 0)];
+        foreach ((string command, int rows) in steps)
+        {
+            runner.Run(command);
+            await runner.Keyspace.CheckpointAsync();
+            Assert.AreEqual(rows, CountRecords(runner.Store), command);
+        }
+    }
+
+    [TestMethod]
+    [DataRow(1, false)]
+    [DataRow(2, false)]
+    [DataRow(3, true)]
+    [DataRow(4, true)]
+    public async Task Hash_ChangedWhileTheStoreRefusesOrWaits_IsReadBackAsItWas(int seed, bool stagesEagerly)
+    {
+        await using KeyspaceRunner runner = Open(stagesEagerly);
+        var random = new Random(seed);
+        var model = new Dictionary<string, string>();
+        var store = (SortedStore)runner.Store;
+        for (int step = 0; step < 1500; step++)
+        {
+            Change(runner, model, random);
+            (store.FailsCommits, store.HoldsCommits) = (random.Next(3) == 0, true);
+            Task checkpoint = runner.Keyspace.CheckpointAsync();
+            Assert.IsTrue(SpinWait.SpinUntil(() => store.IsHoldingCommit || checkpoint.IsCompleted, Eventually.Patience));
+            if (runner.Keyspace.Data.Shards[0].ResidentKeys > 0 && random.Next(2) == 0)
+            {
+                Change(runner, model, random);
+            }
+
+            store.HoldsCommits = false;
+            await (store.FailsCommits ? Assert.ThrowsExactlyAsync<StorageException>(() => checkpoint) : checkpoint);
+            if (random.Next(2) == 0)
+            {
+                runner.Keyspace.Data.Memory.DropClean();
+            }
+
+            Assert.AreEqual($":{model.Count}\r\n", runner.Run("HLEN k"), $"step {step}");
+            foreach (string field in Enumerable.Range(0, Fields).Select(i => $"f{i}"))
+            {
+                string expected = model.TryGetValue(field, out string? value) ? $"${value.Length}\r\n{value}\r\n" : "$-1\r\n";
+                Assert.AreEqual(expected, runner.Run($"HGET k {field}"), $"step {step}: {field}");
+            }
+        }
+
+        store.FailsCommits = false;
+        runner.Run("DEL k");
+        await runner.Keyspace.CheckpointAsync();
+        Assert.AreEqual(0, CountRecords(store));
+    }
+
+    [TestMethod]
+    public async Task Bundle_BesideRowsThatItsWriterDidNotKnow_TakesThemIn()
+    {
+        await using KeyspaceRunner runner = Open(stagesEagerly: false);
+        runner.Run("HSET k a 1 b 2 c 3 d 4 e 5");
+        await runner.Keyspace.CheckpointAsync();
+        var rows = new WriteBatch();
+        using (IStoreScan scan = runner.Store.Scan([StorageKeys.RecordSpace], [StorageKeys.RecordSpace + 1]))
+        {
+            while (scan.MoveNext())
+            {
+                rows.Put(scan.Key, scan.Value);
+            }
+        }
+
+        runner.Run("HDEL k c d e");
+        runner.Run("HSET k a 9");
+        await runner.Keyspace.CheckpointAsync();
+        runner.Store.Commit(rows);
+        runner.Keyspace.Data.Memory.DropClean();
+
+        Assert.AreEqual(":3\r\n", runner.Run("HDEL k b c d"));
+        await runner.Keyspace.CheckpointAsync();
+        runner.Keyspace.Data.Memory.DropClean();
+        Assert.AreEqual("*2\r\n$1\r\n9\r\n$1\r\n5\r\n", runner.Run("HMGET k a e"));
+        Assert.AreEqual(1, CountRecords(runner.Store));
+    }
+
+    [TestMethod]
+    [DataRow("")]
+    [DataRow("0000007C291F940101000100")]
+    [DataRow("0000007C291F940101000100" + "120506C86E616D650076616C75")]
+    [DataRow("0000007C291F940101000100" + "120100C8")]
+    [DataRow("0000007C291F940101000100" + "020100C9" + "020100C8")]
+    public void Row_ThatIsNoBundle_IsRefused(string row) =>
+        Assert.ThrowsExactly<RecordFormatException>(() => ElementBundle.Check(Convert.FromHexString(row)));
+
+    private static KeyspaceRunner Open(bool stagesEagerly) => new(
+        new RunnerSettings(Shards: 1, ResidentElementsMax: BundledMax, StagesEagerly: stagesEagerly), new SortedStore(),
+        new HashesModule(), new KeysModule());
+
+    private static void Change(KeyspaceRunner runner, Dictionary<string, string> model, Random random)
+    {
+        for (int left = random.Next(1, 4); left > 0; left--)
+        {
+            string field = $"f{random.Next(Fields)}";
+            switch (random.Next(20))
+            {
+                case < 11:
+                    // A long value fits no packed block.
+                    model[field] = $"{random.Next()}".PadLeft(random.Next(12) == 0 ? PackedElements.BytesMax : 0, 'v');
+                    runner.Run($"HSET k {field} {model[field]}");
+                    break;
+                case < 18:
+                    model.Remove(field);
+                    runner.Run($"HDEL k {field}");
+                    break;
+                case 18:
+                    runner.Run("EXPIRE k 1000");
+                    break;
+                default:
+                    model.Clear();
+                    runner.Run("DEL k");
+                    break;
+            }
+        }
+
+        // Stages what was written.
+        runner.Run("DEL other");
+    }
+
+    private static int CountRecords(IStore store)
+    {
+        using IStoreScan scan = store.Scan([StorageKeys.RecordSpace], [StorageKeys.RecordSpace + 1]);
+        int rows = 0;
+        while (scan.MoveNext())
+        {
+            rows++;
+        }
+
+        return rows;
+    }
+}
