@@ -67,6 +67,11 @@ public interface IStore : IDisposable
     void Reclaim()
     {
     }
+
+    /// <summary>No client needs the store: what it keeps in memory to read faster may go. Comes from any thread.</summary>
+    void ClearCache()
+    {
+    }
 }
 
 /// <summary>A walk over rows in key order.</summary>

@@ -95,6 +95,8 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
 
     public void Reclaim() => inner.Reclaim();
 
+    public void ClearCache() => inner.ClearCache();
+
     public void Dispose() => inner.Dispose();
 
     private sealed class MeteredScan(IStoreScan inner, StorageMeters meters, long started) : IStoreScan

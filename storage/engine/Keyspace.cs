@@ -154,7 +154,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random) { WaitsForPages = true });
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
-        var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _reader, reaper, _scrub);
+        var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _reader, reaper, _scrub, new StoreCache(_data, store, _runner));
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
             logger);

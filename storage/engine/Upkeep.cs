@@ -145,6 +145,7 @@ internal sealed class Upkeep : IDisposable
         {
             _restedAt = now;
             _data.Memory.LayToRest(now);
+            _tasks.Cache.Look();
         }
     }
 
@@ -166,6 +167,7 @@ internal sealed class Upkeep : IDisposable
 /// <param name="Reader">Learns which keys the store has.</param>
 /// <param name="Reaper">Removes what has expired.</param>
 /// <param name="Scrub">Checks digests.</param>
+/// <param name="Cache">Empties the cache of the store.</param>
 internal sealed record UpkeepTasks(
     ArrivalWaits Arrivals, TombstoneSweeper Tombstones, PartitionSweeper Partitions, ColdReader Reader, Reaper Reaper,
-    DigestScrub Scrub);
+    DigestScrub Scrub, StoreCache Cache);

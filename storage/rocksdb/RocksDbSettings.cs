@@ -11,8 +11,6 @@ internal static class RocksDbSettings
 {
     public const int WriteBuffersMax = 3;
 
-    private const int CacheShardBytes = 16 * 1024 * 1024;
-    private const int CacheShardsMax = 64;
     private const int BloomBitsPerKey = 10;
 
     /// <summary>New files that are merged as one. Together they are as large as the level they are merged into, so that each
@@ -39,7 +37,7 @@ internal static class RocksDbSettings
 
     public static string Build(ProviderSettings settings) => Join(
         "create_if_missing=true",
-        $"block_based_table_factory={{{Table(settings.Bytes("blockCache"))}}}",
+        $"block_based_table_factory={{{Table()}}}",
         $"compression={ReadCompression(settings.Text("compression"))}",
         $"write_buffer_size={settings.Bytes("writeBuffer")}",
         $"max_write_buffer_number={WriteBuffersMax}",
@@ -66,10 +64,9 @@ internal static class RocksDbSettings
         // partition, come together. From the top it takes twice as many steps, each a miss of the cache.
         "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3");
 
-    private static string Table(long cacheBytes) => Join(
+    private static string Table() => Join(
         $"block_size={BlockBytes}",
         $"block_size_deviation={BlockFreePercentMax}",
-        $"block_cache={{{Cache(cacheBytes)}}}",
         $"filter_policy=bloomfilter:{BloomBitsPerKey}",
         "whole_key_filtering=true",
 
@@ -84,11 +81,6 @@ internal static class RocksDbSettings
         "partition_filters=true",
         $"metadata_block_size={MetadataBlockBytes}",
         "pin_top_level_index_and_filter=true");
-
-    /// <summary>A cache of few, large shards. A block with a value of megabytes would fit none of the usual ones, and be
-    /// read and decompressed by every scan that begins before it.</summary>
-    private static string Cache(long bytes) =>
-        Join($"capacity={bytes}", $"num_shard_bits={long.Log2(Math.Clamp(bytes / CacheShardBytes, 1, CacheShardsMax))}");
 
     private static string Join(params string[] options) => string.Join(';', options);
 

@@ -42,7 +42,7 @@ internal sealed class RocksDbStore : IStore
         _bufferBytes = context.Settings.Bytes("writeBuffer");
         try
         {
-            _db = new Database(context.Path, RocksDbSettings.Build(context.Settings));
+            _db = new Database(context.Path, RocksDbSettings.Build(context.Settings), context.Settings.Bytes("blockCache"));
             try
             {
                 _errorsBefore = BackgroundErrors();
@@ -174,6 +174,17 @@ internal sealed class RocksDbStore : IStore
         {
             // Once it has run out of room it merges only files that fit twice, however little would be left of them.
             throw new StorageException($"rocksdb in {_path} found no room to merge its files") { HoldsUnwritten = true };
+        }
+    }
+
+    public void ClearCache()
+    {
+        lock (_closing)
+        {
+            if (!_isDisposed)
+            {
+                _db.Cache.Clear();
+            }
         }
     }
 

@@ -148,11 +148,12 @@ internal sealed class DigestScrub(
 
             long epoch = Volatile.Read(ref shard.StoreVersion);
             Array.Clear(sums);
-            List<ColdKey> keys = reader.KeysOf(partition);
+            var loneValues = new HashSet<byte[]>(SuffixComparer.Instance);
+            List<ColdKey> keys = reader.KeysOf(partition, loneValues: loneValues);
             yield return keys.Count;
             foreach (ColdKey key in keys)
             {
-                foreach (int looked in Add(key, sums))
+                foreach (int looked in Add(key, loneValues.Contains(key.Name), sums))
                 {
                     yield return looked;
                 }
@@ -166,7 +167,7 @@ internal sealed class DigestScrub(
     }
 
     /// <summary>Checks a key, and adds what it contributes.</summary>
-    private IEnumerable<int> Add(ColdKey key, ulong[] sums)
+    private IEnumerable<int> Add(ColdKey key, bool isLoneValue, ulong[] sums)
     {
         Shard shard = data.ShardOf(key.Partition);
         var supplies = new CallSupplies();
@@ -184,7 +185,7 @@ internal sealed class DigestScrub(
 
             if (entry is null)
             {
-                KeyEntry stored = reader.Peek(key);
+                KeyEntry stored = reader.Peek(key, isLoneValue);
                 if (stored.Elements is not { } elements ||
                     (!elements.IsPaged && elements.DigestSum == _digests.SumOf(stored)))
                 {

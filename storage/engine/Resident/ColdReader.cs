@@ -200,11 +200,13 @@ internal sealed class ColdReader : IDisposable
 
     /// <summary>What the store has of a key, without bringing it into memory; of a collection larger than memory only
     /// what its row says.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="isLoneValue">Whether the store was seen to have nothing of it but a value.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry Peek(in ColdKey key)
+    public KeyEntry Peek(in ColdKey key, bool isLoneValue = false)
     {
         KeyEntry entry = Read(key);
-        if (entry.Elements is null && ReadHidden(entry) is { IsBlank: false } hidden)
+        if (entry.Elements is null && !isLoneValue && ReadHidden(entry) is { IsBlank: false } hidden)
         {
             entry.Elements = hidden;
             hidden.DigestSum = _digests.SumOf(entry);
@@ -328,10 +330,11 @@ internal sealed class ColdReader : IDisposable
     /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="withBlank">Those as well of which memory only knows that they have none.</param>
+    /// <param name="loneValues">Receives the names of those of which the store has nothing but a value.</param>
     /// <remarks>Memory is asked first: a key leaves it only when the store has it, so one that is on its way is seen.
     /// </remarks>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false)
+    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false, ISet<byte[]>? loneValues = null)
     {
         Shard shard = _data.ShardOf(partition);
         List<ColdKey> resident;
@@ -346,10 +349,10 @@ internal sealed class ColdReader : IDisposable
             ];
         }
 
-        return [.. StoredKeysOf(partition).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
+        return [.. StoredKeysOf(partition, loneValues).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
     }
 
-    private List<ColdKey> StoredKeysOf(ushort partition)
+    private List<ColdKey> StoredKeysOf(ushort partition, ISet<byte[]>? loneValues)
     {
         var keys = new List<ColdKey>();
         if (_data.Purge.IsPending)
@@ -363,11 +366,18 @@ internal sealed class ColdReader : IDisposable
         byte[] last = [];
         while (scan.MoveNext())
         {
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key);
-            if (keys.Count == 0 || !name.SequenceEqual(last))
+            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key, out ReadOnlySpan<byte> suffix);
+            if (keys.Count > 0 && name.SequenceEqual(last))
             {
-                last = name.ToArray();
-                keys.Add(new ColdKey(_data.HashOf(last), partition, last));
+                loneValues?.Remove(last);
+                continue;
+            }
+
+            last = name.ToArray();
+            keys.Add(new ColdKey(_data.HashOf(last), partition, last));
+            if (suffix is [byte tag] && tag == _data.Types.Single?.Kind.Tag)
+            {
+                loneValues?.Add(last);
             }
         }
 

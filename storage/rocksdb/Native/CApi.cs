@@ -24,6 +24,39 @@ internal static unsafe partial class CApi
     public static partial void rocksdb_get_options_from_string(Handle defaults, string text, Handle options, ref nint error);
 
     [LibraryImport(Library.Name)]
+    public static partial nint rocksdb_lru_cache_options_create();
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_lru_cache_options_destroy(nint options);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_lru_cache_options_set_capacity(Handle options, nuint bytes);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_lru_cache_options_set_num_shard_bits(Handle options, int bits);
+
+    [LibraryImport(Library.Name)]
+    public static partial nint rocksdb_cache_create_lru_opts(Handle options);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_cache_destroy(nint cache);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_cache_set_capacity(Handle cache, nuint bytes);
+
+    [LibraryImport(Library.Name)]
+    public static partial nint rocksdb_block_based_options_create();
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_block_based_options_destroy(nint options);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_block_based_options_set_block_cache(Handle options, Handle cache);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_options_set_block_based_table_factory(Handle options, Handle tableOptions);
+
+    [LibraryImport(Library.Name)]
     public static partial nint rocksdb_readoptions_create();
 
     [LibraryImport(Library.Name)]

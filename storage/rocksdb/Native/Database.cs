@@ -14,9 +14,11 @@ internal sealed unsafe class Database : IDisposable
     private readonly Handle _db;
 
     /// <summary>Opens a directory, with options as RocksDB writes them in its own files.</summary>
-    public Database(string path, string options)
+    public Database(string path, string options, long cacheBytes)
     {
         using var defaults = new Handle(rocksdb_options_create(), rocksdb_options_destroy);
+        Cache = new BlockCache(cacheBytes);
+        Cache.AddTo(defaults);
         nint error = 0;
         rocksdb_get_options_from_string(defaults, options, _options, ref error);
         RocksDbException.ThrowIf(error);
@@ -24,6 +26,8 @@ internal sealed unsafe class Database : IDisposable
         RocksDbException.ThrowIf(error);
         rocksdb_readoptions_set_read_tier(_readingFiles, PersistedTier);
     }
+
+    public BlockCache Cache { get; }
 
     public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
 
@@ -110,6 +114,7 @@ internal sealed unsafe class Database : IDisposable
         _reading.Dispose();
         _readingFiles.Dispose();
         _options.Dispose();
+        Cache.Dispose();
     }
 
     private byte[]? Get(ReadOnlySpan<byte> key, Handle options)

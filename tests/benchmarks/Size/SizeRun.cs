@@ -96,10 +96,10 @@ internal static class SizeRun
         return waits;
     }
 
-    /// <summary>Waits until the server has done next to nothing for two seconds, but not for ever.</summary>
+    /// <summary>Waits until the server has done next to nothing for four seconds, but not for ever.</summary>
     private static async Task RestAsync(ServerProcess server)
     {
-        for (int steps = 0, idle = 0; idle < 4 && steps < 60; steps++)
+        for (int steps = 0, idle = 0; idle < 8 && steps < 60; steps++)
         {
             TimeSpan before = server.ProcessorTime;
             await Task.Delay(Step, Time);
