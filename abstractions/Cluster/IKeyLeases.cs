@@ -26,6 +26,10 @@ public interface IKeyLeases
     /// <param name="done">Called once, by any thread, while the caller may hold locks.</param>
     void Bring(IReadOnlyList<KeyName> keys, Action done);
 
+    /// <summary>What peers have applied of origins whose streams do not come here. Of those a node that joined later knows only in
+    /// the partitions that it holds. The vector does not change.</summary>
+    VersionVector AppliedElsewhere => new();
+
     /// <summary>Whether <see cref="Glance"/> may be of use.</summary>
     bool Glances => false;
 

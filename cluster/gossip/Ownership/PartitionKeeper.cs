@@ -115,6 +115,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>What is known of the peers.</summary>
     public IReadOnlyCollection<PeerHoldings> Peers => _ordered;
 
+    /// <summary>See <see cref="IKeyLeases.AppliedElsewhere"/>; a new vector after every change.</summary>
+    public VersionVector AppliedElsewhere { get; private set; } = new();
+
     /// <summary>Partitions this node shall keep.</summary>
     public PartitionSet Wanted => _wanted;
 
@@ -328,6 +331,14 @@ internal sealed class PartitionKeeper : IPeerProtocol
         if (peer.Lacks is { } lacks && lacks.Entries.All(entry => status.Applied[entry.Key] >= entry.Value || !IsWriter(entry.Key)))
         {
             peer.Lacks = null;
+        }
+
+        if (status.Applied.Entries.Any(entry => entry.Value > AppliedElsewhere[entry.Key] && !IsWriter(entry.Key)))
+        {
+            VersionVector applied = status.Applied.Clone();
+            applied.Forget(dot => IsWriter(dot.Origin));
+            applied.Join(AppliedElsewhere);
+            AppliedElsewhere = applied;
         }
     }
 

@@ -52,6 +52,12 @@ internal sealed class LeaseTable : IKeyLeases
 
     public bool Glances => Glancer is not null;
 
+    public VersionVector AppliedElsewhere
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = new();
+
     public IEnumerable<KeyLease> All => _keys.Values;
 
     public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => Use(name) is { IsBlind: false };

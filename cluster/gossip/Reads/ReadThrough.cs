@@ -171,7 +171,7 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public void Tick(long now)
     {
-        Table.Now = now;
+        (Table.Now, Table.AppliedElsewhere) = (now, _partitions.AppliedElsewhere);
         if (now >= _seenAt)
         {
             _seenAt = now + _options.SeenMilliseconds;

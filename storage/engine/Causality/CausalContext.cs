@@ -129,6 +129,11 @@ internal sealed class CausalContext
     public ClearVector AppliedEverywhere(Dot dot)
     {
         VersionVector common = AppliedWith(JournalEntry.EveryPartition, dot);
+        if (Cluster.Leases is { } leases)
+        {
+            common.Join(leases.AppliedElsewhere);
+        }
+
         var all = new ClearVector(common);
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {

@@ -29,6 +29,25 @@ public sealed class EndingTests
     }
 
     [TestMethod]
+    public void Flush_AtANodeThatLostItsDisk_AndRestartedWhileItJoined_TakesWhatItWroteBefore()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(4);
+        string[] keys = [.. cluster.Keys("key").Take(40)];
+        Array.ForEach(keys, key => cluster.Run(nodes[0], "SET", key, "v"));
+        cluster.Settle();
+        cluster.Kill(nodes[0], backAfter: 10);
+        cluster.Of(nodes[0]).Wipe();
+        cluster.Run(100);
+        Array.ForEach(nodes, node => cluster.Kill(node, backAfter: 10));
+        cluster.Await(() => cluster.Active.Count() == nodes.Length);
+        cluster.Run(nodes[0], "FLUSHALL");
+        cluster.Settle();
+
+        Assert.AreEqual(0, cluster.Run(nodes[1], ["EXISTS", .. keys]).Number);
+    }
+
+    [TestMethod]
     public void Key_ThatExpiresAfterANodeHasLeftForGood_IsReaped() => ExpireAfterALeave(OwnershipFault.None);
 
     [TestMethod]

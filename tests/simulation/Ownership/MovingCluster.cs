@@ -268,7 +268,8 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
             if (!node.Keeper.HasDelivered || node.Replicator.Sessions.Any(session => _byNumber[session.Node].IsUp &&
                 session.Sender is not { IsStreaming: true, Lag: <= 0 }))
             {
-                return $"not all have what {node} wrote";
+                return $"not all have what {node} wrote: " +
+                    string.Join("; ", node.Keeper.Holding.Kept.Members.Take(32).Select(node.Keeper.DescribeDelivery).Distinct());
             }
 
             foreach (ushort partition in Partitions.Members)

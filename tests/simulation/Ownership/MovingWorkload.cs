@@ -33,7 +33,6 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     private readonly List<string> _gone = [];
     private readonly HashSet<string> _retired = [];
     private readonly List<(SimulatedNode Node, long Position, Action Doubt)> _unsynced = [];
-    private SimulatedNode[] _settled = [];
     private int _settledTexts;
     private int _flushes;
     private long _lastDeadline;
@@ -80,11 +79,11 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         cluster.Kill(node, backAfter, losesPower: true);
     }
 
-    /// <summary>What all owners had must go, unless the node has come since, and what is written afterwards must stay.</summary>
+    /// <summary>What all owners had must go, and what is written afterwards must stay.</summary>
     public void Flush(SimulatedNode node) => Send(node, ["FLUSHALL"], _ =>
     {
         node.Sync();
-        _gone.AddRange(_texts.Take(node.Replica.Holdings.Held.Count > 0 && _settled.Contains(node) && IsStrict ? _settledTexts : 0));
+        _gone.AddRange(_texts.Take(node.Replica.Holdings.Held.Count > 0 && IsStrict ? _settledTexts : 0));
         _texts.Clear();
         _registers.Clear();
         _retired.UnionWith(_counts.Keys);
@@ -100,7 +99,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         cluster.Settle();
         cluster.Active.ToList().ForEach(node => node.Sync());
         _unsynced.Clear();
-        (_settledTexts, _settled) = (_texts.Count, [.. cluster.Active]);
+        _settledTexts = _texts.Count;
     }
 
     /// <summary>Compares what every node shows with what must be there.</summary>
