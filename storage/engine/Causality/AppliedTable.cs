@@ -489,7 +489,7 @@ internal sealed class AppliedTable
 
             _ahead.Write(writer);
             _above.Write(writer);
-            _detached.Write(writer);
+            _detached.Write(writer, own);
         }
     }
 

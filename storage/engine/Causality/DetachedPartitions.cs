@@ -145,7 +145,29 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
         }
     }
 
-    public void Write(RecordWriter writer) => _own.Write(writer);
+    /// <summary>Writes what counts now: removals that it covers are forgotten, and after a start only it tells of them.</summary>
+    /// <param name="writer">Receives the vectors.</param>
+    /// <param name="own">Up to where this node's writes are complete.</param>
+    public void Write(RecordWriter writer, Dot own)
+    {
+        var counting = new PartitionVectors();
+        foreach ((ushort partition, VersionVector vector) in _own.All)
+        {
+            counting.Put(partition, vector.Clone());
+            foreach (Dot floor in FloorsOf(partition))
+            {
+                counting.Raise(partition, floor.Origin, Of(partition, floor.Origin));
+            }
+
+            // Where only copies are, what this node wrote goes with them.
+            if (IsContinuous(partition, own.Origin) && OriginsOf(partition).Any(origin => origin.Node != own.Origin.Node))
+            {
+                counting.Raise(partition, own.Origin, own.Stamp);
+            }
+        }
+
+        counting.Write(writer);
+    }
 
     public void Read(ref RecordReader reader, ReadOnlySpan<byte> source) => _own = PartitionVectors.Read(ref reader, source);
 

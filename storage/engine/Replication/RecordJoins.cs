@@ -94,9 +94,13 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
                 }
             }
         }
-        else if (!CellCodec.TryReadSimple(record.Delta, out _, out _, out _))
+        else if (!CellCodec.TryReadSimple(record.Delta, out Dot written, out _, out _))
         {
             context.Mention(partition, CellCodec.Read(record.Delta), dot.Origin);
+        }
+        else if (written.Origin != dot.Origin)
+        {
+            context.Mention(partition, written);
         }
     }
 

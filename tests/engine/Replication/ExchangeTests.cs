@@ -30,6 +30,22 @@ public sealed class ExchangeTests
     }
 
     [TestMethod]
+    public async Task Delete_OfWhatRepairBroughtWithoutAVector_ReachesItAlsoAfterACrash()
+    {
+        await using var sites = new Sites(2);
+        sites.A.Run("BAG.PUT bag x 1");
+        ushort partition = Abstractions.Records.KeyAddress.PartitionOf("bag"u8);
+        var chunk = new RecordWriter();
+        Sites.Of(sites.A).Partitions.ReadChunk(partition, "bag"u8, [], 100, chunk);
+        Sites.Of(sites.B).Partitions.Join(partition, chunk.Written, new VersionVector());
+        await sites.B.CrashAsync();
+
+        Assert.AreEqual(":1\r\n", sites.B.Run("DEL bag"));
+        Sites.Pull(sites.A, sites.B);
+        sites.AssertAll(":0\r\n", "EXISTS bag");
+    }
+
+    [TestMethod]
     public async Task Join_WhatTheOtherDeleted_GoesToo()
     {
         await using var sites = new Sites(2);

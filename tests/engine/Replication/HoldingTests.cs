@@ -37,6 +37,26 @@ public sealed class HoldingTests
     }
 
     [TestMethod]
+    [DataRow(0, DisplayName = "what a peer wrote")]
+    [DataRow(1, DisplayName = "what the node wrote itself")]
+    public async Task Removal_InAPartitionWithAVectorOfItsOwn_OutlastsACrash(int writer)
+    {
+        await using var sites = new Sites(2);
+        IReplica b = Sites.Of(sites.B);
+        b.Holdings.Detach([OfBag]);
+        b.Holdings.Hold([OfBag]);
+        sites.All[writer].Run("BAG.PUT bag x 1");
+        sites.All[writer].Run("BAG.PUT bag y 2");
+        sites.PullAll();
+        sites.B.Run("BAG.REMOVE bag x");
+        await sites.B.Keyspace.CheckpointAsync();
+        await sites.B.CrashAsync();
+
+        Sites.Exchange(sites.B, sites.A);
+        Assert.AreEqual("*1\r\n$1\r\ny\r\n", sites.B.Run("BAG.NAMES bag"));
+    }
+
+    [TestMethod]
     public async Task Read_OfSomePartitions_HasWhatConcernsAll()
     {
         await using var sites = new Sites(2);
