@@ -44,6 +44,9 @@ public sealed class SortedStore : IStore
     /// <summary>Rows read so far.</summary>
     public long RowsRead => Interlocked.Read(ref _read);
 
+    /// <summary>How often it was told to empty its cache.</summary>
+    public int CacheClears { get; private set; }
+
     /// <summary>Whether a commit waits before it is applied: a slow disk.</summary>
     public bool HoldsCommits
     {
@@ -169,6 +172,9 @@ public sealed class SortedStore : IStore
 
     /// <inheritdoc/>
     public void Flush() => DurableWatermark = Watermark;
+
+    /// <inheritdoc/>
+    public void ClearCache() => CacheClears++;
 
     /// <inheritdoc/>
     public void Dispose()

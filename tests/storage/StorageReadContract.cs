@@ -35,6 +35,22 @@ public abstract class StorageReadContract<TProvider> : StorageContract<TProvider
     }
 
     [TestMethod]
+    public void Scan_WhileTheCacheIsEmptied_MissesNothing()
+    {
+        byte[][] keys = [.. Enumerable.Range(0, 200).Select(i => new[] { (byte)i })];
+        Commit(Store, batch => Array.ForEach(keys, key => batch.Put(key, new byte[1000])));
+        Store.Flush();
+        using IStoreScan scan = Store.Scan([], []);
+        foreach (byte[] key in keys)
+        {
+            Store.ClearCache();
+            Assert.IsTrue(scan.MoveNext());
+            AssertValue(key, scan.Key.ToArray(), "key");
+            AssertValue(new byte[1000], Store.Get(key), "value");
+        }
+    }
+
+    [TestMethod]
     public void Scan_KeysOfAllBytes_AreOrderedAsUnsignedBytes()
     {
         byte[][] keys =
