@@ -33,17 +33,20 @@ public sealed class OperatorTests
         await run.CheckAsync(cluster.Nodes, TimeProvider.System.GetTimestamp());
     }
 
-    /// <summary>In the end two of the three that held everything are gone.</summary>
+    /// <summary>The nodes go over to keeping a part by themselves. In the end two of the three that held everything are gone.
+    /// </summary>
     [TestMethod]
     [Timeout(180_000)]
     public async Task Scale_ToFiveAndBack_LosesNothing()
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", isPatient: true);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(
+            3, secret: "hush", settings: new() { ["MAREKVS_DROP_SECONDS"] = "1" }, isPatient: true);
         using var run = new RecordedRun();
         run.StartRoaming([cluster.Nodes[2], cluster.Nodes[0], cluster.Nodes[1]]);
         await cluster.AddAsync();
         await cluster.AddAsync();
         await cluster.WaitForMembersAsync(5);
+        await cluster.WaitForOwnersAsync();
         run.StartOnEach(cluster.Nodes.Skip(3));
         foreach (NodeProcess node in cluster.Nodes.Take(2))
         {

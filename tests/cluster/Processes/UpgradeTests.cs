@@ -13,7 +13,9 @@ public sealed class UpgradeTests
 
     [TestMethod]
     [Timeout(1_200_000)]
-    public async Task Nodes_ReplacedOneByOne_UnderLoad_LoseNothing()
+    [DataRow(3, DisplayName = "as many nodes as copies")]
+    [DataRow(2, DisplayName = "more nodes than copies, which go over to keeping a part")]
+    public async Task Nodes_ReplacedOneByOne_UnderLoad_LoseNothing(int copies)
     {
         if (EarlierVersion.Build(EarlierVersion.First) is not string earlier)
         {
@@ -21,7 +23,8 @@ public sealed class UpgradeTests
             return;
         }
 
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", assembly: earlier, isPatient: true);
+        var settings = new Dictionary<string, string> { ["MAREKVS_REPLICAS"] = $"{copies}", ["MAREKVS_DROP_SECONDS"] = "1" };
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", settings, assembly: earlier, isPatient: true);
         using var run = new RecordedRun();
         run.StartRoaming(cluster.Nodes);
         foreach (NodeProcess node in cluster.Nodes)
@@ -35,6 +38,11 @@ public sealed class UpgradeTests
             }
 
             await AppendToLongStringsAsync(cluster, node);
+        }
+
+        if (copies < cluster.Nodes.Count)
+        {
+            await cluster.WaitForOwnersAsync();
         }
 
         await run.StopAsync();

@@ -16,7 +16,7 @@ public sealed class OwnershipTests
     public void ManySeeds_NothingIsLost_NothingComesBack_NothingStays()
     {
         string? watched = Environment.GetEnvironmentVariable(KeyVariable);
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count: 300, seed => MovingRun.Run(seed, watched));
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count: 2000, seed => MovingRun.Run(seed, watched));
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
 
