@@ -2,8 +2,8 @@
 size: 3
 # Copies of each partition. Choose it once.
 replicas: 3
-# Whether a node keeps only the partitions it owns; else every node keeps all. Choose it once.
-partial: false
+# Whether a node keeps only the partitions it owns: true, false, or auto for once size exceeds replicas. Choose it once.
+partial: auto
 
 image:
   repository: marekvs

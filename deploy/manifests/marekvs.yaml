@@ -172,7 +172,7 @@ spec:
             - {name: MAREKVS_CLUSTER, value: gossip}
             - {name: MAREKVS_CLUSTER_NAME, value: "marekvs"}
             - {name: MAREKVS_REPLICAS, value: "3"}
-            - {name: MAREKVS_PARTIAL, value: "false"}
+            - {name: MAREKVS_PARTIAL, value: "auto"}
             - {name: MAREKVS_SEEDS, value: "marekvs-nodes.$(POD_NAMESPACE).svc"}
             - {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).marekvs-nodes.$(POD_NAMESPACE).svc"}
             - {name: MAREKVS_DATA_DIR, value: /data}

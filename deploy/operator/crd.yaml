@@ -35,13 +35,16 @@ spec:
               x-kubernetes-validations:
                 - {rule: self.size >= self.replicas, message: size is less than replicas}
                 - {rule: self.replicas == oldSelf.replicas, message: replicas cannot be changed}
-                - {rule: self.partial == oldSelf.partial, message: partial cannot be changed}
+                - rule: "has(self.partial) ? has(oldSelf.partial) && self.partial == oldSelf.partial : !has(oldSelf.partial)"
+                  message: partial cannot be changed
                 - {rule: has(self.tlsSecretName) == has(oldSelf.tlsSecretName), message: TLS cannot be switched on or off}
                 - {rule: "has(oldSelf.restore) || !has(self.restore)", message: only a new cluster can be restored}
               properties:
                 size: {type: integer, default: 3, minimum: 1, maximum: 1000, description: "Nodes; with autoscaling, the fewest."}
                 replicas: {type: integer, default: 3, minimum: 1, maximum: 16, description: Copies of each partition.}
-                partial: {type: boolean, default: false, description: Whether a node keeps only the partitions it owns.}
+                partial:
+                  type: boolean
+                  description: Whether a node keeps only the partitions it owns. Without it, once size exceeds replicas.
                 image: {type: string, default: marekvs, minLength: 1, description: The image without its tag.}
                 version: {type: string, minLength: 1, description: The tag of the image.}
                 storage:

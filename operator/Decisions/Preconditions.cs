@@ -26,7 +26,7 @@ internal static class Preconditions
         { Autoscaling: { MemoryPercent: null, DiskPercent: null, CommandsPerSecond: null } } =>
             "spec.autoscaling needs memoryPercent, diskPercent or commandsPerSecond",
         { Partial: false, Autoscaling: { MemoryPercent: not null } or { DiskPercent: not null } } =>
-            "Autoscaling by memory or disk needs spec.partial: without it every node keeps all data",
+            "Autoscaling by memory or disk needs spec.partial not to be false: with that every node keeps all data",
         var spec when NodeVariables.Reserved(cluster).Find(own => spec.Settings.ContainsKey(own.Name)) is { } variable =>
             $"spec.settings may not have {variable.Name}: the operator sets it",
         { Backups: not null } spec when spec.Settings.ContainsKey("MAREKVS_BACKUP_DIR") =>

@@ -9,7 +9,8 @@ internal sealed record ClusterSpec
 
     public int Replicas { get; init; } = 3;
 
-    public bool Partial { get; init; }
+    /// <summary>Null: nodes keep a part once there are more of them than copies.</summary>
+    public bool? Partial { get; init; }
 
     public string Image { get; init; } = "marekvs";
 

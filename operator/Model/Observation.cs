@@ -22,8 +22,11 @@ internal sealed record Observation(
     /// <summary>The StatefulSet runs the nodes from 1 to this.</summary>
     public int Size => Set?.Spec.Replicas ?? 0;
 
+    /// <summary>Whether a node may lack some of the data.</summary>
+    public bool IsPartial => Spec.Partial ?? Size > Spec.Replicas;
+
     /// <summary>The nodes from 1 to this have all data between them.</summary>
-    public int NodesWithAllData => Spec.Partial ? Size : 1;
+    public int NodesWithAllData => IsPartial ? Size : 1;
 
     public bool OwnsSet => Set?.GetController()?.Uid == Cluster.Uid();
 

@@ -32,7 +32,7 @@ internal static class NodeVariables
             Value("MAREKVS_CLUSTER", "gossip"),
             Value("MAREKVS_CLUSTER_NAME", cluster.Name()),
             Value("MAREKVS_REPLICAS", spec.Replicas.ToString(CultureInfo.InvariantCulture)),
-            Value("MAREKVS_PARTIAL", spec.Partial ? "true" : "false"),
+            Value("MAREKVS_PARTIAL", spec.Partial switch { true => "true", false => "false", null => "auto" }),
             Value("MAREKVS_SEEDS", domain),
             Value("MAREKVS_ADVERTISE", $"$(POD_NAME).{domain}"),
             Value("MAREKVS_DATA_DIR", "/data"),

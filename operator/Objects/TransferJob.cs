@@ -52,7 +52,7 @@ internal static class TransferJob
         pod.Affinity = Beside(seen.Cluster, node);
         Pass(pod, "name", transfer.Name);
         Pass(pod, "node", $"{node}");
-        Pass(pod, "layout", seen.Spec.Partial ? $"partial: true, size: {transfer.Nodes}, replicas: {seen.Spec.Replicas}" : "partial: false");
+        Pass(pod, "layout", seen.IsPartial ? $"partial: true, size: {transfer.Nodes}, replicas: {seen.Spec.Replicas}" : "partial: false");
         Mount(pod, Claim(Names.DataVolume, $"{Names.DataVolume}-{seen.Cluster.Name()}-{node}"), isWritten: isRestore);
         if (store.S3 is { } s3)
         {

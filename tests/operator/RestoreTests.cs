@@ -37,6 +37,15 @@ public sealed class RestoreTests : ModelTest
     }
 
     [TestMethod]
+    [DataRow(3, "restore 1, start 1")]
+    [DataRow(4, "restore 1, restore 2, restore 3, restore 4, start 1")]
+    public async Task Restore_WithoutAWordOnPartial_FillsAllVolumesWhereThereAreMoreNodesThanCopies(int size, string history)
+    {
+        await World.SettleAsync(spec => spec with { Partial = null, Size = size });
+        Assert.StartsWith(history, History);
+    }
+
+    [TestMethod]
     public async Task Restore_ThatFails_StartsNoNodeAndBeginsAnewWithAnotherBackup()
     {
         World.Ask(spec => spec with { Size = 4 });

@@ -126,7 +126,7 @@ public sealed class ScalingTests : ModelTest
             ("less than spec.replicas", World.Usual with { Size = 2 }),
             ("less than spec.size", World.Usual with { Autoscaling = new(2, CommandsPerSecond: 1) }),
             ("needs memoryPercent", World.Usual with { Autoscaling = new(5) }),
-            ("needs spec.partial", World.Usual with { Autoscaling = new(5, DiskPercent: 70) }),
+            ("needs spec.partial", World.Usual with { Partial = false, Autoscaling = new(5, DiskPercent: 70) }),
             ("may not have MAREKVS_DATA_DIR", World.Usual with { Settings = new() { ["MAREKVS_DATA_DIR"] = "/tmp" } }),
             ("The Secret other does not exist", World.Usual with { SecretName = "other" }),
             ("The Secret empty has no password", World.Usual with { SecretName = "empty" }),
