@@ -65,14 +65,37 @@ public static class CellCodec
     /// <summary>Encodes the delta of a removal of one dot without a <see cref="Cell"/> object.</summary>
     /// <param name="writer">Where to.</param>
     /// <param name="dot">The dot.</param>
-    public static void WriteDead(RecordWriter writer, Dot dot)
+    public static void WriteDead(RecordWriter writer, Dot dot) => WriteDead(writer, dot, deadline: null);
+
+    /// <summary>Encodes the delta of a removal of one dot and its deadline without a <see cref="Cell"/> object.</summary>
+    /// <param name="writer">Where to.</param>
+    /// <param name="dot">The dot.</param>
+    /// <param name="deadline">The write that gave the deadline, or null when there is none.</param>
+    public static void WriteDead(RecordWriter writer, Dot dot, Dot? deadline)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        writer.WriteByte(ManyFlag);
+        writer.WriteByte((byte)(ManyFlag | (deadline is null ? 0 : DeadlinesFlag)));
         writer.WriteLength(1);
         writer.WriteUInt32(dot.Origin.Value);
         writer.WriteUInt64(dot.Stamp.Value);
         writer.WriteByte((byte)DotState.Dead);
+        WriteDeadDeadline(writer, deadline);
+    }
+
+    /// <summary>Encodes the delta of a removal of one slot and its deadline without a <see cref="Cell"/> object.</summary>
+    /// <param name="writer">Where to.</param>
+    /// <param name="slot">The slot as it was seen.</param>
+    /// <param name="removal">The stamp of the removal.</param>
+    /// <param name="deadline">The write that gave the deadline, or null when there is none.</param>
+    public static void WriteReset(RecordWriter writer, in CounterSlot slot, Stamp removal, Dot? deadline)
+    {
+        ArgumentNullException.ThrowIfNull(writer);
+        writer.WriteByte((byte)(ManyFlag | CountersFlag | (deadline is null ? 0 : DeadlinesFlag)));
+        writer.WriteLength(0);
+        writer.WriteUInt64(removal.Value);
+        writer.WriteLength(1);
+        slot.Reset().Write(writer);
+        WriteDeadDeadline(writer, deadline);
     }
 
     /// <summary>Encodes the delta of an increment without a <see cref="Cell"/> object.</summary>
@@ -176,6 +199,17 @@ public static class CellCodec
         ReadMany(cell, ref reader);
         RefuseSecondSpelling(cell);
         return cell;
+    }
+
+    private static void WriteDeadDeadline(RecordWriter writer, Dot? deadline)
+    {
+        if (deadline is { } given)
+        {
+            writer.WriteLength(1);
+            writer.WriteUInt32(given.Origin.Value);
+            writer.WriteUInt64(given.Stamp.Value);
+            writer.WriteInt64(Cell.DeadDeadline);
+        }
     }
 
     private static void WriteMany(Cell cell, RecordWriter writer)

@@ -134,15 +134,22 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     public RecordState Remove(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
     {
         _hasRemoved = true;
-        bool isForgotten = old.IsPlain && old.Deadline == Cell.NoDeadline &&
-            context.IsSettled(entry.Partition, old.Dot);
-        if (!isForgotten)
+        Dot? deadline = old.Deadline == Cell.NoDeadline ? null : new Dot(old.DeadlineStamp, old.Origin);
+        if (!LeavesNoTombstone(entry.Partition, old, deadline))
         {
             return Join(entry, kind, element, old, CellDelta.Remove(old.ToCell(), Dot));
         }
 
         int token = BeginRecord(entry, kind.Tag, element);
-        CellCodec.WriteDead(effects.Body, old.Dot);
+        if (old.IsCounter)
+        {
+            CellCodec.WriteReset(effects.Body, old.ToSlot(), Dot.Stamp, deadline);
+        }
+        else
+        {
+            CellCodec.WriteDead(effects.Body, old.Dot, deadline);
+        }
+
         EndRecord(token);
         return default;
     }
@@ -316,6 +323,13 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         (counted.Deadline, counted.DeadlineStamp) = (old.Deadline, old.DeadlineStamp);
         return true;
     }
+
+    /// <summary>Whether a record lies in the fields, and what its removal says would be pruned at once.</summary>
+    private bool LeavesNoTombstone(ushort partition, in RecordState old, Dot? deadline) =>
+        (old.IsCounter
+            ? Stamp.Max(old.Stamp, Dot.Stamp) <= context.StableIn(partition) && context.IsActive(partition, old.Origin)
+            : old.IsPlain && context.IsSettled(partition, old.Dot)) &&
+        (deadline is not { } given || context.IsSettled(partition, given));
 
     /// <summary>Whether a new deadline of the call takes the place of all that a record, or the register of a
     /// collection, says of deadlines.</summary>

@@ -132,6 +132,29 @@ public sealed class GoldenBytesTests
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Removal_WrittenWithoutACell_HasTheBytesOfItsDelta(bool hasDeadline)
+    {
+        var removal = new Dot(new Stamp(Time.Value + 9), Other);
+        Dot? deadline = hasDeadline ? new Dot(new Stamp(Time.Value + 1), Writer) : null;
+        Cell value = CellDelta.Put(null, Write, "v"u8.ToArray());
+        Cell counter = CellDelta.Increment(null, Write, new CounterSum((Int128)9));
+        if (deadline is { } given)
+        {
+            value.Join(CellDelta.Expire(value, given, 77));
+            counter.Join(CellDelta.Expire(counter, given, 77));
+        }
+
+        var writer = new RecordWriter();
+        CellCodec.WriteDead(writer, Write, deadline);
+        AssertBytes(Convert.ToHexString(writer.Written), CellDelta.Remove(value, removal));
+        writer.Clear();
+        CellCodec.WriteReset(writer, counter.Slots[0], removal.Stamp, deadline);
+        AssertBytes(Convert.ToHexString(writer.Written), CellDelta.Remove(counter, removal));
+    }
+
+    [TestMethod]
     public void VersionVector_IsCountAndSortedEntries()
     {
         var vector = new VersionVector();
