@@ -294,6 +294,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     {
         List<MovingMember> up = _members.FindAll(member => member.Node.IsUp);
         up.ForEach(GoOn);
+        up.RemoveAll(member => !member.Node.IsUp);
         foreach (MovingMember member in up)
         {
             up.FindAll(other => other != member && Network.Joins(member.Node, other.Node)).ForEach(member.Learn);
@@ -330,6 +331,13 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         {
             bool missesNobody = _members.TrueForAll(other => other == member || other.IsGone ||
                 (member.View.Find(other.Node.Number)?.State == MemberState.Active && Network.Joins(node, other.Node)));
+            if (!node.Replicator.IsDispensable)
+            {
+                // It sees nobody who could take over. A real node then goes without a farewell.
+                Stop(node, member.BackAfter ?? DownAfter);
+                return;
+            }
+
             Trace($"{node} has left");
             member.State = MemberState.Left;
             member.UpAt = Now + member.BackAfter ?? (missesNobody ? long.MaxValue : Now + DownAfter);
