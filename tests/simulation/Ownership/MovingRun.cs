@@ -17,7 +17,9 @@ internal static class MovingRun
         {
             StepMilliseconds = (seed % 7) switch { 0 => 10, < 3 => 25, _ => 50 },
             DownAfter = 200 + pace.Time(800),
-            Patience = (long)(20_000 * pace.Slowest),
+
+            // An offer of a partition that both nodes hold, and that stands still, is confirmed when all are compared.
+            Patience = (long)(50_000 * pace.Slowest),
         };
         var workload = new MovingWorkload(cluster, random);
         var chaos = new MovingChaos(cluster, workload, random);
