@@ -28,10 +28,6 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>And so many keys: it looks at each.</summary>
     private const long AwakeKeysMax = 150_000;
 
-    /// <summary>A checkpoint is not waited for because of so few keys: the scrub leaves some, and the next may be seconds away.
-    /// </summary>
-    private const long DirtyKeysMax = 1_000;
-
     private static readonly TimeSpan QuietFor = TimeSpan.FromMilliseconds(400);
 
     private long _rested;
@@ -48,7 +44,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     public void Look()
     {
         long seen = journal.End + data.Reads;
-        if (seen != _seen || data.DirtyKeys > DirtyKeysMax || rounds.IsRunning)
+        if (seen != _seen || !rounds.HasCaughtUp)
         {
             (_seen, _seenAt) = (seen, time.GetTimestamp());
         }

@@ -82,6 +82,10 @@ internal sealed class CheckpointRounds(
 
     public bool IsRunning => _gate.CurrentCount == 0;
 
+    /// <summary>Whether no round runs, and none is to come for what clients have written.</summary>
+    public bool HasCaughtUp => !IsRunning && journal.End == Volatile.Read(ref _position) &&
+        (journal.End - _flushedTo <= AheadMaxWhenQuiet || journal.End == _quietFlushAt);
+
     private bool HasMuchToReplay => journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
 
     /// <summary>Bounds the rounds, since the node closes: what is not written then stays with the journal.</summary>
