@@ -95,8 +95,9 @@ internal static class LoadGenerator
                 $"redis-benchmark {string.Join(' ', test)} against {server} failed: {output}{await errors}");
         }
 
+        // It counts whole milliseconds, and a fill may take less than one.
         return new LoadResult(
-            Number(columns[1]), Number(columns[4]), Number(columns[6]), used.TotalMicroseconds / requests);
+            columns[1] == "inf" ? double.PositiveInfinity : Number(columns[1]), Number(columns[4]), Number(columns[6]), used.TotalMicroseconds / requests);
     }
 
     private static async Task FillAsync(ServerProcess server, Workload workload, int requests)
