@@ -21,7 +21,9 @@ internal static class RocksDbSettings
     /// megabytes would each cost as much to read as that value.</summary>
     private const int BlockFreePercentMax = 99;
 
-    private const ulong BlockBytes = 16 * 1024;
+    /// <summary>A key that is read from disk costs a whole block. Larger ones would save a tenth of the disk.</summary>
+    private const ulong BlockBytes = 4 * 1024;
+
     private const ulong MetadataBlockBytes = 4096;
     private const ulong SyncEveryBytes = 1024 * 1024;
     private const ulong InfoLogBytesMax = 4 * 1024 * 1024;
