@@ -45,7 +45,7 @@ const string Usage = """
                   --memory 128           the limit, in megabytes
       cluster   three nodes in network namespaces (as root): what a cluster costs, and how fast it heals
                   --only idle,cost,...   idle, cost, throughput, propagation, counters, streams, heal, restart, wipe,
-                                         bootstrap, scale
+                                         bootstrap, scale, growth
                   --rounds 5             cuts that are healed
                   --cut 7                seconds that a cut lasts
                   --keys 200000          keys of 100 bytes that a joining node gets
