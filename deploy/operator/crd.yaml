@@ -35,8 +35,11 @@ spec:
               x-kubernetes-validations:
                 - {rule: self.size >= self.replicas, message: size is less than replicas}
                 - {rule: self.replicas == oldSelf.replicas, message: replicas cannot be changed}
-                - rule: "has(self.partial) ? has(oldSelf.partial) && self.partial == oldSelf.partial : !has(oldSelf.partial)"
-                  message: partial cannot be changed
+                - rule: >-
+                    has(self.partial)
+                    ? has(oldSelf.partial) && self.partial == oldSelf.partial
+                    : !(has(oldSelf.partial) && oldSelf.partial)
+                  message: partial cannot be changed, only false can be removed
                 - {rule: has(self.tlsSecretName) == has(oldSelf.tlsSecretName), message: TLS cannot be switched on or off}
                 - {rule: "has(oldSelf.restore) || !has(self.restore)", message: only a new cluster can be restored}
               properties:

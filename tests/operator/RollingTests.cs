@@ -16,6 +16,19 @@ public sealed class RollingTests : ModelTest
     }
 
     [TestMethod]
+    public async Task Partial_ThatWasFalseAndIsRemoved_ReachesOneNodeAfterTheOther()
+    {
+        await World.SettleAsync(spec => spec with { Partial = false });
+        Nodes.History.Clear();
+
+        await World.SettleAsync(spec => spec with { Partial = null });
+
+        Assert.AreEqual("stop 4, start 4, stop 3, start 3, stop 2, start 2, stop 1, start 1", History);
+        Assert.IsTrue(World.Store.All<V1Pod>().All(
+            pod => pod.Spec.Containers[0].Env.Single(variable => variable.Name == "MAREKVS_PARTIAL").Value == "auto"));
+    }
+
+    [TestMethod]
     public async Task Version_ThatDoesNotStart_CostsOneNodeAndCanBeTakenBack()
     {
         World.Ask(spec => spec with { Version = ModelKubelet.BrokenVersion });
