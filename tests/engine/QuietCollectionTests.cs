@@ -1,0 +1,49 @@
+using Marekvs.Abstractions;
+using Marekvs.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>A full collection stops everybody, so it comes once after a load, when the node has nothing else to do.</summary>
+[TestClass]
+public sealed class QuietCollectionTests
+{
+    [TestMethod]
+    [DataRow(20_000, false, 1, DisplayName = "after a load")]
+    [DataRow(20_000, true, 0, DisplayName = "not while a client reads")]
+    [DataRow(100, false, 0, DisplayName = "not for little")]
+    public async Task Garbage_IsCollectedOnce_WhenTheStoreHasAll(int elements, bool goesOnReading, int collections)
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule()]);
+        var time = new FakeTimeProvider();
+        var store = new SortedStore();
+        List<int> rowsAtCollections = [];
+        var options = new KeyspaceOptions
+        {
+            JournalDirectory = directory.Path,
+            SegmentBytes = 8 * 1024 * 1024,
+            RunsInline = true,
+            Room = new HeapRoom(1L << 30, () => 0, () => rowsAtCollections.Add(store.Count), time),
+        };
+        await using Keyspace keyspace = Keyspace.Open(options, store, modules.Types, time, new Random(1), NullLogger.Instance);
+        var client = new KeyspaceConnection(1, keyspace, modules);
+        for (int i = 0; i < elements; i++)
+        {
+            client.Run($"BAG.PUT b n{i} {new string('v', 200)}");
+        }
+
+        for (int tick = 0; tick < 600; tick++)
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            if (goesOnReading)
+            {
+                client.Run("BAG.COUNT b");
+            }
+        }
+
+        Assert.HasCount(collections, rowsAtCollections);
+        Assert.IsTrue(rowsAtCollections.TrueForAll(rows => rows >= elements), "A checkpoint was still to come.");
+    }
+}
