@@ -150,12 +150,12 @@ internal sealed class CallCommit(
     }
 
     /// <summary>Puts tombstones in place again.</summary>
-    private void Readmit(
-        List<(ushort Partition, byte[] Name, byte[] Suffix, RecordState Left)> survivors, CallEffects effects)
+    private void Readmit(List<(Tombstone Record, RecordState Left)> survivors, CallEffects effects)
     {
-        foreach ((ushort partition, byte[] name, byte[] suffix, RecordState left) in survivors)
+        foreach (((KeyEntry old, byte[] suffix), RecordState left) in survivors)
         {
-            KeyEntry entry = data.Resident.GetOrAdd(partition, name);
+            KeyEntry entry = data.Resident.GetOrAdd(old.Partition, old.Name);
+            entry.WrittenThrough = old.WrittenThrough;
             if (!entry.HasContent)
             {
                 effects.Set(entry, suffix, left);

@@ -28,10 +28,21 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
         IEnumerable<Tombstone> records = marked.Select(record => new Tombstone(record.Entry, record.Suffix))
             .Concat(data.Tombstones.In(entry.Partition))
             .Where(record => ReferenceEquals(record.Entry, entry) && !IsValue(record.Suffix));
+
+        // What a call is writing no owner knows, and its key says so only once it has ended.
+        bool isBeingWritten = marked.Exists(record => ReferenceEquals(record.Entry, entry));
         foreach (Tombstone record in records.Distinct())
         {
             Cell cell = StateOf(record).Tombstones.ToCell();
-            context.Prune(cell, entry);
+            if (isBeingWritten)
+            {
+                context.Prune(cell, entry.Partition);
+            }
+            else
+            {
+                context.Prune(cell, entry);
+            }
+
             if (!cell.IsEmpty)
             {
                 tombstones.Add(new StoredElement(record.Suffix, RecordState.From(cell)));
@@ -43,9 +54,9 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
 
     /// <summary>Forgets all records, and tells what the tombstones in them have to say alone; all locks are
     /// held.</summary>
-    public List<(ushort Partition, byte[] Name, byte[] Suffix, RecordState Left)> TakeSurvivors()
+    public List<(Tombstone Record, RecordState Left)> TakeSurvivors()
     {
-        var survivors = new List<(ushort, byte[], byte[], RecordState)>();
+        var survivors = new List<(Tombstone, RecordState)>();
         foreach (Tombstone record in data.Tombstones.All())
         {
             data.Tombstones.Remove(record);
@@ -54,7 +65,7 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
             context.Prune(cell, record.Entry);
             if (!cell.IsEmpty)
             {
-                survivors.Add((record.Entry.Partition, record.Entry.Name, record.Suffix, RecordState.From(cell)));
+                survivors.Add((record, RecordState.From(cell)));
             }
         }
 

@@ -75,6 +75,41 @@ public sealed class KeyCopiesTests
         Assert.AreEqual("*0\r\n", sites.A.Run("BAG.NAMES bag"));
     }
 
+    /// <summary>Where the journal does not reach the owner, the copy is all that tells of it.</summary>
+    [TestMethod]
+    [DataRow("DEL bag", "", false)]
+    [DataRow("DEL bag", "", true)]
+    [DataRow("RENAME bag other", "", false)]
+    [DataRow("SET bag v", "DEL bag", false)]
+    [DataRow("BAG.REMOVE bag x", "FLUSHALL", false)]
+    [DataRow("BAG.REMOVE bag x", "FLUSHDB", false)]
+    [DataRow("BAG.REMOVE bag x", "FLUSHALL", true)]
+    public async Task Emptying_TheOwnerHasNotHeardOf_IsRememberedUntilItHas(string first, string second, bool restarts)
+    {
+        await using var sites = new Sites(2);
+        var leases = new FakeLeases(sites.B, sites.A);
+        sites.A.Run("BAG.PUT bag x 1");
+        leases.Run(first);
+        if (second.Length > 0)
+        {
+            leases.Run(second);
+        }
+
+        if (restarts)
+        {
+            await sites.B.ReopenAsync();
+            leases = new FakeLeases(sites.B, sites.A, isHolding: true);
+        }
+
+        await sites.B.Keyspace.TickAsync();
+        leases.Copy(Named("bag"));
+        Assert.AreEqual(":0\r\n", leases.Run("EXISTS bag"));
+
+        leases.Ship();
+        await sites.B.Keyspace.TickAsync();
+        Assert.AreEqual(0, sites.B.Keyspace.Data.Tombstones.Count);
+    }
+
     [TestMethod]
     public async Task Removal_AllOwnersKnow_LeavesNothingBehind()
     {
