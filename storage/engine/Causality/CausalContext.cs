@@ -262,11 +262,13 @@ internal sealed class CausalContext
         Times.Read().Passed - Cluster.ClocksBehind(),
         StableIn(JournalEntry.EveryPartition).UnixMilliseconds);
 
-    /// <summary>The same in one partition. One that comes or goes may lack what has prolonged a life everywhere else, and
-    /// its vector would tell the owners that the key was deleted.</summary>
-    public long ReapedThroughIn(ushort partition) => Applied.IsAttached(partition) || !Presence.IsWhole(partition)
-        ? ReapedThrough
-        : Math.Min(ReapedThrough, Applied.EvenThrough(partition, Origin).UnixMilliseconds);
+    /// <summary>The same for one key. A copy may be all that can tell the owners of its deadline. A partition that comes or
+    /// goes may lack what has prolonged a life everywhere else, and its vector would tell the owners that the key was deleted.
+    /// </summary>
+    public long ReapedThroughOf(KeyEntry entry) =>
+        !Presence.IsWhole(entry.Partition) ? (Presence.IsSeen(entry) ? ReapedThrough : 0)
+        : Applied.IsAttached(entry.Partition) ? ReapedThrough
+        : Math.Min(ReapedThrough, Applied.EvenThrough(entry.Partition, Origin).UnixMilliseconds);
 
     /// <summary>Something expired is removed. A copy may have missed that its life was prolonged, so what this node
     /// wrote there must not count as deleted for being gone.</summary>

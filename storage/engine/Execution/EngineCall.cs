@@ -1153,7 +1153,7 @@ internal sealed class EngineCall : KeyspaceCall
     /// everywhere. Of a paged collection what has to be read first is noted as missing.</summary>
     public void ReapElements(KeyEntry entry, int atMost)
     {
-        long through = Math.Min(_moment.Passed, _context.ReapedThroughIn(entry.Partition));
+        long through = Math.Min(_moment.Passed, _context.ReapedThroughOf(entry));
         if (entry.Elements!.NextDeadline > through)
         {
             return;

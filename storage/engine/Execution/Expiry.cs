@@ -28,7 +28,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
             return TryReapElements(call, entry, now);
         }
 
-        if (!entry.IsExpired(context.ReapedThroughIn(entry.Partition)))
+        if (!entry.IsExpired(context.ReapedThroughOf(entry)))
         {
             // Hidden already; it goes when no node can have prolonged its life unheard.
             return true;

@@ -82,9 +82,10 @@ internal sealed class Reaper(
                 shard.Deadlines.Remove(entry);
                 bool isComplete = TryReap(call, shard, entry, now);
                 if (entry.IsExpired(now) || !isComplete ||
-                    (!entry.IsDropped && entry.Attention <= now && entry.Attention > context.ReapedThroughIn(entry.Partition)))
+                    (!entry.IsDropped && entry.Attention <= now && entry.Attention > context.ReapedThroughOf(entry)))
                 {
-                    // It cannot go yet. Queued again at once, it would be looked at until the round is over.
+                    // It cannot go yet. In the queue, where the attempt may have put it, it would be looked at again and again.
+                    shard.Deadlines.Remove(entry);
                     _kept.Add((shard, entry));
                 }
                 else if (!entry.IsDropped)

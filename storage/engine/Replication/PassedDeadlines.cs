@@ -173,7 +173,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         changed.ForEach(element => effects.SetElement(entry, element.Suffix, element.State));
     }
 
-    private bool IsFinal(KeyEntry entry, long deadline) => deadline <= context.ReapedThroughIn(entry.Partition);
+    private bool IsFinal(KeyEntry entry, long deadline) => deadline <= context.ReapedThroughOf(entry);
 
     private List<StoredElement> NewerThan(long deadline, KeyEntry entry)
     {

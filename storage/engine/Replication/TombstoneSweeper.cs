@@ -89,7 +89,7 @@ internal sealed class TombstoneSweeper(
         Cell cell = state.ToCell();
         int before = cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count;
         context.Prune(cell, entry);
-        if (!cell.IsVisible && !HasContent(record) && cell.EffectiveDeadline <= context.ReapedThroughIn(entry.Partition))
+        if (!cell.IsVisible && !HasContent(record) && cell.EffectiveDeadline <= context.ReapedThroughOf(entry))
         {
             cell.KeepMarkers();
         }

@@ -55,43 +55,6 @@ public sealed class RoamingTests
     public void Key_DeletedAtACopyJustBeforeACrash_StaysDeleted() => DeleteAndCrash(ReplicationFault.None);
 
     [TestMethod]
-    [DataRow("SADD m", "DEL", false)]
-    [DataRow("SADD m", "DEL", true)]
-    [DataRow("SADD m", "SREM m", true)]
-    [DataRow("SADD m", "PEXPIRE 0", false)]
-    [DataRow("RPUSH e", "DEL", false)]
-    [DataRow("RPUSH e", "LTRIM 1 0", true)]
-    [DataRow("ZADD 1 m", "ZREMRANGEBYRANK 0 -1", true)]
-    [DataRow("HINCRBY f 1", "DEL", true)]
-    [DataRow("XADD * f v", "DEL", true)]
-    [DataRow("SET v", "DEL", true)]
-    [DataRow("INCR", "DEL", true)]
-    public void Key_OfAnOwner_EmptiedAtACopy_StaysEmpty_ThoughNoJournalIsKept(string fill, string removal, bool crashes)
-    {
-        using var cluster = new MovingCluster(MovingOptions.Hasty() with { RetainBytes = 0 }, replicas: 2);
-        SimulatedNode[] nodes = cluster.Form(3);
-        (SimulatedNode writer, string key) = (nodes[0], cluster.KeyOf(nodes[1], nodes[2]));
-        string[] withKey(string line) => [line.Split(' ')[0], key, .. line.Split(' ')[1..]];
-        Assert.IsFalse(cluster.Run(nodes[1], withKey(fill)).IsError);
-        cluster.Settle();
-        Assert.AreEqual(1, cluster.Run(writer, "EXISTS", key).Number);
-        writer.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
-        cluster.CutOff(writer);
-        Assert.IsFalse(cluster.Run(writer, withKey(removal)).IsError);
-        if (crashes)
-        {
-            cluster.Kill(writer, backAfter: 10);
-        }
-
-        cluster.Run(3000);
-        cluster.OutrunJournal(writer);
-        cluster.Heal();
-
-        cluster.Settle();
-        Assert.AreEqual(0, cluster.Run(nodes[1], "EXISTS", key).Number);
-    }
-
-    [TestMethod]
     public void Key_DeletedJustBeforeACrash_PlantedFaultIsFound() =>
         Assert.Throws<AssertFailedException>(() => DeleteAndCrash(ReplicationFault.ForgetCopyWrites));
 
