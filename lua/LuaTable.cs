@@ -168,7 +168,7 @@ public sealed class LuaTable
             return ref FindNumber(key.Number);
         }
 
-        if (key.Reference is byte[])
+        if (key.AsBytes() is not null)
         {
             return ref FindString(key);
         }
@@ -196,7 +196,7 @@ public sealed class LuaTable
     /// <summary>As <see cref="Find"/>, for a string.</summary>
     internal ref LuaValue FindString(scoped in LuaValue key)
     {
-        byte[] text = (byte[])key.Reference!;
+        byte[] text = key.AsBytes()!;
         long tag = TagOf(key, text);
         LuaNode[] nodes = _nodes;
         int at = (int)tag & (nodes.Length - 1);
@@ -260,7 +260,7 @@ public sealed class LuaTable
     /// <summary>Makes a place for a key that has none. The caller puts the value there before anything else happens.</summary>
     internal ref LuaValue Add(scoped in LuaValue key)
     {
-        LuaValue added = key.Reference is byte[] text && Unsafe.BitCast<double, long>(key.Number) == 0
+        LuaValue added = key.AsBytes() is { } text && Unsafe.BitCast<double, long>(key.Number) == 0
             ? LuaValue.WithHash(text)
             : key;
         int at = MainPosition(added);
@@ -392,10 +392,13 @@ public sealed class LuaTable
     private int MainPosition(in LuaValue key)
     {
         int count = _nodes.Length;
+        if (key.AsBytes() is { } text)
+        {
+            return (int)TagOf(key, text) & (count - 1);
+        }
+
         switch (key.Reference)
         {
-            case byte[] text:
-                return (int)TagOf(key, text) & (count - 1);
             case null when key.Number == 0:
                 return 0;
             case null:
@@ -540,8 +543,20 @@ public sealed class LuaTable
         {
             if (!oldNodes[i].Value.IsNil)
             {
-                Set(oldNodes[i].Key, oldNodes[i].Value);
+                Move(oldNodes[i]);
             }
+        }
+    }
+
+    private void Move(in LuaNode node)
+    {
+        if (node.Key.IsNumber)
+        {
+            Set(node.Key, node.Value);
+        }
+        else
+        {
+            Add(node.Key) = node.Value;
         }
     }
 
@@ -552,7 +567,11 @@ public sealed class LuaTable
         {
             var elements = new LuaValue[count];
             Elements.CopyTo(elements, 0);
-            Array.Fill(elements, LuaValue.Nil, old, count - old);
+            foreach (ref LuaValue element in elements.AsSpan(old))
+            {
+                element.Reference = LuaTag.Nil;
+            }
+
             Elements = elements;
         }
     }
@@ -566,7 +585,12 @@ public sealed class LuaTable
         }
 
         var nodes = new LuaNode[(int)BitOperations.RoundUpToPowerOf2((uint)count)];
-        Array.Fill(nodes, LuaNode.Empty);
+        foreach (ref LuaNode node in nodes.AsSpan())
+        {
+            // Field by field, no write barrier is needed.
+            (node.Key.Reference, node.Value.Reference, node.Next) = (LuaTag.Nil, LuaTag.Nil, -1);
+        }
+
         (_nodes, _free) = (nodes, nodes.Length);
     }
 }

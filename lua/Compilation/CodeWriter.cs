@@ -105,7 +105,7 @@ internal sealed class CodeWriter(string chunk)
         (string Kind, byte[]? Name) found = expression switch
         {
             LocalName local => ("local", local.Variable.Name),
-            UpvalueName upvalue => ("upvalue", upvalue.Name),
+            UpvalueName upvalue => ("upvalue", upvalue.Variable.Name),
             GlobalName global => ("global", global.Name),
             Member member => ("field", member.Field ?? [.. "?"u8]),
             Invocation { Method: byte[] method } => ("method", method),

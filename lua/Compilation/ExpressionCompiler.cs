@@ -127,11 +127,17 @@ internal sealed class ExpressionCompiler
                 int function = _function.Add(body.Scope);
                 _code.Emit(Opcode.MakeClosure, register, function);
                 break;
+            case LocalName { Variable.Slot: int slot }:
+                _code.Emit(Opcode.GetSlot, register, slot);
+                break;
+            case UpvalueName { Variable.Slot: int slot }:
+                _code.Emit(Opcode.GetSlot, register, slot);
+                break;
             case LocalName { Variable: var variable }:
                 MoveLocal(variable, register);
                 break;
             case UpvalueName upvalue:
-                _code.Emit(Opcode.GetUpvalue, register, upvalue.Index);
+                _code.Emit(Opcode.GetUpvalue, register, _function.NumberOf(upvalue.Variable));
                 break;
             case GlobalName global:
                 _code.Emit(Opcode.GetGlobal, register, _code.Constant(LuaValue.WithHash(global.Name)));

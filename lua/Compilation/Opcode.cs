@@ -63,6 +63,15 @@ internal enum Opcode : byte
     /// <summary>U[B] = R[A]</summary>
     SetUpvalue,
 
+    /// <summary>The chunk gets slots for this run; R[A] keeps them.</summary>
+    MakeSlots,
+
+    /// <summary>R[A] = slot B</summary>
+    GetSlot,
+
+    /// <summary>slot B = R[A]</summary>
+    SetSlot,
+
     /// <summary>R[A] = global K[B]</summary>
     GetGlobal,
 

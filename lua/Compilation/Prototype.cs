@@ -18,6 +18,15 @@ internal sealed class Prototype
     /// <summary>Where the variables from outside come from: a register of the function around, or one of its own.</summary>
     public required (bool IsLocal, int Index)[] Upvalues { get; init; }
 
+    /// <summary>Of a chunk: what its slots hold when a run begins. A slot is a local of the outermost block that functions share, or
+    /// a local function there, which stands here as its prototype until it is used.</summary>
+    /// <remarks>These exist once in a run, so one array serves them all. Scripts that are put together from parts declare dozens of
+    /// functions and call a few: to make each with its cells was a quarter of what they allocated.</remarks>
+    public required LuaValue[] Slots { get; init; }
+
+    /// <summary>The slots that it keeps alive.</summary>
+    public required int[] SlotsUsed { get; init; }
+
     public required OperandName[] Names { get; init; }
 
     public required int Parameters { get; init; }

@@ -5,7 +5,8 @@ namespace Marekvs.Lua.Compilation;
 /// <summary>Compiles statements.</summary>
 /// <param name="code">Where to.</param>
 /// <param name="expressions">Compiles what they are made of.</param>
-internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expressions)
+/// <param name="owner">The function that they are in.</param>
+internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expressions, FunctionCompiler owner)
 {
     private readonly Stack<List<int>> _breaks = new();
 
@@ -83,7 +84,12 @@ internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expr
         for (int i = 0; i < variables.Count; i++)
         {
             variables[i].Register = first + i;
-            if (variables[i].IsCaptured)
+            if (variables[i].Slot is int slot)
+            {
+                code.Emit(Opcode.SetSlot, first + i, slot);
+                code.Emit(Opcode.LoadNil, first + i, first + i);
+            }
+            else if (variables[i].IsCaptured)
             {
                 code.Emit(Opcode.MakeCell, first + i);
             }
@@ -94,6 +100,12 @@ internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expr
 
     private void CompileLocalFunction(LocalFunction function)
     {
+        if (function.Variable.Slot is int slot)
+        {
+            owner.Put(slot, function.Body.Scope);
+            return;
+        }
+
         int register = code.Take();
         function.Variable.Register = register;
         if (!function.Variable.IsCaptured)
@@ -151,11 +163,17 @@ internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expr
         code.Line = target.Line;
         switch (target)
         {
+            case LocalName { Variable.Slot: int slot }:
+                code.Emit(Opcode.SetSlot, value, slot);
+                break;
+            case UpvalueName { Variable.Slot: int slot }:
+                code.Emit(Opcode.SetSlot, value, slot);
+                break;
             case LocalName local:
                 code.Emit(local.Variable.IsCaptured ? Opcode.SetCell : Opcode.Move, local.Variable.Register, value);
                 break;
             case UpvalueName upvalue:
-                code.Emit(Opcode.SetUpvalue, value, upvalue.Index);
+                code.Emit(Opcode.SetUpvalue, value, owner.NumberOf(upvalue.Variable));
                 break;
             case GlobalName global:
                 code.Emit(Opcode.SetGlobal, value, code.Constant(LuaValue.WithHash(global.Name)));

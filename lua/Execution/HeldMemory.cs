@@ -66,6 +66,7 @@ internal sealed class HeldMemory
             case Closure closure:
                 _bytes += ObjectBytes + (8L * closure.Upvalues.Length);
                 Visit(closure.Globals);
+                Array.ForEach(closure.Slots.Length > 0 ? closure.Prototype.SlotsUsed : [], slot => Visit(closure.ReadSlot(slot)));
                 Array.ForEach<object>(closure.Upvalues, Visit);
                 break;
             case HostClosure host:

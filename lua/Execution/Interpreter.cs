@@ -38,7 +38,11 @@ internal static class Interpreter
                     a = constants[i.B];
                     continue;
                 case Opcode.LoadNil:
-                    registers[i.A..(i.B + 1)].Fill(LuaValue.Nil);
+                    for (int register = i.A; register <= i.B; register++)
+                    {
+                        registers[register] = LuaValue.Nil;
+                    }
+
                     continue;
                 case Opcode.MakeCell:
                     a = new LuaValue((object)new SharedVariable { Value = a });
@@ -54,6 +58,17 @@ internal static class Interpreter
                     continue;
                 case Opcode.SetUpvalue:
                     closure.Upvalues[i.B].Value = a;
+                    continue;
+                case Opcode.MakeSlots:
+                    closure = new Closure(closure.Prototype, [], [.. closure.Prototype.Slots], closure.Globals);
+                    thread.Frames[thread.Depth].Function = closure;
+                    a = new LuaValue((object)closure);
+                    continue;
+                case Opcode.GetSlot:
+                    a = closure.ReadSlot(i.B);
+                    continue;
+                case Opcode.SetSlot:
+                    closure.Slots[i.B] = a;
                     continue;
                 case Opcode.GetGlobal:
                     {
@@ -480,7 +495,7 @@ internal static class Interpreter
             upvalues[i] = isLocal ? (SharedVariable)registers[index].Reference! : outer.Upvalues[index];
         }
 
-        return new Closure(prototype, upvalues, outer.Globals);
+        return new Closure(prototype, upvalues, outer.Slots, outer.Globals);
     }
 
     private static void LoadVarargs(LuaThread thread, int at, in Instruction i)

@@ -309,7 +309,7 @@ internal static class BaseLibrary
         try
         {
             Prototype prototype = Prototype.Compile(source, NameChunk(name), fullName);
-            return call.Return(new LuaValue((object)new Closure(prototype, [], call.State.Globals)));
+            return call.Return(new LuaValue((object)new Closure(prototype, [], [], call.State.Globals)));
         }
         catch (LuaException error)
         {

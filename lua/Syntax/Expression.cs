@@ -34,11 +34,9 @@ internal sealed class LocalName(LocalVariable variable, int line) : Expression(l
 }
 
 /// <summary>A local of a function around this one.</summary>
-internal sealed class UpvalueName(int index, byte[] name, int line) : Expression(line)
+internal sealed class UpvalueName(LocalVariable variable, int line) : Expression(line)
 {
-    public int Index { get; } = index;
-
-    public byte[] Name { get; } = name;
+    public LocalVariable Variable { get; } = variable;
 }
 
 internal sealed class GlobalName(byte[] name, int line) : Expression(line)

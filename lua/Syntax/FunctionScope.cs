@@ -1,6 +1,6 @@
 namespace Marekvs.Lua.Syntax;
 
-/// <summary>A local variable. Where a function inside uses it, it lives in a cell that both share.</summary>
+/// <summary>A local variable. Where a function inside uses it, it lives in a cell that both share, or in a slot.</summary>
 internal sealed class LocalVariable(byte[] name)
 {
     public byte[] Name { get; } = name;
@@ -9,10 +9,10 @@ internal sealed class LocalVariable(byte[] name)
 
     /// <summary>Where the compiler keeps it.</summary>
     public int Register { get; set; }
-}
 
-/// <summary>A variable of a function around: one of its locals, or one that it has from further out.</summary>
-internal readonly record struct Upvalue(byte[] Name, LocalVariable? Local, int Index);
+    /// <summary>Its place in <see cref="Compilation.Prototype.Slots"/>, if it has one.</summary>
+    public int? Slot { get; set; }
+}
 
 /// <summary>A function as the parser reads it: its parameters, what is visible at the moment, what it takes from outside.
 /// </summary>
@@ -29,7 +29,8 @@ internal sealed class FunctionScope(FunctionScope? parent, int line)
 
     public List<LocalVariable> Parameters { get; } = [];
 
-    public List<Upvalue> Upvalues { get; } = [];
+    /// <summary>Locals of the functions around that it uses, or hands on.</summary>
+    public List<LocalVariable> Upvalues { get; } = [];
 
     public List<Statement> Body { get; set; } = [];
 
@@ -61,8 +62,7 @@ internal sealed class FunctionScope(FunctionScope? parent, int line)
             return new LocalName(local, line);
         }
 
-        int index = FindUpvalue(name, lexer);
-        return index < 0 ? new GlobalName(name, line) : new UpvalueName(index, name, line);
+        return FindUpvalue(name, lexer) is { } upvalue ? new UpvalueName(upvalue, line) : new GlobalName(name, line);
     }
 
     /// <summary>The function as errors name it.</summary>
@@ -71,24 +71,12 @@ internal sealed class FunctionScope(FunctionScope? parent, int line)
     private LocalVariable? FindLocal(byte[] name) =>
         _visible.FindLast(variable => variable.Name.AsSpan().SequenceEqual(name));
 
-    private int FindUpvalue(byte[] name, Lexer lexer)
+    private LocalVariable? FindUpvalue(byte[] name, Lexer lexer)
     {
-        int known = Upvalues.FindIndex(upvalue => upvalue.Name.AsSpan().SequenceEqual(name));
-        if (known >= 0 || Parent is null)
+        LocalVariable? known = Upvalues.Find(upvalue => upvalue.Name.AsSpan().SequenceEqual(name));
+        if (known is not null || (Parent?.FindLocal(name) ?? Parent?.FindUpvalue(name, lexer)) is not { } outer)
         {
             return known;
-        }
-
-        LocalVariable? local = Parent.FindLocal(name);
-        int index = local is null ? Parent.FindUpvalue(name, lexer) : -1;
-        if (local is null && index < 0)
-        {
-            return -1;
-        }
-
-        if (local is not null)
-        {
-            local.IsCaptured = true;
         }
 
         if (Upvalues.Count >= UpvaluesMax)
@@ -96,7 +84,8 @@ internal sealed class FunctionScope(FunctionScope? parent, int line)
             throw lexer.ErrorAt(lexer.Current.Line, $"function at line {Line} has more than {UpvaluesMax} upvalues");
         }
 
-        Upvalues.Add(new Upvalue(name, local, index));
-        return Upvalues.Count - 1;
+        outer.IsCaptured = true;
+        Upvalues.Add(outer);
+        return outer;
     }
 }

@@ -72,6 +72,20 @@ public sealed class InterpreterTests
     }
 
     [TestMethod]
+    [DataRow("local function f() end local function g() return f end return f == g() and 1", 1)]
+    [DataRow("local function f() return 1 end local function g() return f() end f = function() return 2 end return g()", 2)]
+    [DataRow("local n = 1 local function f() local m = 2 return function() n = n + m return n end end f()() return f()()", 5)]
+    [DataRow("local n = 1 local function f() return n end local n = 2 return f() * 10 + n", 12)]
+    [DataRow("local make = loadstring('local n = 0 return function() n = n + 1 return n end') local a = make() a() return make()()", 1)]
+    [DataRow("local t = {} local function f() return t end local w = setmetatable({t}, {__mode = 'v'}) collectgarbage() return #w", 1)]
+    public void OutermostLocals_ThatFunctionsShare_ExistOnceInEachRun(string script, int expected)
+    {
+        LuaState state = Evaluation.NewState();
+        var chunk = LuaChunk.Compile(script, "user_script");
+        Assert.AreEqual((expected, expected), (state.Execute(chunk).AsNumber, state.Execute(chunk).AsNumber));
+    }
+
+    [TestMethod]
     public void Garbage_IsNotHeld()
     {
         LuaState state = Evaluation.NewState();
