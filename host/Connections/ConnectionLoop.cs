@@ -62,7 +62,11 @@ internal sealed class ConnectionLoop
                 Begin(await _turn.Watch(_pipe.ReadAsync()));
                 while ((next = await _turn.Watch(ServeAsync())) == Step.Rest && !_session.IsKilled)
                 {
-                    if (_turn.IsThreadWanted)
+                    if (SocketPoller.Current is { } own && _turn.IsAlone(own.Switches))
+                    {
+                        await own.WhenOthersHaveRun();
+                    }
+                    else if (_turn.IsThreadWanted)
                     {
                         // Others get the thread, and the rest waits behind them. That is seen to here, where nobody waits
                         // who would go on at once: further down another thread could be done before this one has left.

@@ -17,6 +17,9 @@ internal sealed class Turn
     /// <summary>What it costs to receive a piece of some KiB, in commands.</summary>
     public const int Receipt = 8;
 
+    /// <summary>For the time of so many turns after others have had a socket's thread, it counts as shared.</summary>
+    private const int SharedTurns = 100;
+
     [ThreadStatic]
     private static Turn? _last;
 
@@ -25,6 +28,8 @@ internal sealed class Turn
     private int _round;
     private long _ticksLeft;
     private long _resumedAt;
+    private long _sharedUntil;
+    private int _switches;
     private bool _ownsThread;
 
     /// <summary>Creates the turns of one connection.</summary>
@@ -34,6 +39,19 @@ internal sealed class Turn
     /// <summary>Whether anybody may be waiting for the thread. If not, to give it up would only move the work to another
     /// processor, whose caches are cold.</summary>
     public bool IsThreadWanted => !_ownsThread || ThreadPool.PendingWorkItemCount > 0;
+
+    /// <summary>Whether the connection has had its socket's thread to itself for a while, so that it had better stay there. On a
+    /// thread of the pool each command that arrives wakes this one for nothing, which costs a job queue a tenth of its rate.</summary>
+    /// <param name="switches">See <see cref="SocketPoller.Switches"/>.</param>
+    public bool IsAlone(int switches)
+    {
+        if (switches != _switches)
+        {
+            (_switches, _sharedUntil) = (switches, _resumedAt + (SharedTurns * _ticks));
+        }
+
+        return _resumedAt >= _sharedUntil;
+    }
 
     /// <summary>The pool has given this thread to the connection.</summary>
     public void OwnThread() => _ownsThread = true;

@@ -48,10 +48,11 @@ internal sealed class Epoll : IDisposable
     public void Watch(Socket socket) =>
         Watch(socket.SafeHandle, (int)socket.Handle, SocketEvents.Readable | SocketEvents.Writable | SocketEvents.InputEnded);
 
+    /// <param name="blocks">Whether it waits when nothing has happened.</param>
     /// <returns>How many events there are; maybe none.</returns>
-    public int Wait()
+    public int Wait(bool blocks)
     {
-        int count = Wait(_handle, ref _events[0], EventsMax, Timeout.Infinite);
+        int count = Wait(_handle, ref _events[0], EventsMax, blocks ? Timeout.Infinite : 0);
         return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Checked(count);
     }
 

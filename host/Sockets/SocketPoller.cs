@@ -22,6 +22,8 @@ internal sealed class SocketPoller : IDisposable
     private readonly Epoll _epoll = new();
     private readonly ConcurrentDictionary<int, PolledConnection> _connections = new();
     private readonly Queue<Action> _replies = new();
+    private readonly Queue<Action> _unfinished = new();
+    private int _lastDescriptor;
     private bool _isDisposed;
 
     /// <summary>Starts the thread.</summary>
@@ -33,11 +35,17 @@ internal sealed class SocketPoller : IDisposable
     /// <summary>The number of this round; for its own thread.</summary>
     public int Round { get; private set; }
 
+    /// <summary>How often it has gone from one connection to another; for its own thread.</summary>
+    public int Switches { get; private set; }
+
     /// <summary>Whether other connections run before replies go out; for its own thread.</summary>
     public bool GathersReplies { get; private set; }
 
     /// <summary>Goes on when they have.</summary>
-    public ReplyTurn WhenRepliesGoOut() => new(this);
+    public Later WhenRepliesGoOut() => new(GathersReplies ? _replies : null);
+
+    /// <summary>Goes on at the end of the next round, which waits for nobody.</summary>
+    public Later WhenOthersHaveRun() => new(_unfinished);
 
     /// <summary>Takes over a socket that has had no asynchronous operation.</summary>
     /// <exception cref="Win32Exception">The system watches no more.</exception>
@@ -76,9 +84,14 @@ internal sealed class SocketPoller : IDisposable
         _current = this;
         using (_epoll)
         {
-            while (Serve(_epoll.Wait()))
+            for (bool goesOn = true; goesOn || _unfinished.Count > 0; Round++)
             {
-                Round++;
+                int unfinished = _unfinished.Count;
+                goesOn &= Serve(_epoll.Wait(blocks: unfinished == 0));
+                for (; unfinished > 0; unfinished--)
+                {
+                    _unfinished.Dequeue()();
+                }
             }
         }
     }
@@ -91,6 +104,8 @@ internal sealed class SocketPoller : IDisposable
         {
             (int descriptor, SocketEvents events) = _epoll[i];
             goesOn &= descriptor != Epoll.Woken;
+            Switches += descriptor == _lastDescriptor ? 0 : 1;
+            _lastDescriptor = descriptor;
             GathersReplies = i + 1 < count && _replies.Count < RepliesMax;
             if (_connections.TryGetValue(descriptor, out PolledConnection? connection))
             {
@@ -106,14 +121,15 @@ internal sealed class SocketPoller : IDisposable
         return goesOn;
     }
 
-    /// <summary>What <see cref="WhenRepliesGoOut"/> gives to await.</summary>
-    public readonly struct ReplyTurn(SocketPoller poller) : INotifyCompletion
+    /// <summary>A later moment on the same thread, to be awaited.</summary>
+    /// <param name="queue">Where to wait; null to go on at once.</param>
+    public readonly struct Later(Queue<Action>? queue) : INotifyCompletion
     {
-        public bool IsCompleted => !poller.GathersReplies;
+        public bool IsCompleted => queue is null;
 
-        public ReplyTurn GetAwaiter() => this;
+        public Later GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => poller._replies.Enqueue(continuation);
+        public void OnCompleted(Action continuation) => queue!.Enqueue(continuation);
 
         public void GetResult()
         {

@@ -45,6 +45,20 @@ public sealed class TurnTests
     }
 
     [TestMethod]
+    public void Connection_IsAlone_ATenthOfASecondAfterOthersHadItsThread()
+    {
+        var turn = new Turn(TimeProvider.System);
+        bool IsAlone(int milliseconds, int switches)
+        {
+            turn.Resume(milliseconds * TimeProvider.System.TimestampFrequency / 1000);
+            return turn.IsAlone(switches);
+        }
+
+        Assert.AreEqual(
+            (false, false, true, false), (IsAlone(0, switches: 1), IsAlone(99, switches: 1), IsAlone(100, switches: 1), IsAlone(101, switches: 2)));
+    }
+
+    [TestMethod]
     public async Task Clients_TakingTurns_KeepTheirThread()
     {
         await using NodeRunner node = new();

@@ -117,6 +117,29 @@ public sealed class PolledConnectionTests : IAsyncDisposable
         await Assert.ThrowsAsync<ConnectionAbortedException>(() => Patiently(Connection.Input.ReadAsync()));
     }
 
+    [TestMethod]
+    public async Task Work_ThatGoesOnWhenOthersHaveRun_LetsWhatArrivesBeServedAndKeepsItsThread()
+    {
+        async ValueTask<bool> WorkAsync(ValueTask<ReadResult> first)
+        {
+            Connection.Input.AdvanceTo((await first.ConfigureAwait(false)).Buffer.End);
+            ValueTask<ReadResult> next = Connection.Input.ReadAsync();
+            await _poller.WhenOthersHaveRun();
+            _client.Send([2]);
+            while (!next.IsCompleted)
+            {
+                await _poller.WhenOthersHaveRun();
+            }
+
+            return SocketPoller.Current == _poller;
+        }
+
+        Task<bool> work = Patiently(WorkAsync(Connection.Input.ReadAsync()));
+        await _client.SendAsync(new byte[1]);
+
+        Assert.IsTrue(await work);
+    }
+
     private static Task<T> Patiently<T>(ValueTask<T> operation) =>
         operation.AsTask().WaitAsync(Eventually.Patience, TimeProvider.System);
 
