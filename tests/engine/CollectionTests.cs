@@ -55,7 +55,7 @@ public sealed class CollectionTests
     {
         _elements.Load([200, 1], Value(1));
         _elements.Runs.Ignore();
-        _elements.Empty();
+        _elements.Empty(isFlushing: false);
         Assert.IsTrue(_elements.TakePurge(), "or they would count for the next collection of that name");
     }
 
@@ -115,7 +115,7 @@ public sealed class CollectionTests
         _elements.Load([200, 1], Value(1));
         TrimAll(isClean: true);
         int generation = _elements.Generation;
-        CollectionContent before = _elements.Empty();
+        CollectionContent before = _elements.Empty(isFlushing: false);
         Assert.IsFalse(_elements.IsVisible);
         Assert.IsFalse(_elements.IsPaged);
         Assert.AreNotEqual(generation, _elements.Generation);

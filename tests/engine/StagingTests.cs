@@ -138,6 +138,79 @@ public sealed class StagingTests : IAsyncDisposable
         Assert.AreEqual(0, Shard.Staged.Keys);
     }
 
+    [TestMethod]
+    public async Task DeletedKeys_ByTheThousand_LeaveNoEntries()
+    {
+        const int Keys = 5_000;
+        Shard.Staging.IsEager = false;
+        Enumerable.Range(0, Keys).ToList().ForEach(i => _runner.Run($"HSET k{i} a 1"));
+        await _runner.Keyspace.CheckpointAsync();
+        Enumerable.Range(0, Keys).ToList().ForEach(i => _runner.Run($"DEL k{i}"));
+
+        Assert.IsLessThan(Keys / 2, Shard.Table.Count);
+        await LeaveToTheStoreAsync();
+        Assert.AreEqual((0, 0, "*0\r\n"), (Shard.Removed.Count, Shard.StoredKeys, _runner.Run("KEYS *")));
+    }
+
+    /// <summary>Another key is in the store alone, so that the store is asked for what memory does not know.</summary>
+    [TestMethod]
+    [DataRow("SET k 1", "DEL other", "EXISTS k", ":0\r\n")]
+    [DataRow("SET k 1", "DEL other", "KEYS k", "*0\r\n")]
+    [DataRow("SET k 1", "INCR k", "GET k", "$1\r\n1\r\n")]
+    [DataRow("SET k 1", "HSET k b 2", "HGETALL k", "*2\r\n$1\r\nb\r\n$1\r\n2\r\n")]
+    [DataRow("HSET k a 1", "DEL other", "HGETALL k", "*0\r\n")]
+    [DataRow("HSET k a 1", "HSET k b 2", "HGETALL k", "*2\r\n$1\r\nb\r\n$1\r\n2\r\n")]
+    [DataRow("HSET k a 1", "HSET k b 2 c 3 d 4", "HEXISTS k a", ":0\r\n")]
+    [DataRow("HSET k a 1", "SET k 2", "DBSIZE", ":2\r\n")]
+    [DataRow("HSET k a 1", "FLUSHALL", "DBSIZE", ":0\r\n")]
+    public async Task DeletedKey_ThatTheStoreStillHas_DoesNotComeBack(string write, string later, string read, string expected)
+    {
+        await StageRemovalAsync(write);
+        Store.FailsCommits = true;
+        await Assert.ThrowsExactlyAsync<StorageException>(() => _runner.Keyspace.CheckpointAsync());
+        Store.FailsCommits = false;
+        _runner.Run(later);
+        _runner.Keyspace.Data.Memory.DropClean();
+
+        Assert.AreEqual(expected, _runner.Run(read));
+        await LeaveToTheStoreAsync();
+        await _runner.ReopenAsync();
+        Assert.AreEqual(expected, _runner.Run(read));
+    }
+
+    [TestMethod]
+    public async Task Removal_StagedWhileABatchIsOnItsWay_WaitsForTheNext()
+    {
+        _runner.Run("MSET k 1 cold 1");
+        await LeaveToTheStoreAsync();
+        _runner.Run("SET {k}2 2");
+        Store.HoldsCommits = true;
+        Task checkpoint = _runner.Keyspace.CheckpointAsync();
+        Assert.IsTrue(SpinWait.SpinUntil(() => Store.IsHoldingCommit, TimeSpan.FromMinutes(1)));
+        Stage("DEL k");
+        Store.HoldsCommits = false;
+        await checkpoint;
+        Assert.AreEqual(":0\r\n", _runner.Run("EXISTS k"));
+    }
+
+    [TestMethod]
+    public async Task DeletedKey_ThatTheStoreStillHas_IsNoMismatchToTheScrub()
+    {
+        await StageRemovalAsync("HSET k a 1");
+        _runner.Time.Advance(TimeSpan.FromMilliseconds(500));
+        await _runner.Keyspace.TickAsync();
+        Assert.AreEqual((1, 0), (_runner.Keyspace.Statistics.ScrubRounds, _runner.Keyspace.Statistics.DigestMismatches));
+    }
+
+    private async Task StageRemovalAsync(string write)
+    {
+        _runner.Run(write);
+        _runner.Run("SET cold 1");
+        await LeaveToTheStoreAsync();
+        Stage("DEL k");
+        Assert.AreEqual(1, Shard.Removed.Count);
+    }
+
     private void Stage(string write)
     {
         long before = Shard.Staged.Keys;

@@ -535,13 +535,30 @@ internal sealed class AppliedTable
 
     private VersionVector VectorOf(ushort partition)
     {
-        IEnumerable<Origin> origins = _detached.Contains(partition)
-            ? _detached.OriginsOf(partition)
-            : _base.Entries.Select(entry => entry.Key).Concat(_ahead[partition]?.Entries.Select(entry => entry.Key) ?? []);
-        var vector = new VersionVector();
-        foreach (Origin origin in origins)
+        VersionVector vector;
+        if (_detached.Contains(partition))
         {
-            vector.Raise(origin, Of(partition, origin));
+            vector = new VersionVector();
+            foreach (Origin origin in _detached.OriginsOf(partition))
+            {
+                vector.Raise(origin, _detached.Of(partition, origin));
+            }
+
+            return vector;
+        }
+
+        vector = _base.Clone();
+        if (_ahead[partition] is { } ahead)
+        {
+            vector.Join(ahead);
+        }
+
+        foreach (Origin origin in _gaps.Keys)
+        {
+            if (vector[origin] > Stamp.Zero)
+            {
+                vector.Raise(origin, Of(partition, origin));
+            }
         }
 
         return vector;

@@ -150,7 +150,7 @@ internal sealed class CausalContext
 
     /// <summary>Whether this node knows of nothing in a partition that its applied vector does not cover.</summary>
     public bool IsTidy(ushort partition) => HasVector(partition) && Applied.IsTidy(partition) &&
-        !Clears.IsAwaited(partition, dot => IsApplied(partition, dot));
+        (Clears.IsEmpty || !Clears.IsAwaited(partition, IsApplied));
 
     /// <summary>Notes a write that was heard of.</summary>
     public void Mention(ushort partition, Dot dot)

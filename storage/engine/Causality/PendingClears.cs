@@ -83,17 +83,12 @@ internal sealed class PendingClears
     }
 
     /// <summary>Whether some delete reaches beyond the applied vector of a partition.</summary>
-    public bool IsAwaited(ushort partition, Func<Dot, bool> isApplied)
+    public bool IsAwaited(ushort partition, Func<ushort, Dot, bool> isApplied)
     {
-        if (IsEmpty)
-        {
-            return false;
-        }
-
         lock (_lock)
         {
             return Of(JournalEntry.EveryPartition).Concat(Of(partition)).Any(clear =>
-                clear.Vector.In(partition).Entries.Any(entry => !isApplied(new Dot(entry.Value, entry.Key))));
+                clear.Vector.In(partition).Entries.Any(entry => !isApplied(partition, new Dot(entry.Value, entry.Key))));
         }
     }
 

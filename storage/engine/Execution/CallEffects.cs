@@ -505,7 +505,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         _filling = -1;
         ref UndoStep step = ref Remember(entry, UndoKind.Emptied);
         step.Change = entry.Elements!.DigestSum;
-        step.Content = entry.Elements.Empty();
+        step.Content = entry.Elements.Empty(entry.IsFlushing);
         Toggle(entry, step.Change);
     }
 

@@ -186,7 +186,7 @@ internal sealed class CallRunner(
 
         // A call whose wait has timed out takes nothing, so it need not wait once more. One with a fence does not
         // either: who has the turn may wait for that to be lifted.
-        call.Database = session.Database;
+        (call.Database, call.Entered) = (session.Database, mask);
         if (ticket.Retry != CallRetry.TimedOut && ticket.Peers?.Fence is null &&
             work.HoldBack(locks, mask, call, ticket))
         {

@@ -211,9 +211,14 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     public void Clear(KeyEntry entry)
     {
         Collection elements = entry.Elements!;
-        if (elements.HasCounters || !deltas.IsTidy(entry))
+        bool isTidy = deltas.IsTidy(entry);
+        if (isTidy && elements is { HasCounters: true, IsPaged: false, Tree.IsPacked: true })
         {
-            RemoveByName(entry);
+            ResetCounters(entry);
+        }
+        else if (elements.HasCounters || !isTidy)
+        {
+            RemoveByName(entry, isTidy);
         }
 
         deltas.Clear(entry);
@@ -462,10 +467,30 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return drawn;
     }
 
-    private void RemoveByName(KeyEntry entry)
+    /// <summary>The same as <see cref="RemoveByName"/> for one block that is about to be emptied: nothing is copied.</summary>
+    private void ResetCounters(KeyEntry entry)
+    {
+        ReadOnlySpan<byte> block = entry.Elements!.Tree.Packed;
+        for (int at = PackedElements.First; at < block.Length; at = PackedElements.Next(block, at))
+        {
+            if (!PackedElements.IsCounterAt(block, at))
+            {
+                continue;
+            }
+
+            ReadOnlySpan<byte> suffix = PackedElements.SuffixAt(block, at);
+            RecordKind kind = types.KindOf(suffix[0])!;
+            RecordState left = deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), PackedElements.StateAt(block, at));
+            if (!left.IsEmpty)
+            {
+                effects.SetElement(entry, suffix, left);
+            }
+        }
+    }
+
+    private void RemoveByName(KeyEntry entry, bool isTidy)
     {
         var named = new List<StoredElement>();
-        bool isTidy = deltas.IsTidy(entry);
         foreach (RecordKind kind in types.ElementKinds)
         {
             if (entry.Elements!.CountOf(kind.Tag) == 0)

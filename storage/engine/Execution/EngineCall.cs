@@ -210,6 +210,9 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Whether walks read the store at once, since the call cannot be put aside.</summary>
     public bool WaitsForPages { get; init; }
 
+    /// <summary>The shards that a client's call has entered.</summary>
+    public ulong Entered { get; set; }
+
     /// <summary>Whether the call only reads.</summary>
     public bool IsReading => _readOnly;
 
@@ -330,7 +333,7 @@ internal sealed class EngineCall : KeyspaceCall
         ArgumentNullException.ThrowIfNull(writer);
         Invariant.That(_runsCommands, "a command runs others only if its row says so");
         reply = Reply.None;
-        if (!Needs.IsEmpty || LacksShards(command, args))
+        if (!Needs.IsEmpty || (Entered != _locks.All && LacksShards(command, args)))
         {
             return false;
         }
@@ -546,9 +549,11 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         KeyEntry? entry = shard.Table.Find(hash, key.Name);
-        if (entry is null && !HasFlushedInPlace && shard.Resting.Find(hash, key.Name) is not 0 and uint block)
+        if (entry is null && !HasFlushedInPlace)
         {
-            entry = OpenResting(shard, hash, block);
+            entry = shard.Resting.Find(hash, key.Name) is not 0 and uint block
+                ? OpenResting(shard, hash, block)
+                : shard.WakeRemoved(hash, key.Name);
         }
 
         if (entry is null)
@@ -1231,12 +1236,12 @@ internal sealed class EngineCall : KeyspaceCall
             KeyIdentity key = Identify(args[keys.First]);
             Hint(key);
             Shard shard = _data.ShardOf(key.Partition);
-            Needs.Shards = shard.Lock.IsHeldByCurrentThread ? 0 : 1UL << shard.Index;
+            Needs.Shards = (1UL << shard.Index) & ~Entered;
             return Needs.Shards != 0;
         }
 
         var ahead = new KeysAhead(_data);
-        Needs.Shards = _locks.FindMissing(_locks.Of(command, args, _keyIndexes, ref ahead));
+        Needs.Shards = _locks.Of(command, args, _keyIndexes, ref ahead) & ~Entered;
         return Needs.Shards != 0;
     }
 

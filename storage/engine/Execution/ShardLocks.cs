@@ -158,19 +158,6 @@ internal sealed class ShardLocks(Shard[] shards)
         waiting?.ForEach(static call => call.Resume());
     }
 
-    /// <summary>The shards of a mask that this thread has not entered.</summary>
-    public ulong FindMissing(ulong mask)
-    {
-        ulong missing = 0;
-        for (ulong left = mask; left != 0; left &= left - 1)
-        {
-            Shard shard = First(left);
-            missing |= shard.Lock.IsHeldByCurrentThread ? 0 : 1UL << shard.Index;
-        }
-
-        return missing;
-    }
-
     public void Enter(ulong mask)
     {
         foreach (Shard shard in shards)

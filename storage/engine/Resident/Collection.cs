@@ -11,7 +11,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// is yet to remove it. Counts and digest cover all elements in both cases.
 /// </para>
 /// </summary>
-internal sealed class Collection
+/// <param name="tree">The elements that it begins with.</param>
+internal sealed class Collection(ElementTree? tree = null)
 {
     private const int ObjectCost = 200;
     private const int TrimStep = 256;
@@ -40,7 +41,7 @@ internal sealed class Collection
     private StoredKeyFilter? _stored;
 
     /// <summary>The elements in memory; in a paged collection its weights and ranks mean nothing.</summary>
-    public ElementTree Tree { get; private set; } = new();
+    public ElementTree Tree { get; private set; } = tree ?? new();
 
     /// <summary>Whether the store may have elements that the tree has not.</summary>
     public bool IsPaged { get; private set; }
@@ -154,22 +155,20 @@ internal sealed class Collection
     /// <param name="isBundled">See <see cref="IsBundled"/>.</param>
     public static Collection Packed(byte[] elements, in RecordState register, bool hasCounters, bool isBundled)
     {
-        var packed = new Collection
+        ElementCounts counts = default;
+        for (int at = PackedElements.First; at < elements.Length; at = PackedElements.Next(elements, at))
         {
+            counts.Add(PackedElements.SuffixAt(elements, at)[0], 1);
+        }
+
+        return new Collection(new ElementTree(elements, (int)counts.Total))
+        {
+            _visible = counts,
             Register = register,
             IsRegisterStored = !register.IsEmpty,
             HasCounters = hasCounters,
             IsBundled = isBundled,
         };
-        int count = 0;
-        for (int at = PackedElements.First; at < elements.Length; at = PackedElements.Next(elements, at))
-        {
-            packed._visible.Add(PackedElements.SuffixAt(elements, at)[0], 1);
-            count++;
-        }
-
-        packed.Tree = new ElementTree(elements, count);
-        return packed;
     }
 
     public long CountOf(byte tag) => _visible.Of(tag);
@@ -283,7 +282,9 @@ internal sealed class Collection
 
     /// <summary>Forgets everything at once; the store's rows go at the next checkpoint, those of few elements one by one: a
     /// removed range is something every later read of the store has to look at.</summary>
-    public CollectionContent Empty()
+    /// <param name="isFlushing">A batch with changes of this collection is on its way to the store, which may refuse its bundle.
+    /// </param>
+    public CollectionContent Empty(bool isFlushing)
     {
         bool areFew = !IsPaged && !IsPurgePending && !HasRuns && Tree.Count < RangeAtLeast && Register.IsEmpty &&
             !IsRegisterDirty;
@@ -301,7 +302,7 @@ internal sealed class Collection
             NextDeadline,
             _runs);
         _removed = null;
-        if (areFew)
+        if (areFew && (!IsBundled || isFlushing))
         {
             Remove([.. before.Removed?.All ?? [], .. StoredSuffixes()]);
         }

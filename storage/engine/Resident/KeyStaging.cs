@@ -5,7 +5,8 @@ namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
 /// Lays small keys of a shard to rest right after they were written, once many wait for the next checkpoint. Such a key is
-/// staged: the rows that the store needs are written at once, and wait in its place (<see cref="StagedRows"/>).
+/// staged: the rows that the store needs are written at once, and wait in its place (<see cref="StagedRows"/>). Of a
+/// deleted one the name stays (<see cref="StagedRemovals"/>).
 /// </summary>
 /// <remarks>Its objects die young then, and its rows are made while it is in the processor's cache. A key that is written
 /// again before the checkpoint is woken and stays so, since it may be written often.</remarks>
@@ -39,8 +40,8 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
     public void Offer(Shard shard, KeyEntry entry)
     {
         // Version 1 is the first change since it came into the table.
-        if (IsEager || (entry is { Version: 1, IsDirty: false } && shard.DirtyKeys >= DirtyKeysMax &&
-            (entry.IsUnwritten || shard.Table.Count > MemoryBound.AwakeMax)))
+        if (IsEager || (shard.DirtyKeys >= DirtyKeysMax && (entry is { IsStored: true, IsCounted: false } ||
+            (entry is { Version: 1, IsDirty: false } && (entry.IsUnwritten || shard.Table.Count > MemoryBound.AwakeMax)))))
         {
             _written.Enqueue(entry);
             shard.Staged.Fetch(entry.Partition);
@@ -58,7 +59,18 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
         while (IsDue)
         {
             KeyEntry entry = _written.Dequeue();
-            if (CanStage(entry) && (entry.Elements is null || _rows.CanBundle(entry.Elements)) &&
+            if (!IsFree(entry))
+            {
+                continue;
+            }
+
+            if (CanStageRemoval(entry))
+            {
+                WriteRemoval(_rows, entry);
+                shard.TryStageRemoval(entry, _batch);
+                _batch.Clear();
+            }
+            else if (CanStage(entry) && (entry.Elements is null || _rows.CanBundle(entry.Elements)) &&
                 entry.Attention - now >= LifeMillisecondsMin)
             {
                 _firstDeadline = Math.Min(_firstDeadline, entry.Attention);
@@ -80,12 +92,28 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
         _firstDeadline = Cell.NoDeadline;
     }
 
+    private static bool IsFree(KeyEntry entry) =>
+        entry is { IsDirty: true, IsDropped: false, IsFlushing: false, IsTouched: false, Name.Length: <= RestingForm.NameBytesMax } &&
+        Volatile.Read(ref entry.Pins) == 0;
+
+    /// <summary>What the store lists with a deadline would be woken when that passes.</summary>
+    private static bool CanStageRemoval(KeyEntry entry) =>
+        entry is { IsStored: true, IsBlank: true, Doubt: null, StoredAttention: Cell.NoDeadline } &&
+        entry.Elements is null or { IsBundled: true, IsSimple: true, IsRegisterDirty: false };
+
     /// <summary>What has lost elements cannot be: woken and grown beyond memory, it would find them in the store.</summary>
     private static bool CanStage(KeyEntry entry) =>
-        entry is { IsDirty: true, IsDropped: false, IsFlushing: false, IsTouched: false, HasContent: true } &&
-        entry.Value.Length < BlockSlabs.BlockBytesMax && entry.Name.Length <= RestingForm.NameBytesMax &&
-        entry.Elements is null or { IsSimple: true, RemovedCount: 0 } &&
-        Volatile.Read(ref entry.Pins) == 0;
+        entry is { HasContent: true, Value.Length: < BlockSlabs.BlockBytesMax, Elements: null or { IsSimple: true, RemovedCount: 0 } };
+
+    private static void WriteRemoval(KeyRows rows, KeyEntry entry)
+    {
+        if (entry.Elements is not null)
+        {
+            rows.RemoveBundle(entry);
+        }
+
+        rows.WriteKey(entry);
+    }
 
     private static void WriteRows(KeyRows rows, KeyEntry entry)
     {

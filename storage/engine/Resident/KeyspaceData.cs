@@ -97,7 +97,7 @@ internal sealed class KeyspaceData
 
     /// <summary>About what the keys take that are objects.</summary>
     public long AwakeBytes =>
-        Shards.Sum(static shard => Volatile.Read(ref shard.ResidentBytes) - shard.Resting.Bytes - shard.Staged.Bytes);
+        Shards.Sum(static shard => Volatile.Read(ref shard.ResidentBytes) - shard.Resting.Bytes - shard.Staged.Bytes - shard.Removed.Bytes);
 
     /// <summary>Changed keys that the store does not have yet.</summary>
     public long DirtyKeys => Shards.Sum(shard => Volatile.Read(ref shard.DirtyKeys) + shard.Staged.Keys);

@@ -155,6 +155,8 @@ internal static class PackedElements
     /// <summary>What the first byte of an element says besides its marks.</summary>
     public static byte FormAt(ReadOnlySpan<byte> block, int at) => (byte)(block[at] & (FormBits | ForeignBit));
 
+    public static bool IsCounterAt(ReadOnlySpan<byte> block, int at) => (Form)(block[at] & FormBits) == Form.Counter;
+
     /// <summary>What an element has besides its suffix.</summary>
     public static ReadOnlySpan<byte> ContentAt(ReadOnlySpan<byte> block, int at)
     {

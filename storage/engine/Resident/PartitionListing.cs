@@ -107,7 +107,7 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
                 return now.IsPast(RestingForm.DeadlineIn(resting)) ? null : RestingForm.TypeIn(resting);
             }
 
-            if (!shard.MayHaveCold(key.Hash))
+            if (!shard.MayHaveCold(key.Hash) || shard.Removed.Has(key.Hash, key.Name))
             {
                 return null;
             }

@@ -97,7 +97,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         if (entry is { IsUnwritten: true, IsBlank: true } && Volatile.Read(ref entry.Pins) == 0)
         {
             // Locks and the like come and go between two checkpoints, which need not hear of them.
-            shard.Drop(entry);
+            shard.DropChanged(entry);
             return;
         }
 

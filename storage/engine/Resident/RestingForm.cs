@@ -90,13 +90,8 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder, int lot)
     {
         Flags flags = FlagsOf(entry) | (_isVerbatim ? Flags.Verbatim : 0);
-        BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)(length | (entry.Elements is { IsBundled: true } ? BundledBit : 0)));
-        block[FlagsAt] = (byte)flags;
-        block[NameLengthAt] = (byte)entry.Name.Length;
-        BinaryPrimitives.WriteUInt32LittleEndian(block[LastUsedAt..], entry.LastUsedSeconds);
-        BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)((lot << PartitionBits) | entry.Partition));
-        block[TypeAt] = typeOrder;
-        entry.Name.CopyTo(block[NameAt..]);
+        WriteName(block, entry, length, lot);
+        (block[FlagsAt], block[TypeAt]) = ((byte)flags, typeOrder);
         Span<byte> rest = block[(NameAt + entry.Name.Length)..length];
         if ((flags & Flags.HasDeadline) != 0)
         {
@@ -120,6 +115,19 @@ internal sealed class RestingForm(KeyTypeCatalog types)
                 WriteValue(rest, entry.Value);
                 break;
         }
+    }
+
+    /// <summary>The bytes of a block that ends behind the name.</summary>
+    public static int LengthOfName(KeyEntry entry) => NameAt + entry.Name.Length;
+
+    /// <summary>Writes a block up to the end of the name, without flags and type.</summary>
+    public static void WriteName(Span<byte> block, KeyEntry entry, int length, int lot)
+    {
+        BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)(length | (entry.Elements is { IsBundled: true } ? BundledBit : 0)));
+        block[NameLengthAt] = (byte)entry.Name.Length;
+        BinaryPrimitives.WriteUInt32LittleEndian(block[LastUsedAt..], entry.LastUsedSeconds);
+        BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)((lot << PartitionBits) | entry.Partition));
+        entry.Name.CopyTo(block[NameAt..]);
     }
 
     /// <summary>Reads a key into a new entry of its name.</summary>
@@ -190,9 +198,11 @@ internal sealed class RestingForm(KeyTypeCatalog types)
 
         Flags flags = FlagsIn(block);
         byte[] packed = (flags & Flags.Verbatim) != 0 ? content.ToArray() : _elements.Read(content);
-        bool isBundled = (BinaryPrimitives.ReadUInt16LittleEndian(block) & BundledBit) != 0;
-        return Collection.Packed(packed, register, (flags & Flags.HasCounters) != 0, isBundled);
+        return Collection.Packed(packed, register, (flags & Flags.HasCounters) != 0, IsBundled(block));
     }
+
+    /// <summary>See <see cref="Collection.IsBundled"/>.</summary>
+    public static bool IsBundled(ReadOnlySpan<byte> block) => (BinaryPrimitives.ReadUInt16LittleEndian(block) & BundledBit) != 0;
 
     /// <summary>Whether it is one plain value, whose payload lies in the block.</summary>
     public static bool IsPlain(ReadOnlySpan<byte> block) => (FlagsIn(block) & ContentBits) == Flags.Value;

@@ -112,25 +112,22 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
         }
 
         Form.Write(_blocks.At(block), entry, length, typeOrder, lot);
-        Page page = PageOf(entry.Hash);
-        while (page.Count >= SplitAbove && page.Depth < DepthMax)
+        return Add(entry.Hash, block);
+    }
+
+    /// <summary>Takes in nothing of a key but its name, for <see cref="StagedRemovals"/>.</summary>
+    /// <returns>False when there is no memory.</returns>
+    public bool TryAddName(KeyEntry entry, int lot)
+    {
+        int length = RestingForm.LengthOfName(entry);
+        uint block = _blocks.TryAllocate(length);
+        if (block != 0)
         {
-            Split(page);
-            page = PageOf(entry.Hash);
+            RestingForm.WriteName(_blocks.At(block), entry, length, lot);
+            Add(entry.Hash, block);
         }
 
-        if (page.IsFull)
-        {
-            Page grown = page.Grow();
-            Put(grown);
-            page = grown;
-        }
-
-        page.Add((byte)entry.Hash, block);
-        Count++;
-        int cost = CostOf(block);
-        _bytes += cost;
-        return cost;
+        return block != 0;
     }
 
     /// <summary>Makes an entry of a key, which then rests no longer.</summary>
@@ -246,6 +243,29 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
         _directory = [Page.New(0, 0)];
         _hand = 0;
         (Count, Pages, _bytes) = (0, 1, 0);
+    }
+
+    private int Add(ulong hash, uint block)
+    {
+        Page page = PageOf(hash);
+        while (page.Count >= SplitAbove && page.Depth < DepthMax)
+        {
+            Split(page);
+            page = PageOf(hash);
+        }
+
+        if (page.IsFull)
+        {
+            Page grown = page.Grow();
+            Put(grown);
+            page = grown;
+        }
+
+        page.Add((byte)hash, block);
+        Count++;
+        int cost = CostOf(block);
+        _bytes += cost;
+        return cost;
     }
 
     private void Move(uint from, uint to) => PageOf(HashOf(to)).Replace(from, to);

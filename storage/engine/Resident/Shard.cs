@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class Shard
 {
-    /// <summary>How far back in a list a key is looked for that was just staged. One that is not found stays there until
+    /// <summary>How far back in a list a key is looked for that has just gone. One that is not found stays there until
     /// its turn, which only costs its memory.</summary>
     private const int LookBackMax = 4 * KeyStaging.Delay;
 
@@ -69,6 +69,7 @@ internal sealed class Shard
         (Index, _hashSeed) = (index, hashSeed);
         (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
         Resting = new RestingKeys(types, hashSeed);
+        Removed = new StagedRemovals(new RestingKeys(types, hashSeed));
         Staging = new KeyStaging(types, bundledMax);
         Waiters = new KeyWaiters(Lock);
     }
@@ -95,6 +96,9 @@ internal sealed class Shard
     /// <summary>What the store is to be told of these.</summary>
     public StagedRows Staged { get; } = new();
 
+    /// <summary>Deleted keys whose rows are among them.</summary>
+    public StagedRemovals Removed { get; }
+
     /// <summary>All keys in memory.</summary>
     public int ResidentKeys => Table.Count + Resting.Count;
 
@@ -113,15 +117,15 @@ internal sealed class Shard
 
     /// <summary>The entry of a key in memory; a key at rest is woken for it.</summary>
     public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name) =>
-        Table.Find(hash, name) ?? (Resting.Find(hash, name) is not 0 and uint block ? Wake(hash, block) : null);
+        Table.Find(hash, name) ?? (Resting.Find(hash, name) is not 0 and uint block ? Wake(hash, block) : WakeRemoved(hash, name));
 
     /// <summary>The entry of a key of which the store may not know all; a staged key is woken for it.</summary>
     public KeyEntry? FindAhead(ulong hash, ReadOnlySpan<byte> name) => Table.Find(hash, name) ??
-        (Resting.Find(hash, name) is not 0 and uint block && IsStaged(block) ? Wake(hash, block) : null);
+        (Resting.Find(hash, name) is not 0 and uint block && IsStaged(block) ? Wake(hash, block) : WakeRemoved(hash, name));
 
-    /// <summary>Whether a key is in memory.</summary>
+    /// <summary>Whether memory tells what a key is, be it that it was deleted.</summary>
     public bool Has(ulong hash, ReadOnlySpan<byte> name) =>
-        Table.Find(hash, name) is not null || Resting.Find(hash, name) != 0;
+        Table.Find(hash, name) is not null || Resting.Find(hash, name) != 0 || Removed.Has(hash, name);
 
     /// <summary>Makes an entry of a key at rest, as if it had been read from the store. Nothing is dropped for it,
     /// since a call may be under way that has opened others.</summary>
@@ -149,6 +153,21 @@ internal sealed class Shard
             MarkDirty(entry);
         }
 
+        return entry;
+    }
+
+    /// <summary>Makes an entry of a key if its removal is staged. As a changed one it stays until the store knows.</summary>
+    public KeyEntry? WakeRemoved(ulong hash, ReadOnlySpan<byte> name)
+    {
+        long before = Removed.Bytes;
+        if (Removed.Take(hash, name) is not { } entry)
+        {
+            return null;
+        }
+
+        CountBytes(Removed.Bytes - before);
+        Add(entry);
+        MarkDirty(entry);
         return entry;
     }
 
@@ -213,10 +232,31 @@ internal sealed class Shard
             NoteStored(entry.Hash);
         }
 
-        Drop(entry);
-        Unlist(entry);
+        DropChanged(entry);
         ResidentStoredKeys++;
         CountBytes(cost + Staged.Bytes - before);
+    }
+
+    /// <summary>Keeps only the name of a deleted key. From now on it does not count as stored.</summary>
+    /// <param name="entry">The key, which nobody holds.</param>
+    /// <param name="rows">What removes it from the store.</param>
+    public void TryStageRemoval(KeyEntry entry, WriteBatch rows)
+    {
+        long before = Staged.Bytes + Removed.Bytes;
+        if (!Removed.TryAdd(entry, Staged.NextLotOf(entry.Partition)))
+        {
+            return;
+        }
+
+        if (!Staged.TryAdd(entry.Partition, rows))
+        {
+            Removed.Take(entry.Hash, entry.Name);
+            return;
+        }
+
+        StoredKeys--;
+        DropChanged(entry);
+        CountBytes(Staged.Bytes + Removed.Bytes - before);
     }
 
     /// <summary>The store has the staged rows that a checkpoint took; the lock is not held.</summary>
@@ -230,6 +270,16 @@ internal sealed class Shard
                 hasMore = Staged.ConfirmSome();
                 StoreVersion += hasMore ? 1 : 0;
                 ResidentBytes += Staged.Bytes - before;
+            }
+        }
+
+        for (ulong? from = 0; from is { } at;)
+        {
+            lock (Lock)
+            {
+                long before = Removed.Bytes;
+                from = Removed.Forget(at, Staged);
+                ResidentBytes += Removed.Bytes - before;
             }
         }
     }
@@ -273,6 +323,32 @@ internal sealed class Shard
         ResidentStoredKeys -= entry.IsStored ? 1 : 0;
         entry.Value = default;
         entry.Elements = null;
+    }
+
+    /// <summary>Lets go of a key of which no checkpoint need hear. If it changed lately, no list keeps it alive.</summary>
+    public void DropChanged(KeyEntry entry)
+    {
+        Drop(entry);
+        ref KeyEntry? link = ref _partitions.DirtyKeys[entry.Partition];
+        for (int i = 0; entry.IsDirty && i < LookBackMax && link is not null && link != entry; i++)
+        {
+            link = ref link.NextDirty;
+        }
+
+        if (link == entry)
+        {
+            (link, entry.NextDirty) = (entry.NextDirty, null);
+            DirtyKeys--;
+        }
+
+        for (int at = Awake.Count - 1; entry.IsListed && at >= Math.Max(0, Awake.Count - LookBackMax); at--)
+        {
+            if (Awake[at] == entry)
+            {
+                Awake.RemoveAt(at);
+                entry.IsListed = false;
+            }
+        }
     }
 
     /// <summary>Brings the bytes in use up to date with what a key costs now.</summary>
@@ -373,6 +449,7 @@ internal sealed class Shard
         Resting.Clear();
         Staging.Clear();
         Staged.Clear();
+        Removed.Clear();
         Awake.Clear();
         Deadlines.Clear();
         Keys = KeysWithDeadline = StoredKeys = ResidentStoredKeys = 0;
@@ -382,31 +459,6 @@ internal sealed class Shard
         _nextFilter = null;
         StoreVersion++;
         DirtyPartitions.Clear();
-    }
-
-    /// <summary>Lets no list keep an entry alive that was dropped soon after its change.</summary>
-    private void Unlist(KeyEntry entry)
-    {
-        ref KeyEntry? link = ref _partitions.DirtyKeys[entry.Partition];
-        for (int i = 0; i < LookBackMax && link != entry; i++)
-        {
-            link = ref link!.NextDirty;
-        }
-
-        if (link == entry)
-        {
-            (link, entry.NextDirty) = (entry.NextDirty, null);
-            DirtyKeys--;
-        }
-
-        for (int at = Awake.Count - 1; entry.IsListed && at >= Math.Max(0, Awake.Count - LookBackMax); at--)
-        {
-            if (Awake[at] == entry)
-            {
-                Awake.RemoveAt(at);
-                entry.IsListed = false;
-            }
-        }
     }
 
     private void CountBytes(long change)
