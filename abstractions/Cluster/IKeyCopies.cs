@@ -46,6 +46,13 @@ public interface IKeyCopies
     /// <param name="chunk">Receives it.</param>
     void ReadRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> record, RecordWriter chunk);
 
+    /// <summary>Has the processor fetch keys together that are about to be glanced at; on any thread.</summary>
+    /// <param name="bytes">Where their names lie.</param>
+    /// <param name="names">Each name.</param>
+    void FetchGlanced(ReadOnlySpan<byte> bytes, ReadOnlySpan<Range> names)
+    {
+    }
+
     /// <summary>Answers a <see cref="KeyGlance"/>, on any thread and without waiting.</summary>
     /// <param name="name">The key; it need not exist.</param>
     /// <param name="isReplaced">See <see cref="KeyGlance.Replaces"/>.</param>

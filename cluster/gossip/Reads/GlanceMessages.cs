@@ -41,19 +41,16 @@ internal static class GlanceMessages
     /// <exception cref="RecordFormatException">That is no question.</exception>
     public static byte[] Answer(ReadOnlySpan<byte> question, IKeyCopies copies)
     {
-        var reader = new RecordReader(question[1..]);
+        var reader = new RecordReader(question);
+        reader.ReadByte();
         RecordWriter message = Begin(MessageKind.Glanced, reader.ReadUInt32());
         RecordWriter record = _record ??= new RecordWriter();
         var asker = new Origin(reader.ReadUInt32());
-        for (int keys = 1; reader.Remaining > 0; keys++)
+        FetchKeys(reader, question, copies);
+        while (reader.Remaining > 0)
         {
             bool replaces = reader.ReadByte() != 0;
             ReadOnlySpan<byte> name = reader.ReadBytes(reader.ReadLength());
-            if (keys > KeysMax || name.Length > Limits.GlancedBytesMax)
-            {
-                throw new RecordFormatException("a glance at more than may be");
-            }
-
             record.Clear();
             Stamp? applied = message.Length < AnswerBytesMax ? copies.ReadGlanced(name, replaces, asker, record) : null;
             message.WriteByte(applied is null ? (byte)0 : (byte)1);
@@ -83,6 +80,26 @@ internal static class GlanceMessages
         {
             glance.Record = answer.AsMemory(reader.Position - record.Length, record.Length);
         }
+    }
+
+    /// <summary>Checks the keys of a question, and has them brought near.</summary>
+    private static void FetchKeys(RecordReader keys, ReadOnlySpan<byte> question, IKeyCopies copies)
+    {
+        Span<Range> names = stackalloc Range[KeysMax];
+        int count = 0;
+        while (keys.Remaining > 0)
+        {
+            keys.ReadByte();
+            int length = keys.ReadBytes(keys.ReadLength()).Length;
+            if (count == KeysMax || length > Limits.GlancedBytesMax)
+            {
+                throw new RecordFormatException("a glance at more than may be");
+            }
+
+            names[count++] = (keys.Position - length)..keys.Position;
+        }
+
+        copies.FetchGlanced(question, names[..count]);
     }
 
     private static RecordWriter Begin(MessageKind kind, uint id)

@@ -135,7 +135,7 @@ internal sealed class AppliedTable
     {
         lock (_lock)
         {
-            return !_detached.Contains(partition) || _detached.OriginsOf(partition).Any(origin => origin.Node != self);
+            return !_detached.Contains(partition) || _detached.HasOthers(partition, self);
         }
     }
 

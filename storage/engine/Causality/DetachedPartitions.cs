@@ -20,6 +20,9 @@ namespace Marekvs.Storage.Engine.Causality;
 internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
 {
     private readonly List<Dot>?[] _floors = new List<Dot>?[Limits.Partitions];
+
+    // The one node that a partition was last seen to speak of, plus one; 0 once an origin may have been added.
+    private readonly int[] _onlyNodes = new int[Limits.Partitions];
     private PartitionVectors _own = new();
 
     public int Count => _own.Count;
@@ -33,6 +36,18 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
     {
         IEnumerable<Origin> listed = _own[partition]!.Entries.Select(entry => entry.Key);
         return _floors[partition] is { } floors ? listed.Concat(floors.Select(floor => floor.Origin)) : listed;
+    }
+
+    /// <summary>Whether one of them is of another node. Every use of a copy asks this.</summary>
+    public bool HasOthers(ushort partition, ushort self)
+    {
+        if (_onlyNodes[partition] != self + 1 && OriginsOf(partition).Select(static origin => origin.Node).Except([self]).Any())
+        {
+            return true;
+        }
+
+        _onlyNodes[partition] = self + 1;
+        return false;
     }
 
     public Stamp Of(ushort partition, Origin origin)
@@ -70,7 +85,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
     public void Add(ushort partition, VersionVector own)
     {
         _own.Put(partition, own);
-        _floors[partition] = null;
+        (_floors[partition], _onlyNodes[partition]) = (null, 0);
     }
 
     public void Remove(ushort partition)
@@ -79,7 +94,11 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
         _floors[partition] = null;
     }
 
-    public void Raise(ushort partition, Origin origin, Stamp stamp) => _own.Raise(partition, origin, stamp);
+    public void Raise(ushort partition, Origin origin, Stamp stamp)
+    {
+        _own.Raise(partition, origin, stamp);
+        _onlyNodes[partition] = 0;
+    }
 
     /// <summary>Above a floor, all that an origin writes comes here from now on.</summary>
     public void SetFloor(ushort partition, Origin origin, Stamp floor)
@@ -91,6 +110,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
         }
 
         (_floors[partition] ??= []).Add(new Dot(floor, origin));
+        _onlyNodes[partition] = 0;
     }
 
     /// <summary>A stream goes on behind a hole.</summary>
@@ -169,7 +189,11 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
         counting.Write(writer);
     }
 
-    public void Read(ref RecordReader reader, ReadOnlySpan<byte> source) => _own = PartitionVectors.Read(ref reader, source);
+    public void Read(ref RecordReader reader, ReadOnlySpan<byte> source)
+    {
+        _own = PartitionVectors.Read(ref reader, source);
+        Array.Clear(_onlyNodes);
+    }
 
     private ReadOnlySpan<Dot> FloorsOf(ushort partition) => CollectionsMarshal.AsSpan(_floors[partition]);
 

@@ -89,6 +89,17 @@ internal sealed class KeyCopies(
         }
     }
 
+    public void FetchGlanced(ReadOnlySpan<byte> bytes, ReadOnlySpan<Range> names)
+    {
+        var keys = new KeysAhead(data);
+        foreach (Range name in names)
+        {
+            keys.Add(bytes[name]);
+        }
+
+        keys.Fetch();
+    }
+
     public Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record) =>
         _glanced.Read(name, isReplaced, asker, record);
 

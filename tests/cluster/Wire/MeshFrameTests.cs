@@ -17,7 +17,7 @@ public sealed class MeshFrameTests
 
     [TestMethod]
     [DynamicData(nameof(Lengths))]
-    public async Task Message_ComesOutAsItWentIn(int length, bool compresses, bool isRandom)
+    public void Message_ComesOutAsItWentIn(int length, bool compresses, bool isRandom)
     {
         byte[] message = new byte[length];
         if (isRandom)
@@ -26,9 +26,13 @@ public sealed class MeshFrameTests
         }
 
         byte[] frames = Pack(compresses, message, [7]);
-        using var reader = new FrameReader(new MemoryStream(frames), compresses);
-        CollectionAssert.AreEqual(message, await reader.ReadAsync(() => { }, CancellationToken.None));
-        CollectionAssert.AreEqual(new byte[] { 7 }, await reader.ReadAsync(() => { }, CancellationToken.None));
+        foreach (int piece in (int[])[length < 2000 ? 1 : 5003, int.MaxValue])
+        {
+            List<byte[]> messages = Read(frames, compresses, piece).Messages;
+            Assert.HasCount(2, messages);
+            Assert.IsTrue(messages[0].AsSpan().SequenceEqual(message) && messages[1] is [7]);
+        }
+
         if (compresses && !isRandom && length >= 1024)
         {
             Assert.IsLessThan(length / 5, frames.Length, "it gains");
@@ -36,13 +40,12 @@ public sealed class MeshFrameTests
     }
 
     [TestMethod]
-    public async Task LongMessage_IsCopiedOnce()
+    public void LongMessage_IsCopiedOnce()
     {
-        // Short enough to be read in one turn, on this thread.
         const int Length = 4 * MeshFrames.FrameBytesMax;
-        using var reader = new FrameReader(new MemoryStream(Pack(compresses: false, new byte[Length])), decompresses: false);
+        byte[] frames = Pack(compresses: false, new byte[Length]);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        await reader.ReadAsync(() => { }, CancellationToken.None);
+        Read(frames, decompresses: false);
         Assert.IsInRange(Length, Length * 5L / 2, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
@@ -65,26 +68,14 @@ public sealed class MeshFrameTests
         const int Frames = 40;
         int length = Frames / messages * MeshFrames.FrameBytesMax;
         byte[] frames = Pack(compresses: false, [.. Enumerable.Repeat(new byte[length], messages)]);
-        using var reader = new FrameReader(new MemoryStream(frames), decompresses: false);
-        SynchronizationContext? before = SynchronizationContext.Current;
-        var others = new OtherWork();
-        int turns = 0;
-        try
-        {
-            SynchronizationContext.SetSynchronizationContext(others);
-            for (int i = 0; i < messages; i++)
-            {
-                byte[] message = reader.ReadAsync(() => { }, CancellationToken.None).AsTask().GetAwaiter().GetResult();
-                Assert.HasCount(length, message);
-                turns += reader.EndsTurn() ? 1 : 0;
-            }
-        }
-        finally
-        {
-            SynchronizationContext.SetSynchronizationContext(before);
-        }
+        Assert.IsInRange(9, 10, Read(frames, decompresses: false).Turns, "about one for each MiB");
+    }
 
-        Assert.AreEqual(Frames * MeshFrames.FrameBytesMax / (1024 * 1024), turns + others.Turns);
+    [TestMethod]
+    public void Stream_ThatEnds_IsToldOf()
+    {
+        using var reader = new FrameReader(decompresses: false);
+        Assert.ThrowsExactly<EndOfStreamException>(() => reader.Add(0));
     }
 
     [TestMethod]
@@ -105,15 +96,15 @@ public sealed class MeshFrameTests
     [DataRow(1999u)]
     [DataRow(2001u)]
     [DataRow(0u)]
-    public async Task Frame_ThatBecomesMoreOrLessThanItSays_IsRefused(uint announced)
+    public void Frame_ThatBecomesMoreOrLessThanItSays_IsRefused(uint announced)
     {
         byte[] frame = Compressed(new byte[2000]);
         BinaryPrimitives.WriteUInt32LittleEndian(frame.AsSpan(8), announced);
-        await RefuseAsync(Sealed(frame), decompresses: true);
+        Refuse(Sealed(frame), decompresses: true);
     }
 
     [TestMethod]
-    public async Task Frame_ThatBecomesALot_IsRefusedWithoutRoomForIt()
+    public void Frame_ThatBecomesALot_IsRefusedWithoutRoomForIt()
     {
         // A gigabyte of zeros is a few kilobytes.
         using var compressor = new Compressor(19);
@@ -122,32 +113,49 @@ public sealed class MeshFrameTests
         byte[] frame = [.. new byte[12], .. bomb];
         BinaryPrimitives.WriteInt32LittleEndian(frame.AsSpan(8), MeshFrames.FrameBytesMax);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        await RefuseAsync(Sealed(frame), decompresses: true);
+        Refuse(Sealed(frame), decompresses: true);
         Assert.IsLessThan(8 * 1024 * 1024, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
     [TestMethod]
-    public async Task Frame_ThatIsNoCompressedOne_IsRefused()
+    public void Frame_ThatIsNoCompressedOne_IsRefused()
     {
-        await RefuseAsync(Sealed([.. new byte[8], 1, 0, 0, 0, 1, 2, 3]), decompresses: true);
-        await RefuseAsync(Sealed([.. new byte[8], 1, 0]), decompresses: true);
-        await RefuseAsync(Sealed(Compressed(new byte[2000])), decompresses: false);
+        Refuse(Sealed([.. new byte[8], 1, 0, 0, 0, 1, 2, 3]), decompresses: true);
+        Refuse(Sealed([.. new byte[8], 1, 0]), decompresses: true);
+        Refuse(Sealed(Compressed(new byte[2000])), decompresses: false);
     }
 
     [TestMethod]
-    public async Task Message_ThatGoesOnWithNothing_IsRefused()
+    public void Message_ThatGoesOnWithNothing_IsRefused()
     {
         byte[] first = new byte[9];
         MeshFrames.WriteHeader(first, isCompressed: false, goesOn: true);
         byte[] next = new byte[8];
         MeshFrames.WriteHeader(next, isCompressed: false, goesOn: true);
-        await RefuseAsync([.. first, .. next, .. next], decompresses: false);
+        Refuse([.. first, .. next, .. next], decompresses: false);
     }
 
-    private static async Task RefuseAsync(byte[] frames, bool decompresses)
+    private static void Refuse(byte[] frames, bool decompresses) =>
+        Assert.ThrowsExactly<RecordFormatException>(() => Read(frames, decompresses));
+
+    private static (List<byte[]> Messages, int Turns) Read(ReadOnlySpan<byte> frames, bool decompresses, int piece = int.MaxValue)
     {
-        using var reader = new FrameReader(new MemoryStream(frames), decompresses);
-        await Assert.ThrowsExactlyAsync<RecordFormatException>(async () => await reader.ReadAsync(() => { }, CancellationToken.None));
+        using var reader = new FrameReader(decompresses);
+        (List<byte[]> messages, int turns) = ([], 0);
+        for (int count; !frames.IsEmpty; frames = frames[count..])
+        {
+            count = Math.Min(Math.Min(piece, frames.Length), reader.Room.Length);
+            frames[..count].CopyTo(reader.Room.Span);
+            reader.Add(count);
+            while (reader.Take(static () => { }) is { } message)
+            {
+                messages.Add(message);
+            }
+
+            turns += reader.EndsTurn() ? 1 : 0;
+        }
+
+        return (messages, turns);
     }
 
     private static byte[] Compressed(byte[] plain)
@@ -181,17 +189,5 @@ public sealed class MeshFrameTests
         }
 
         return stream.ToArray();
-    }
-
-    /// <summary>Counts how often work lets other work go first.</summary>
-    private sealed class OtherWork : SynchronizationContext
-    {
-        public int Turns { get; private set; }
-
-        public override void Post(SendOrPostCallback d, object? state)
-        {
-            Turns++;
-            d(state);
-        }
     }
 }

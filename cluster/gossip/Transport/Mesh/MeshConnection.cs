@@ -18,8 +18,6 @@ internal sealed class MeshConnection : IDisposable
     /// <summary>Time from one <see cref="Watch"/> to the next.</summary>
     public static readonly TimeSpan WatchEvery = TimeSpan.FromSeconds(1);
 
-    private const int ReadBufferBytes = 16 * 1024;
-
     private readonly MeshStream _stream;
     private readonly MeshTraffic _traffic;
     private readonly FrameReader _reader;
@@ -43,9 +41,7 @@ internal sealed class MeshConnection : IDisposable
     {
         (_stream, Node, Lane, IsOutgoing, _traffic, _time) = (stream, peer.Node, peer.Lane, isOutgoing, traffic, time);
         Version = peer.Version;
-
-        // Small frames come by the hundred, and each would cost two calls of the system.
-        _reader = new FrameReader(new BufferedStream(stream.Stream, ReadBufferBytes), peer.Compresses)
+        _reader = new FrameReader(peer.Compresses)
         {
             OnFrame = () => Volatile.Write(ref _heardAt, _time.GetTimestamp()),
         };
@@ -172,11 +168,14 @@ internal sealed class MeshConnection : IDisposable
         {
             while (true)
             {
-                byte[] message = await _reader.ReadAsync(expect, _end.Token);
-                if (message.Length > 0)
+                _reader.Add(await _stream.Stream.ReadAsync(_reader.Room, _end.Token));
+                while (_reader.Take(expect) is { } message)
                 {
-                    await ready.WaitAsync(_end.Token);
-                    receive(message);
+                    if (message.Length > 0)
+                    {
+                        await ready.WaitAsync(_end.Token);
+                        receive(message);
+                    }
                 }
 
                 if (_reader.EndsTurn())

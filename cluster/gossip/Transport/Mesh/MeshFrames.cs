@@ -63,16 +63,27 @@ internal static class MeshFrames
     {
         byte[] header = new byte[HeaderBytes];
         await stream.ReadExactlyAsync(header, cancellation);
-        uint word = BinaryPrimitives.ReadUInt32LittleEndian(header);
-        uint length = word & ~(Compressed | GoesOn);
-        if (length > bytesMax)
-        {
-            throw new RecordFormatException($"a frame of {length} bytes");
-        }
-
-        byte[] bytes = length == 0 ? [] : GC.AllocateUninitializedArray<byte>((int)length);
+        byte[] bytes = RoomFor(header, bytesMax);
         await stream.ReadExactlyAsync(bytes, cancellation);
-        return Check(bytes) == BinaryPrimitives.ReadUInt32LittleEndian(header.AsSpan(4))
+        return Open(header, bytes);
+    }
+
+    /// <summary>Makes room for the bytes that follow a header.</summary>
+    /// <exception cref="RecordFormatException">They are too many.</exception>
+    public static byte[] RoomFor(ReadOnlySpan<byte> header, int bytesMax)
+    {
+        uint length = BinaryPrimitives.ReadUInt32LittleEndian(header) & ~(Compressed | GoesOn);
+        return length > bytesMax ? throw new RecordFormatException($"a frame of {length} bytes")
+            : length == 0 ? []
+            : GC.AllocateUninitializedArray<byte>((int)length);
+    }
+
+    /// <summary>Checks a frame that has come whole.</summary>
+    /// <exception cref="RecordFormatException">It is damaged.</exception>
+    public static MeshFrame Open(ReadOnlySpan<byte> header, byte[] bytes)
+    {
+        uint word = BinaryPrimitives.ReadUInt32LittleEndian(header);
+        return Check(bytes) == BinaryPrimitives.ReadUInt32LittleEndian(header[4..])
             ? new MeshFrame(bytes, (word & Compressed) != 0, (word & GoesOn) != 0)
             : throw new RecordFormatException("a damaged frame");
     }
