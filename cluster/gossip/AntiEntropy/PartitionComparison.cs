@@ -145,6 +145,12 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         int closer = 0;
         foreach (ushort partition in _here.Union(wereHere).Members)
         {
+            bool isGivenUp = shared.IsGivenUp(partition);
+            if (!isGivenUp)
+            {
+                _candidates.EndHandOver(partition);
+            }
+
             if (!shared.IsShared(partition))
             {
                 _agreed[partition] = -1;
@@ -153,12 +159,13 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             }
 
             bool isUrgent = shared.IsUrgent(partition);
-            bool isSuspect = isUrgent || _candidates.IsWorthALook(partition, now);
+            bool isSuspect = isUrgent || _candidates.IsWorthALook(partition, now) ||
+                (isGivenUp && closer < options.CloserPartitions && _candidates.TakeHandOverTurn(partition, now));
             bool isHollow = (isUrgent || mayAsk) && shared.IsHollow(partition);
             wantsVectors |= isHollow;
 
             // A peer that gives a partition up waits to hear that nothing of it is missing here.
-            if (isAll || isSuspect || isHollow || shared.IsGivenUp(partition) ||
+            if (isAll || isSuspect || isHollow || isGivenUp ||
                 (_partitions.VersionOf(partition) != _agreed[partition] && _candidates.IsWorthAsking(partition)))
             {
                 // The peer takes the first that differ: many urgent ones have come by now, from it or another.

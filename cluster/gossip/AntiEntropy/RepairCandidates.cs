@@ -11,6 +11,10 @@ namespace Marekvs.Cluster.Gossip.AntiEntropy;
 /// </summary>
 internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOptions options)
 {
+    /// <summary>So many rounds a hand-over has to end by vectors alone, as nearly all do.</summary>
+    private const int HandOverRounds = 5;
+
+    private readonly Dictionary<ushort, (long Since, long LookAt)> _givenUp = [];
     private readonly long _stillMilliseconds = options.CompareMilliseconds / 4;
     private readonly Dictionary<ushort, (long Version, long Since)> _found = [];
     private readonly long[] _seen = new long[Limits.Partitions];
@@ -75,6 +79,27 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
         return HasTurn(partition) ? isFound || _isBusy
             : isFound && found.Version == partitions.VersionOf(partition) && (!_isBusy || now - found.Since >= _stillMilliseconds);
     }
+
+    /// <summary>Whether it is time to look closer at a partition that the peer gives up, however much it is written here: the peer
+    /// keeps it until then. The pauses double, for it may be waiting for another owner.</summary>
+    public bool TakeHandOverTurn(ushort partition, long now)
+    {
+        if (!_givenUp.TryGetValue(partition, out (long Since, long LookAt) given))
+        {
+            _givenUp[partition] = given = (now, now + (HandOverRounds * options.CompareMilliseconds));
+        }
+
+        if (now < given.LookAt)
+        {
+            return false;
+        }
+
+        _givenUp[partition] = given with { LookAt = now + (now - given.Since) };
+        return true;
+    }
+
+    /// <summary>The peer does not give a partition up, or no longer.</summary>
+    public void EndHandOver(ushort partition) => _givenUp.Remove(partition);
 
     private bool HasTurn(ushort partition) =>
         (partition - _turn + Limits.Partitions) % Limits.Partitions < options.RestlessPartitions;

@@ -1,3 +1,5 @@
+using Marekvs.Simulation.Tests.Reads;
+
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>A node changes its copy of a key while it is cut off, and lets go of its journal: the copy is all that can tell
@@ -107,7 +109,8 @@ public sealed class CopyChangeTests
             }
 
             string[] words = [.. line.Split(' ').Select(word => word switch { "k" => key, "k2" => $"{{{key}}}2", _ => word })];
-            Assert.IsFalse(cluster.Run(node, words).IsError, line);
+            ReplyText reply = cluster.Run(node, words);
+            Assert.IsFalse(reply.IsError, $"{line}: {reply.Text}");
         }
     }
 }

@@ -1,4 +1,5 @@
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
@@ -61,6 +62,36 @@ public sealed class JoinTests
         Array.ForEach(nodes[..2], node => cluster.Stop(node, backAfter: 1000));
         cluster.Settle();
         Assert.AreEqual(2, cluster.Run(nodes[1], "INCR", key).Number);
+    }
+
+    /// <summary>What a newcomer hears before it knows what it owns lies beyond its vectors, so the owners have to compare it.
+    /// </summary>
+    [TestMethod]
+    public void Newcomer_WhileAllPartitionsAreWrittenWithoutPause_KeepsOnlyWhatItOwns()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { RetainBytes = 0 }, replicas: 2);
+        SimulatedNode writer = cluster.Form(2)[0];
+        string[] keys = [.. cluster.Keys("key").Take(200).DistinctBy(MovingCluster.PartitionOf)];
+        SteppedClient[] clients = [.. keys.Select(key => new SteppedClient(writer).SendWords(["SET", key, "0"]))];
+        cluster.OutrunJournal(writer);
+        cluster.Stepped = () =>
+        {
+            foreach ((SteppedClient client, string key) in clients.Zip(keys).Where(one => cluster.Now % 50 == 0 && one.First.GoOn()))
+            {
+                client.SendWords(["SET", key, $"{cluster.Now}"]);
+            }
+        };
+        cluster.Run(1000);
+
+        SimulatedNode newcomer = cluster.Add();
+        for (long until = cluster.Now + 1000; cluster.Now < until; cluster.Step())
+        {
+            newcomer.Keeper.IsSettled = false;
+        }
+
+        cluster.Await(() => !cluster.IsOnTheMove);
+
+        Assert.IsTrue(cluster.RunUntil(() => newcomer.Keeper.Holding.Kept.Equals(newcomer.Keeper.Wanted), 15_000), newcomer.Keeper.LeftOver);
     }
 
     [TestMethod]
