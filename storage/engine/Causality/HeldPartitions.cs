@@ -62,15 +62,27 @@ internal sealed class HeldPartitions
         }
     }
 
+    /// <summary>Whether calls wait for one of them.</summary>
+    public bool IsAnyAwaited
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _awaited.Count > 0;
+            }
+        }
+    }
+
     /// <summary>Calls wait for keys, which cannot be copied while what is left of their partitions is removed.</summary>
-    public void Await(IReadOnlyList<KeyName> keys)
+    /// <returns>Whether some of these have to wait for that.</returns>
+    public bool Await(IReadOnlyList<KeyName> keys)
     {
         lock (_lock)
         {
-            if (_dropped.Count > 0)
-            {
-                _awaited.UnionWith(keys.Select(key => key.Partition).Where(_dropped.ContainsKey));
-            }
+            ushort[] dropped = _dropped.Count > 0 ? [.. keys.Select(key => key.Partition).Where(_dropped.ContainsKey)] : [];
+            _awaited.UnionWith(dropped);
+            return dropped.Length > 0;
         }
     }
 

@@ -17,6 +17,9 @@ internal sealed class PartitionSweeper(
     private const int KeysPerTick = 4096;
 
     private readonly CallEffects _effects = new(data, tombstones);
+
+    // Taken before that of a shard.
+    private readonly Lock _lock = new();
     private Queue<ColdKey> _keys = new();
     private ushort? _partition;
     private Stamp _written;
@@ -26,28 +29,11 @@ internal sealed class PartitionSweeper(
 
     /// <summary>One round.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public void Sweep()
-    {
-        for (int left = KeysPerTick; left > 0; left--)
-        {
-            if (_partition is not { } partition)
-            {
-                if (!Next())
-                {
-                    return;
-                }
-            }
-            else if (!_keys.TryDequeue(out ColdKey key) || held.Contains(partition))
-            {
-                held.RemoveDropped(partition);
-                _partition = null;
-            }
-            else
-            {
-                Sweep(key);
-            }
-        }
-    }
+    public void Sweep() => SweepWhile(static () => true);
+
+    /// <summary>A round for calls that wait, on any thread: the timer's next may be a tenth of a second away.</summary>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    public void SweepAwaited() => SweepWhile(() => held.IsAnyAwaited);
 
     /// <summary>Removes all of a partition; for the replay of the journal.</summary>
     public void SweepNow(ushort partition, Stamp written)
@@ -56,6 +42,39 @@ internal sealed class PartitionSweeper(
         foreach (ColdKey key in reader.KeysOf(partition))
         {
             Sweep(key);
+        }
+    }
+
+    private void SweepWhile(Func<bool> isDue)
+    {
+        int left = KeysPerTick;
+        while (left > 0 && isDue() && TryStep())
+        {
+            left--;
+        }
+    }
+
+    /// <returns>False when nothing is left to do.</returns>
+    private bool TryStep()
+    {
+        lock (_lock)
+        {
+            if (_partition is not { } partition)
+            {
+                return Next();
+            }
+
+            if (!_keys.TryDequeue(out ColdKey key) || held.Contains(partition))
+            {
+                held.RemoveDropped(partition);
+                _partition = null;
+            }
+            else
+            {
+                Sweep(key);
+            }
+
+            return true;
         }
     }
 
@@ -100,6 +119,7 @@ internal sealed class PartitionSweeper(
 
     private void Remove(Shard shard, KeyEntry entry)
     {
+        data.Resident.Stage(1UL << shard.Index, context.Times.Read().Now);
         _effects.Drop(entry);
         changes.Conclude(_effects, ChangeCause.Departure);
         Removed++;
@@ -115,8 +135,11 @@ internal sealed class PartitionSweeper(
         Shard shard = data.ShardOf(key.Partition);
         lock (shard.Lock)
         {
-            return shard.Find(key.Hash, key.Name) is { } entry &&
-                (context.Times.Read().Now / 1000) - entry.LastUsedSeconds <= kept / 1000;
+            // One at rest that stays is not woken for that.
+            uint? used = shard.Resting.Find(key.Hash, key.Name) is not 0 and uint block
+                ? RestingForm.LastUsedIn(shard.Resting.At(block))
+                : shard.Table.Find(key.Hash, key.Name)?.LastUsedSeconds;
+            return (context.Times.Read().Now / 1000) - used <= kept / 1000;
         }
     }
 

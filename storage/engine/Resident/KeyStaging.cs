@@ -19,6 +19,10 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
     /// <summary>So many keys are written before one is staged: the next command often gives it a deadline.</summary>
     public const int Delay = 64;
 
+    /// <summary>Of a change that deletes more, such as a flush, the rest stays awake: the next write would have to stage it all.
+    /// </summary>
+    private const int RemovalsMax = 1024;
+
     /// <summary>A key that ends sooner stays awake, for the deadline of one at rest is found in the store.</summary>
     public const long LifeMillisecondsMin = 10_000;
 
@@ -40,7 +44,7 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
     public void Offer(Shard shard, KeyEntry entry)
     {
         // Version 1 is the first change since it came into the table.
-        if (IsEager || (shard.DirtyKeys >= DirtyKeysMax && (entry is { IsStored: true, IsCounted: false } ||
+        if (IsEager || (shard.DirtyKeys >= DirtyKeysMax && ((CanStageRemoval(entry) && _written.Count < RemovalsMax) ||
             (entry is { Version: 1, IsDirty: false } && (entry.IsUnwritten || shard.Table.Count > MemoryBound.AwakeMax)))))
         {
             _written.Enqueue(entry);

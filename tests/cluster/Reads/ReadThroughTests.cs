@@ -2,6 +2,7 @@ using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Testing;
@@ -108,21 +109,23 @@ public sealed class ReadThroughTests
     {
         await using var sites = new Sites(new ReadOptions { AnswerMilliseconds = 500 }, awaitsOwners: true);
         sites.HasUpkeep = false;
+        ((SortedStore)sites.Copier.Runner.Store).AfterScanOpened = static () => throw new StorageException("the disk has failed");
         sites.Copier.Holdings.Drop([KeyAddress.PartitionOf("k"u8)], Stamp.Zero);
         Assert.StartsWith("-CLUSTERDOWN", sites.Run("GET k"));
     }
 
     [TestMethod]
-    public async Task Read_InAPartitionThatWaitsToBeSwept_HasItSweptFirst()
+    public async Task Read_InAPartitionThatWaitsToBeSwept_HasItSweptAtOnce()
     {
-        await using var sites = new Sites();
+        await using var sites = new Sites(awaitsOwners: true);
+        sites.HasUpkeep = false;
         string key = Enumerable.Range(0, 100).Select(i => $"k{i}").MaxBy(PartitionOf)!;
         sites.Copier.Holdings.Drop([.. PartitionSet.All.Members], Stamp.Zero);
         Task<string> reply = sites.Copier.Runner.Connection.Start($"GET {key}");
-        await sites.Copier.Keyspace.TickAsync();
+        sites.WaitFor(reply);
+        Assert.AreEqual("$-1\r\n", await reply);
         Assert.IsFalse(sites.Copier.Holdings.IsDropping(PartitionOf(key)));
         Assert.IsTrue(sites.Copier.Holdings.IsDropping((ushort)(PartitionOf(key) - 1)));
-        sites.WaitFor(reply);
 
         static ushort PartitionOf(string key) => KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(key));
     }
