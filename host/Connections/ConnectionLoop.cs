@@ -247,7 +247,7 @@ internal sealed class ConnectionLoop
             ReadStatus status = _reader.Read(span, ref offset);
             if (status is ReadStatus.Command or ReadStatus.Dropped)
             {
-                if (offset >= _foreseen && offset < span.Length && _dispatcher.Keyspace is { } keyspace)
+                if (offset >= _foreseen && offset < span.Length && !_session.Ticket.HasGlances && _dispatcher.Keyspace is { } keyspace)
                 {
                     _foreseen = PipelineKeys.Fetch(keyspace, _session, span, offset);
                 }

@@ -77,6 +77,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>What owners tell of the keys of this call and the next ones; null for nothing.</summary>
     internal SessionGlances? Glances { get; set; }
 
+    /// <summary>Whether owners have told of the keys of the commands to come, which so need not be looked for here.</summary>
+    public bool HasGlances => Glances is not null;
+
     /// <summary>Whether the call was parked for a glance, to which <see cref="Keyspace.TryGlanceAhead"/> may add until
     /// <see cref="WhenReady"/> is called.</summary>
     public bool IsAboutToGlance => Glances is { IsAsked: false };

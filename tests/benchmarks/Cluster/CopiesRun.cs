@@ -25,7 +25,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
 
     public static async Task RunAsync(Options options)
     {
-        (int keys, int pipeline) = (options.Number("keys", 80_000), options.Number("pipeline", 50));
+        (int keys, int pipeline, int rounds) = (options.Number("keys", 80_000), options.Number("pipeline", 50), options.Number("rounds", 5));
         options.RejectUnknown();
         Console.WriteLine($"{"",-52}{"a second",10}{"µs of all nodes",18}");
         foreach (bool isPartial in (bool[])[true, false])
@@ -36,11 +36,30 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
             var run = new CopiesRun(cluster, copies: isPartial ? 2 : Nodes, pipeline);
             for (int round = 0; round < WarmRounds; round++)
             {
-                await run.MeasureAsync($"warm{round}", keys / 5, TextWriter.Null);
+                await run.MeasureAsync($"warm{round}", keys / 5);
+            }
+
+            List<Figure> figures = [];
+            for (int round = 0; round < rounds; round++)
+            {
+                figures.AddRange(await run.MeasureAsync($"key{round}", keys));
             }
 
             Console.WriteLine(isPartial ? "each node keeps a part" : "each node keeps everything");
-            await run.MeasureAsync("key", keys, Console.Out);
+            WriteMedians(figures);
+        }
+    }
+
+    private static void WriteMedians(List<Figure> figures)
+    {
+        static double Median(IEnumerable<double> values) => ClusterRun.At([.. values.Order()], 0.5);
+        foreach (IGrouping<string, Figure> shape in figures.GroupBy(figure => figure.Shape))
+        {
+            Console.WriteLine($"  {shape.Key}");
+            foreach (IGrouping<string, Figure> step in shape.GroupBy(figure => figure.Step))
+            {
+                Console.WriteLine($"    {step.Key,-48}{Median(step.Select(f => f.Rate)),10:N0}{Median(step.Select(f => f.Cost)),18:F1}");
+            }
         }
     }
 
@@ -49,15 +68,16 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         .Where(figure => figure[0] is "cluster_partitions_owned" or "cluster_partitions_held" or "cluster_partitions_kept")
         .DistinctBy(figure => figure[1]).Count() == 1;
 
-    private async Task MeasureAsync(string prefix, int keys, TextWriter output)
+    private async Task<List<Figure>> MeasureAsync(string prefix, int keys)
     {
+        List<Figure> figures = [];
         (int Connections, int Pipeline) shape = default;
         void Step(string what, NodeProcess node, IEnumerable<string[][]> calls, int times = 1, bool addsKeys = false)
         {
             if (calls.ToArray() is [_, ..] all)
             {
                 (double rate, double cost) = Load(node, all, shape.Connections, shape.Pipeline, times, addsKeys);
-                output.WriteLine($"    {what,-48}{rate,10:N0}{cost,18:F1}");
+                figures.Add(new Figure($"connections: {shape.Connections}, in flight on each: {shape.Pipeline}", what, rate, cost));
             }
         }
 
@@ -65,7 +85,6 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         foreach ((int connections, int pipeline, int share) in ((int, int, int)[])[(1, inFlight, 1), (inFlight, 1, 4), (1, 1, 25)])
         {
             shape = (connections, pipeline);
-            output.WriteLine($"  connections: {connections}, in flight on each: {pipeline}");
             names = [.. Enumerable.Range(0, keys / share).Select(i => $"{prefix}:{share}:{i}")];
             ILookup<bool, string[][]> gets = names.ToLookup(
                 name => _heldByFirst.Contains(KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(name))), name => Call(["GET", name]));
@@ -82,13 +101,14 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         Step("MGET of two", First, pairs.Select(p => Call(["MGET", .. p])));
         Step("MULTI of two GETs", First, pairs.Select(p => Call(["MULTI"], ["GET", p[0]], ["GET", p[1]], ["EXEC"])));
         Step("script that copies a key", First, pairs.Select(p => Call(["EVAL", CopyScript, "2", .. p])));
+        return figures;
     }
 
     /// <summary>Reads do not pay for the writes before them, and find values that all owners are known to have.</summary>
     private async Task RestAsync()
     {
         await Task.Delay(TimeSpan.FromSeconds(0.7), TimeProvider.System);
-        cluster.Nodes.ForEach(node => ProcessCluster.Ask(node, "SAVE"));
+        await Quiet.AwaitAsync(cluster);
     }
 
     private static string[][] Call(params string[][] commands) => commands;
@@ -135,4 +155,6 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         double count = (double)calls.Length * times;
         return (count / TimeProvider.System.GetElapsedTime(began).TotalSeconds, (ProcessorTime - used).TotalMicroseconds / count);
     }
+
+    private readonly record struct Figure(string Shape, string Step, double Rate, double Cost);
 }

@@ -13,19 +13,39 @@ internal static class Growth
 
     public static async Task MeasureAsync(ClusterOptions options)
     {
+        Console.WriteLine(" all share the processors");
+        await MeasureAsync(options, isReserved: false);
+        if (Processors.CanBeReserved)
+        {
+            Console.WriteLine(" the client and the thread that serves it have a processor to themselves");
+            await MeasureAsync(options, isReserved: true);
+        }
+    }
+
+    private static async Task MeasureAsync(ClusterOptions options, bool isReserved)
+    {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: ProcessCluster.Partial, showsLogs: false);
         NodeProcess first = cluster.Nodes[0];
         Fill(first, options.Keys);
+        await Quiet.AwaitAsync(cluster);
+        if (isReserved)
+        {
+            Processors.ReserveForSocketsOf(first);
+            Processors.SetAside(cluster.Nodes[1]);
+        }
+
+        await UseAsync(first, PassAsync(options.Seconds), isReserved);
+        double usual = await UseAsync(first, PassAsync(options.Seconds), isReserved);
         while (cluster.Nodes.Count < 4)
         {
-            cluster.Nodes.ForEach(node => ProcessCluster.Ask(node, "SAVE"));
-
-            // The client's keys may lie in partitions that are still being removed: that is not the usual.
-            await UseAsync(first, PassAsync(options.Seconds));
-            double usual = await UseAsync(first, PassAsync(options.Seconds));
             NodeProcess added = await cluster.AddAsync();
-            double joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, added)));
-            double dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)));
+            if (isReserved)
+            {
+                Processors.SetAside(added);
+            }
+
+            double joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, added)), isReserved);
+            double dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)), isReserved);
             Console.WriteLine($"  p99 of a client: {usual:F2} ms before, {joining:F2} ms meanwhile ({joining / usual:F1} times), " +
                 $"{dropping:F2} ms while the others let go");
         }
@@ -83,12 +103,26 @@ internal static class Growth
             string info = ProcessCluster.Ask(node, "INFO", "cluster");
             return ClusterRun.Figure(info, "cluster_partitions_owned") == ClusterRun.Figure(info, "cluster_partitions_kept");
         });
+        await Quiet.AwaitAsync(cluster);
     }
 
     /// <summary>One client reads and writes, with a millisecond between commands, until something is done.</summary>
     /// <returns>The 99th percentile, in milliseconds.</returns>
-    private static async Task<double> UseAsync(NodeProcess node, Task until)
+    private static async Task<double> UseAsync(NodeProcess node, Task until, bool isReserved)
     {
+        double percentile = await Task.Factory.StartNew(
+            () => Use(node, until, isReserved), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await until;
+        return percentile;
+    }
+
+    private static double Use(NodeProcess node, Task until, bool isReserved)
+    {
+        if (isReserved)
+        {
+            Processors.ReserveForThisThread();
+        }
+
         using RespClient client = node.Connect();
         var milliseconds = new List<double>();
         do
@@ -97,11 +131,9 @@ internal static class Growth
             long began = TimeProvider.System.GetTimestamp();
             Require(client.Call(milliseconds.Count % 2 == 0 ? ["SET", key, $"{began}"] : new[] { "GET", key }));
             milliseconds.Add(TimeProvider.System.GetElapsedTime(began).TotalMilliseconds);
-            await PassAsync(0.001);
         }
-        while (!until.IsCompleted);
+        while (!((IAsyncResult)until).AsyncWaitHandle.WaitOne(millisecondsTimeout: 1));
 
-        await until;
         milliseconds.Sort();
         return ClusterRun.At(milliseconds, 0.99);
     }
