@@ -1,5 +1,3 @@
-using Marekvs.Simulation.Tests.Reads;
-
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>A node changes its copy of a key while it is cut off, and lets go of its journal: the copy is all that can tell
