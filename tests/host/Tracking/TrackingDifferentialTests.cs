@@ -29,7 +29,7 @@ public sealed class TrackingDifferentialTests
     {
         await using TestNode node = await AclNode.StartAsync();
         using var redis = new RedisServer();
-        RedisConnection[] ours = [.. Enumerable.Range(0, Target + 1).Select(_ => node.Connect())];
+        RedisConnection[] ours = [.. Enumerable.Range(0, Target + 1).Select(_ => Numbered(node.Connect()))];
         RedisConnection[] theirs = [.. Enumerable.Range(0, Target + 1).Select(_ => redis.Connect())];
         string ourTarget = Begin(ours);
         string theirTarget = Begin(theirs);
@@ -60,6 +60,13 @@ public sealed class TrackingDifferentialTests
         }
 
         Array.ForEach(ours, client => client.Dispose());
+    }
+
+    /// <summary>Waits until a connection has its id: those that are made at once get theirs in any order.</summary>
+    private static RedisConnection Numbered(RedisConnection client)
+    {
+        client.Run("PING");
+        return client;
     }
 
     private static string Begin(RedisConnection[] clients)
