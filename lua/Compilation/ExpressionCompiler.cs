@@ -22,7 +22,7 @@ internal sealed class ExpressionCompiler
     /// <summary>Brings a value into some register: its own when it is a local, else the next free one.</summary>
     public int ToAny(Expression expression) => expression switch
     {
-        LocalName { Variable: { IsCaptured: false } variable } => variable.Register,
+        LocalName { Variable: { IsShared: false } variable } => variable.Register,
         Parenthesized parenthesized => ToAny(parenthesized.Inner),
         _ => ToNew(expression),
     };
@@ -127,10 +127,7 @@ internal sealed class ExpressionCompiler
                 int function = _function.Add(body.Scope);
                 _code.Emit(Opcode.MakeClosure, register, function);
                 break;
-            case LocalName { Variable.Slot: int slot }:
-                _code.Emit(Opcode.GetSlot, register, slot);
-                break;
-            case UpvalueName { Variable.Slot: int slot }:
+            case VariableName { Variable.Slot: int slot }:
                 _code.Emit(Opcode.GetSlot, register, slot);
                 break;
             case LocalName { Variable: var variable }:
@@ -206,7 +203,7 @@ internal sealed class ExpressionCompiler
 
     private void MoveLocal(LocalVariable variable, int register)
     {
-        if (variable.IsCaptured)
+        if (variable.IsShared)
         {
             _code.Emit(Opcode.GetCell, register, variable.Register);
         }
@@ -219,7 +216,7 @@ internal sealed class ExpressionCompiler
     /// <summary>Like <see cref="ToAny"/>, but in a register that is free to be used where a new one would be taken.</summary>
     private int ToEither(Expression expression, int register, bool isFresh)
     {
-        if (!isFresh || expression is Invocation or LocalName { Variable.IsCaptured: false })
+        if (!isFresh || expression is Invocation or LocalName { Variable.IsShared: false })
         {
             return ToAny(expression);
         }

@@ -26,7 +26,7 @@ internal sealed class FunctionCompiler
             parameter.Register = _code.Take();
         }
 
-        foreach (LocalVariable parameter in _scope.Parameters.Where(parameter => parameter.IsCaptured))
+        foreach (LocalVariable parameter in _scope.Parameters.Where(parameter => parameter.IsShared))
         {
             _code.Emit(Opcode.MakeCell, parameter.Register);
         }
@@ -83,13 +83,13 @@ internal sealed class FunctionCompiler
     {
         IEnumerable<LocalVariable> variables = _scope.Body.SelectMany(static statement => statement switch
         {
-            LocalDeclaration declaration => declaration.Variables.FindAll(static variable => variable.IsCaptured),
+            LocalDeclaration declaration => declaration.Variables.FindAll(static variable => variable.IsShared),
             LocalFunction function => [function.Variable],
             _ => [],
         });
         foreach (LocalVariable variable in variables)
         {
-            (variable.Slot, variable.IsCaptured) = (_slots.Count, true);
+            (variable.Slot, variable.IsShared) = (_slots.Count, true);
             _slots.Add(LuaValue.Nil);
         }
 

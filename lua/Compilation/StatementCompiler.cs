@@ -89,7 +89,7 @@ internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expr
                 code.Emit(Opcode.SetSlot, first + i, slot);
                 code.Emit(Opcode.LoadNil, first + i, first + i);
             }
-            else if (variables[i].IsCaptured)
+            else if (variables[i].IsShared)
             {
                 code.Emit(Opcode.MakeCell, first + i);
             }
@@ -108,7 +108,7 @@ internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expr
 
         int register = code.Take();
         function.Variable.Register = register;
-        if (!function.Variable.IsCaptured)
+        if (!function.Variable.IsShared)
         {
             expressions.To(function.Body, register);
             return;
@@ -124,7 +124,7 @@ internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expr
 
     private void Compile(Assignment assignment)
     {
-        if (assignment is { Targets: [LocalName { Variable: { IsCaptured: false } local }], Values: [var only] })
+        if (assignment is { Targets: [LocalName { Variable: { IsShared: false } local }], Values: [var only] })
         {
             expressions.To(only, local.Register);
             return;
@@ -163,14 +163,11 @@ internal sealed class StatementCompiler(CodeWriter code, ExpressionCompiler expr
         code.Line = target.Line;
         switch (target)
         {
-            case LocalName { Variable.Slot: int slot }:
-                code.Emit(Opcode.SetSlot, value, slot);
-                break;
-            case UpvalueName { Variable.Slot: int slot }:
+            case VariableName { Variable.Slot: int slot }:
                 code.Emit(Opcode.SetSlot, value, slot);
                 break;
             case LocalName local:
-                code.Emit(local.Variable.IsCaptured ? Opcode.SetCell : Opcode.Move, local.Variable.Register, value);
+                code.Emit(local.Variable.IsShared ? Opcode.SetCell : Opcode.Move, local.Variable.Register, value);
                 break;
             case UpvalueName upvalue:
                 code.Emit(Opcode.SetUpvalue, value, owner.NumberOf(upvalue.Variable));

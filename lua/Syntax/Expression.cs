@@ -28,16 +28,15 @@ internal sealed class FunctionBody(FunctionScope scope, int line) : Expression(l
     public FunctionScope Scope { get; } = scope;
 }
 
-internal sealed class LocalName(LocalVariable variable, int line) : Expression(line)
+internal abstract class VariableName(LocalVariable variable, int line) : Expression(line)
 {
     public LocalVariable Variable { get; } = variable;
 }
 
+internal sealed class LocalName(LocalVariable variable, int line) : VariableName(variable, line);
+
 /// <summary>A local of a function around this one.</summary>
-internal sealed class UpvalueName(LocalVariable variable, int line) : Expression(line)
-{
-    public LocalVariable Variable { get; } = variable;
-}
+internal sealed class UpvalueName(LocalVariable variable, int line) : VariableName(variable, line);
 
 internal sealed class GlobalName(byte[] name, int line) : Expression(line)
 {

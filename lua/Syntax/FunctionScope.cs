@@ -5,7 +5,8 @@ internal sealed class LocalVariable(byte[] name)
 {
     public byte[] Name { get; } = name;
 
-    public bool IsCaptured { get; set; }
+    /// <summary>Whether it lives in a cell or a slot, and not in its register.</summary>
+    public bool IsShared { get; set; }
 
     /// <summary>Where the compiler keeps it.</summary>
     public int Register { get; set; }
@@ -84,7 +85,7 @@ internal sealed class FunctionScope(FunctionScope? parent, int line)
             throw lexer.ErrorAt(lexer.Current.Line, $"function at line {Line} has more than {UpvaluesMax} upvalues");
         }
 
-        outer.IsCaptured = true;
+        outer.IsShared = true;
         Upvalues.Add(outer);
         return outer;
     }
