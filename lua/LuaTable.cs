@@ -297,6 +297,22 @@ public sealed class LuaTable
         return ref _nodes[at].Value;
     }
 
+    /// <summary>Makes a table with the same keys in the same places, of one that has numbers in its fields and no array.</summary>
+    /// <param name="values">What stands for each number.</param>
+    internal LuaTable CopyFields(ReadOnlySpan<LuaValue> values)
+    {
+        LuaNode[] nodes = [.. _nodes];
+        foreach (ref LuaNode node in nodes.AsSpan())
+        {
+            if (node.Value.IsNumber)
+            {
+                node.Value = values[(int)node.Value.Number];
+            }
+        }
+
+        return new LuaTable { _nodes = nodes, _free = _free };
+    }
+
     /// <summary>Makes the array at least as long.</summary>
     internal void ReserveElements(int count)
     {

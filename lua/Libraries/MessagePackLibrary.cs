@@ -3,14 +3,17 @@ namespace Marekvs.Lua.Libraries;
 /// <summary>MessagePack, under the name <c>cmsgpack</c>.</summary>
 internal static class MessagePackLibrary
 {
+    private const int ShapesKept = 61;
+
     public static void Open(LuaState state)
     {
+        var shapes = new MapShape?[ShapesKept];
         LuaTable library = state.AddLibrary(
             "cmsgpack",
             ("pack", Pack),
-            ("unpack", call => Unpack(call, offset: 0, most: int.MaxValue, tellsOffset: false)),
-            ("unpack_one", call => Unpack(call, call.Integer(2, 0), most: 1, tellsOffset: true)),
-            ("unpack_limit", call => Unpack(call, call.Integer(3, 0), call.Integer(2), tellsOffset: true)));
+            ("unpack", call => Unpack(call, shapes, offset: 0, most: int.MaxValue, tellsOffset: false)),
+            ("unpack_one", call => Unpack(call, shapes, call.Integer(2, 0), most: 1, tellsOffset: true)),
+            ("unpack_limit", call => Unpack(call, shapes, call.Integer(3, 0), call.Integer(2), tellsOffset: true)));
         library.Set("_NAME", LuaValue.FromText("cmsgpack"));
         library.Set("_VERSION", LuaValue.FromText("lua-cmsgpack 0.4.0"));
         library.Set("_DESCRIPTION", LuaValue.FromText("MessagePack"));
@@ -34,7 +37,7 @@ internal static class MessagePackLibrary
         return call.Return(writer.ToArray());
     }
 
-    private static int Unpack(HostCall call, int offset, int most, bool tellsOffset)
+    private static int Unpack(HostCall call, MapShape?[] shapes, int offset, int most, bool tellsOffset)
     {
         byte[] data = call.Text(1);
         if (offset < 0 || most < 0)
@@ -47,7 +50,7 @@ internal static class MessagePackLibrary
             throw call.Error($"Start offset {offset} greater than input length {data.Length}.");
         }
 
-        var reader = new MessagePackReader(call, data, offset);
+        var reader = new MessagePackReader(call, data, offset, shapes);
         var values = new List<LuaValue>();
         while (values.Count < most && !reader.IsAtEnd)
         {

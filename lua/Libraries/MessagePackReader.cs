@@ -7,7 +7,8 @@ namespace Marekvs.Lua.Libraries;
 /// <param name="call">The call that reads.</param>
 /// <param name="data">The bytes.</param>
 /// <param name="offset">Where to begin.</param>
-internal sealed class MessagePackReader(HostCall call, byte[] data, int offset)
+/// <param name="shapes">Of maps that were read before, each where its size and first bytes hash to.</param>
+internal sealed class MessagePackReader(HostCall call, byte[] data, int offset, MapShape?[] shapes)
 {
     private const int RoomMax = 64;
 
@@ -89,19 +90,78 @@ internal sealed class MessagePackReader(HostCall call, byte[] data, int offset)
 
     private LuaValue ReadMap(long count)
     {
+        if (count is > 1 and <= MapShape.PairsMax)
+        {
+            return new LuaValue(ReadSmallMap((int)count));
+        }
+
         var map = new LuaTable();
         for (long i = 0; i < count; i++)
         {
             LuaValue key = Read();
-            LuaValue value = Read();
-            if (key.IsNil || (key.IsNumber && double.IsNaN(key.AsNumber)))
-            {
-                throw call.Error(key.IsNil ? "table index is nil" : "table index is NaN");
-            }
-
+            LuaValue value = ReadValueOf(key);
             map.Set(key, value);
         }
 
         return new LuaValue(map);
+    }
+
+    private LuaTable ReadSmallMap(int count)
+    {
+        int place = PlaceOfShape(count);
+        MapShape? shape = shapes[place];
+        (Halves keyRoom, Halves valueRoom) = (default, default);
+        Span<LuaValue> keys = keyRoom[..count];
+        Span<LuaValue> values = valueRoom[..count];
+        bool hasShape = true;
+        for (int i = 0; i < count; i++)
+        {
+            keys[i] = ReadKey(shape, i);
+            values[i] = ReadValueOf(keys[i]);
+            hasShape &= MapShape.MayHave(keys[i]);
+        }
+
+        if (hasShape)
+        {
+            return (shape?.Fits(keys, values) == true ? shape : shapes[place] = new MapShape(keys, values)).MakeTable(values);
+        }
+
+        var map = new LuaTable();
+        for (int i = 0; i < count; i++)
+        {
+            map.Set(keys[i], values[i]);
+        }
+
+        return map;
+    }
+
+    private int PlaceOfShape(int count) =>
+        (data.AsSpan(Offset) is [byte mark, byte first, ..] ? (((count * 31) + mark) * 31) + first : 0) % shapes.Length;
+
+    private LuaValue ReadKey(MapShape? shape, int pair)
+    {
+        if (data.AsSpan(Offset) is [>= 0xA0 and < 0xC0 and byte mark, .. var rest] && (mark & 31) <= rest.Length &&
+            shape?.Recognize(pair, rest[..(mark & 31)]) is { IsNil: false } known)
+        {
+            Offset += 1 + (mark & 31);
+            return known;
+        }
+
+        return Read();
+    }
+
+    private LuaValue ReadValueOf(in LuaValue key)
+    {
+        LuaValue value = Read();
+        return key.IsNil ? throw call.Error("table index is nil")
+            : key.IsNumber && double.IsNaN(key.AsNumber) ? throw call.Error("table index is NaN")
+            : value;
+    }
+
+    /// <summary>The keys of a small map, or its values.</summary>
+    [InlineArray(MapShape.PairsMax)]
+    private struct Halves
+    {
+        private LuaValue _first;
     }
 }
