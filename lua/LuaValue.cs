@@ -107,6 +107,14 @@ public struct LuaValue
             : one.Reference == other.Reference ||
               (one.Reference is byte[] a && other.Reference is byte[] b && a.AsSpan().SequenceEqual(b));
 
+    /// <summary>As an assignment, which would copy through a slower helper of the runtime.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal void Set(in LuaValue value)
+    {
+        Number = value.Number;
+        Reference = value.Reference;
+    }
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void SetNumber(double number)
     {

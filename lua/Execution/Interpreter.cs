@@ -27,15 +27,15 @@ internal static class Interpreter
         Span<LuaValue> registers = thread.Stack.AsSpan(at);
         while (true)
         {
-            Instruction i = code[next++];
+            ref readonly Instruction i = ref code[next++];
             ref LuaValue a = ref registers[i.A];
             switch (i.Operation)
             {
                 case Opcode.Move:
-                    a = registers[i.B];
+                    a.Set(registers[i.B]);
                     continue;
                 case Opcode.LoadConstant:
-                    a = constants[i.B];
+                    a.Set(constants[i.B]);
                     continue;
                 case Opcode.LoadNil:
                     for (int register = i.A; register <= i.B; register++)
@@ -54,7 +54,7 @@ internal static class Interpreter
                     Unsafe.As<SharedVariable>(a.Reference!).Value = registers[i.B];
                     continue;
                 case Opcode.GetUpvalue:
-                    a = closure.Upvalues[i.B].Value;
+                    a.Set(closure.Upvalues[i.B].Value);
                     continue;
                 case Opcode.SetUpvalue:
                     closure.Upvalues[i.B].Value = a;
@@ -65,7 +65,7 @@ internal static class Interpreter
                     a = new LuaValue((object)closure);
                     continue;
                 case Opcode.GetSlot:
-                    a = closure.ReadSlot(i.B);
+                    a.Set(closure.ReadSlot(i.B));
                     continue;
                 case Opcode.SetSlot:
                     closure.Slots[i.B] = a;
@@ -75,7 +75,7 @@ internal static class Interpreter
                         ref LuaValue global = ref closure.Globals.FindString(constants[i.B]);
                         if (!Unsafe.IsNullRef(ref global) && !global.IsNil)
                         {
-                            a = global;
+                            a.Set(global);
                             continue;
                         }
 
@@ -89,7 +89,7 @@ internal static class Interpreter
                             ref LuaValue field = ref table.FindString(constants[i.C]);
                             if (!Unsafe.IsNullRef(ref field) && !field.IsNil)
                             {
-                                a = field;
+                                a.Set(field);
                                 continue;
                             }
                         }
@@ -104,7 +104,7 @@ internal static class Interpreter
                             ref LuaValue member = ref table.Find(registers[i.C]);
                             if (!Unsafe.IsNullRef(ref member) && !member.IsNil)
                             {
-                                a = member;
+                                a.Set(member);
                                 continue;
                             }
                         }
