@@ -35,7 +35,7 @@ internal sealed class CommandArguments
             int begin = _length;
             if (value.AsBytes() is byte[] text)
             {
-                text.CopyTo(Reserve(text.Length));
+                ShortBytes.Copy(text, Reserve(text.Length));
                 _length += text.Length;
             }
             else if (value.IsNumber)

@@ -131,14 +131,23 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
     /// <summary>An array ends where its first nil is.</summary>
     private void WriteArray(LuaTable table)
     {
-        int count = 0;
-        while (!table.Get(count + 1).IsNil)
+        (int count, bool isFlat) = (0, true);
+        for (; table.Get(count + 1) is { IsNil: false } element; count++)
         {
-            count++;
+            isFlat &= element.AsTable() is null;
         }
 
         writer.Array(count);
-        Enter(table, Shape.Array);
+        if (!isFlat)
+        {
+            Enter(table, Shape.Array);
+            return;
+        }
+
+        for (int i = 1; i <= count; i++)
+        {
+            WriteOne(table.Get(i));
+        }
     }
 
     private void Enter(LuaTable table, Shape shape) =>

@@ -98,7 +98,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
             _saved.WriteBytes(state.Visible);
         }
 
-        payload.CopyTo(room);
+        ShortBytes.Copy(payload, room);
         state.Cell = null;
         state.Payload = room;
         state.Length = payload.Length;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -176,8 +177,8 @@ internal static class PackedElements
         block[at++] = (byte)((form & (FormBits | ForeignBit)) | (byte)ElementMarks.Stored);
         WriteVarint(block, ref at, (ulong)suffix.Length);
         WriteVarint(block, ref at, (ulong)content.Length);
-        suffix.CopyTo(block[at..]);
-        content.CopyTo(block[(at + suffix.Length)..]);
+        ShortBytes.Copy(suffix, block[at..]);
+        ShortBytes.Copy(content, block[(at + suffix.Length)..]);
         at += suffix.Length + content.Length;
     }
 
@@ -351,7 +352,7 @@ internal static class PackedElements
         block[at++] = (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0));
         WriteVarint(block, ref at, (ulong)suffix.Length);
         WriteVarint(block, ref at, (ulong)SizeOfContent(based, state));
-        suffix.CopyTo(block[at..]);
+        ShortBytes.Copy(suffix, block[at..]);
         at += suffix.Length;
         if (form == Form.Derived)
         {
@@ -371,7 +372,7 @@ internal static class PackedElements
             WriteSigned(block, ref at, state.Total);
         }
 
-        state.Visible.CopyTo(block[at..]);
+        ShortBytes.Copy(state.Visible, block[at..]);
     }
 
     private static byte[] Splice(
@@ -465,7 +466,7 @@ internal static class PackedElements
 
     private static void Append(ref Span<byte> to, scoped ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(to);
+        ShortBytes.Copy(bytes, to);
         to = to[bytes.Length..];
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -127,7 +128,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         block[NameLengthAt] = (byte)entry.Name.Length;
         BinaryPrimitives.WriteUInt32LittleEndian(block[LastUsedAt..], entry.LastUsedSeconds);
         BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)((lot << PartitionBits) | entry.Partition));
-        entry.Name.CopyTo(block[NameAt..]);
+        ShortBytes.Copy(entry.Name, block[NameAt..]);
     }
 
     /// <summary>Reads a key into a new entry of its name.</summary>
@@ -331,7 +332,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         }
         else
         {
-            value.Visible.CopyTo(rest);
+            ShortBytes.Copy(value.Visible, rest);
         }
     }
 

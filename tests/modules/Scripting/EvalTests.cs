@@ -31,6 +31,13 @@ public sealed class EvalTests : CommandTests
     }
 
     [TestMethod]
+    public void Eval_TextsInTheAnswerOfACommand_KeepTheirLengths() => Expect(
+        "*8\r\n:0\r\n:1\r\n:9\r\n:10\r\n:99\r\n:100\r\n$-1\r\n*1\r\n$1\r\n-\r\n",
+        "EVAL \"for i, n in ipairs{0, 1, 9, 10, 99, 100} do redis.call('HSET', KEYS[1], i, ('-'):rep(n)) end " +
+        "local t = redis.call('HMGET', KEYS[1], 1, 2, 3, 4, 5, 6, 7, 2) " +
+        "return {#t[1], #t[2], #t[3], #t[4], #t[5], #t[6], t[7], {t[8]}}\" 1 h");
+
+    [TestMethod]
     public void Eval_WrongNumberOfKeys_IsRefused()
     {
         Expect("-ERR value is not an integer or out of range\r\n", "EVAL 'return 1' x");
