@@ -1,4 +1,6 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -10,10 +12,12 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class QuietCollectionTests
 {
     [TestMethod]
-    [DataRow(20_000, false, 1, DisplayName = "after a load")]
-    [DataRow(20_000, true, 0, DisplayName = "not while a client reads")]
-    [DataRow(100, false, 0, DisplayName = "not for little")]
-    public async Task Garbage_IsCollectedOnce_WhenTheStoreHasAll(int elements, bool goesOnReading, int collections)
+    [DataRow(20_000, "", 1, DisplayName = "after a load")]
+    [DataRow(20_000, "client", 0, DisplayName = "not while a client reads")]
+    [DataRow(20_000, "glance", 0, DisplayName = "not while a peer glances")]
+    [DataRow(20_000, "fetch", 0, DisplayName = "not while a peer fetches")]
+    [DataRow(100, "", 0, DisplayName = "not for little")]
+    public async Task Garbage_IsCollectedOnce_WhenTheStoreHasAll(int elements, string reader, int collections)
     {
         using var directory = new TemporaryDirectory();
         var modules = new ModuleTable([new BagModule()]);
@@ -37,9 +41,17 @@ public sealed class QuietCollectionTests
         for (int tick = 0; tick < 600; tick++)
         {
             time.Advance(TimeSpan.FromMilliseconds(100));
-            if (goesOnReading)
+            switch (reader)
             {
-                client.Run("BAG.COUNT b");
+                case "client":
+                    client.Run("BAG.COUNT b");
+                    break;
+                case "glance":
+                    keyspace.Copies.ReadGlanced("b"u8, isReplaced: false, default, new RecordWriter());
+                    break;
+                case "fetch":
+                    keyspace.Copies.Keep(KeyAddress.PartitionOf("b"u8), "b"u8.ToArray(), static () => { }).Dispose();
+                    break;
             }
         }
 

@@ -92,8 +92,9 @@ internal sealed class KeyspaceData
     /// <summary>New keys that were laid to rest.</summary>
     public long Rested => Shards.Sum(static shard => Volatile.Read(ref shard.Rested));
 
-    /// <summary>Keys that commands have read, or looked for in vain.</summary>
-    public long Reads => Shards.Sum(static shard => Volatile.Read(ref shard.Hits) + Volatile.Read(ref shard.Misses));
+    /// <summary>Keys that commands here and elsewhere have read, or looked for in vain.</summary>
+    public long Reads =>
+        Shards.Sum(static shard => Volatile.Read(ref shard.Hits) + Volatile.Read(ref shard.Misses) + Volatile.Read(ref shard.Served));
 
     /// <summary>About what the keys take that are objects.</summary>
     public long AwakeBytes =>
