@@ -91,9 +91,11 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
             Step("SET of new keys", cluster.Nodes[1], names.Select(name => Call(["SET", name, Value])), addsKeys: true);
             Step("SET over them, at another node", cluster.Nodes[2], names.Select(name => Call(["SET", name, Value])));
             await RestAsync();
-            Step("GET, held here", First, gets[true], Rereads);
+            Step("GET, held here, the first time", First, gets[true]);
+            Step("GET, held here, again", First, gets[true], Rereads);
             Step("GET, held elsewhere, the first time", First, gets[false]);
             Step("the second time, which copies it", First, gets[false]);
+            await RestAsync();
             Step("from then on", First, gets[false], Rereads);
         }
 

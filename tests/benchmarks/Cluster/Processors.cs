@@ -49,5 +49,10 @@ internal static class Processors
         using Process process = Process.Start(new ProcessStartInfo(command, arguments) { RedirectStandardOutput = true })!;
         process.StandardOutput.ReadToEnd();
         process.WaitForExit();
+        if (process.ExitCode != 0)
+        {
+            // No reason to stop: a thread that ends just then is enough for this.
+            Console.WriteLine($"  {command} {string.Join(' ', arguments)} has failed, so the next figures may be of shared processors");
+        }
     }
 }
