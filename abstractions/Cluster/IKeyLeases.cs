@@ -15,6 +15,16 @@ public interface IKeyLeases
     /// <param name="name">The key; it need not exist.</param>
     bool IsLeased(ushort partition, ReadOnlySpan<byte> name);
 
+    /// <summary>What stands for a key in <see cref="Fetch"/>.</summary>
+    /// <param name="name">The key.</param>
+    int HashOf(ReadOnlySpan<byte> name) => 0;
+
+    /// <summary>Has the processor fetch the leases of keys that are about to be used; nothing else comes of it.</summary>
+    /// <param name="hashes">See <see cref="HashOf"/>.</param>
+    void Fetch(ReadOnlySpan<int> hashes)
+    {
+    }
+
     /// <summary>Whether no owner could answer for a key just now, and what is here must not be taken for it: it may
     /// be written, and not looked at.</summary>
     /// <param name="name">A key that is not leased.</param>

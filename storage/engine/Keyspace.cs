@@ -596,10 +596,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public void LookForArrivals() => _waits.Arrivals.RunAgain();
 
     /// <summary>Keys that commands will soon ask for.</summary>
-    public KeysAhead LookAhead() => new(_data);
+    public KeysAhead LookAhead() => new(_data, areWritten: false, _context);
 
     /// <summary>The same for commands that probably write.</summary>
-    public KeysAhead LookAheadOfWrites() => new(_data, areWritten: true);
+    public KeysAhead LookAheadOfWrites() => new(_data, areWritten: true, _context);
 
     /// <summary>Reads keys from the store that the next commands of a client will ask for.</summary>
     /// <param name="database">The client's database.</param>

@@ -12,12 +12,11 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// meanwhile goes into the next. Nothing is tried twice: who gets no answer copies the key, which knows what to do about that.
 /// </summary>
 /// <remarks>Any thread may ask and take answers, for to wake that of the protocols costs more than a glance.</remarks>
-internal sealed class Glancer(
-    IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, PartitionKeeper partitions, long seed)
+internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, PartitionKeeper partitions)
 {
     private readonly Lock _lock = new();
     private readonly List<Owner> _owners = [];
-    private readonly RecentKeys _recent = new(options.RecentKeysMax, seed);
+    private readonly RecentKeys _recent = new(options.RecentKeysMax);
     private readonly ConcurrentQueue<Outgoing> _unsent = new();
     private readonly ConcurrentQueue<KeyName> _written = new();
     private volatile OwnerTable _placement = OwnerTable.Empty;
@@ -60,11 +59,19 @@ internal sealed class Glancer(
     {
         var call = new Call(done);
         Interlocked.Increment(ref _waiting);
+        Span<int> hashes = glances.Count <= GlanceMessages.KeysMax ? stackalloc int[glances.Count] : new int[glances.Count];
+        for (int i = 0; i < hashes.Length; i++)
+        {
+            hashes[i] = table.HashOf(glances[i].Key.Name);
+        }
+
+        table.Fetch(hashes);
         lock (_lock)
         {
-            for (int i = 0; i < glances.Count; i++)
+            _recent.Fetch(hashes);
+            for (int i = 0; i < hashes.Length; i++)
             {
-                Add(glances[i], mark, call);
+                Add(glances[i], hashes[i], mark, call);
             }
 
             foreach (Owner owner in _owners)
@@ -133,17 +140,18 @@ internal sealed class Glancer(
         }
     }
 
-    private void Add(KeyGlance glance, long mark, Call call)
+    private void Add(KeyGlance glance, int hash, long mark, Call call)
     {
         (ushort partition, byte[] name) = glance.Key;
-        if (name.Length > Limits.GlancedBytesMax || !_recent.Add(name) || table.Find(name) is not null ||
-            OwnerOf(partition) is not { } owner || owner.SilentUntil > table.Now || !table.HasTold(owner.Source, partition, mark))
+        if (name.Length > Limits.GlancedBytesMax || !_recent.Add(hash) || table.Find(name, hash) is not null ||
+            OwnerFor(glance, call) is not { } owner || owner.SilentUntil > table.Now || !table.HasTold(owner.Source, partition, mark))
         {
             return;
         }
 
         Asked++;
         call.Left++;
+        owner.LastCall = call;
         owner.Waiting.Enqueue(new Wanted(glance, call));
         if (glance.Replaces)
         {
@@ -151,18 +159,26 @@ internal sealed class Glancer(
         }
     }
 
-    /// <summary>The first owner that serves and has caught up.</summary>
-    private Owner? OwnerOf(ushort partition)
+    /// <summary>The first owner that serves and has caught up: counters are changed there, and a write is to replace all of
+    /// that. A read rather takes one that its call asks anyway, for a message costs more than all its keys.</summary>
+    private Owner? OwnerFor(KeyGlance glance, Call call)
     {
+        Owner? first = null;
+        ushort partition = glance.Key.Partition;
         foreach (ushort node in _placement.Of(partition))
         {
             if (Find(node) is { Holding: { } holding } owner && holding.Held.Contains(partition) && holding.Whole.Contains(partition))
             {
-                return owner;
+                if (glance.Replaces || owner.LastCall == call)
+                {
+                    return owner;
+                }
+
+                first ??= owner;
             }
         }
 
-        return null;
+        return first;
     }
 
     private Owner? Find(ushort node)
@@ -266,6 +282,9 @@ internal sealed class Glancer(
 
         /// <summary>It has left a question unanswered, and gets no other until then.</summary>
         public long SilentUntil { get; set; }
+
+        /// <summary>The last call that had a key for it.</summary>
+        public Call? LastCall { get; set; }
 
         public Question? Question { get; set; }
 

@@ -9,6 +9,7 @@ internal sealed class LeaseSource(ushort node, long now)
     private long _heardAt;
     private long _mark;
     private int _epoch;
+    private Grant? _lastGrant;
     private volatile bool _isConnected;
 
     public ushort Node => node;
@@ -57,6 +58,12 @@ internal sealed class LeaseSource(ushort node, long now)
     public void Hear(long now) => Volatile.Write(ref _heardAt, now);
 
     public void BeginEpoch() => Interlocked.Increment(ref _epoch);
+
+    /// <summary>A lease of this epoch. Keys that came together share one, which so is in the cache when they are used.</summary>
+    public Grant GrantFor(long now, long until) =>
+        _lastGrant is { } last && (last.Epoch, last.Since, last.Until) == (Epoch, now, until)
+            ? last
+            : _lastGrant = new Grant(this, Epoch, now, until);
 
     /// <summary>Whether what was granted in an epoch still counts.</summary>
     public bool Keeps(int epoch, long now, long silence) =>

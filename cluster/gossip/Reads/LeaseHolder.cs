@@ -239,7 +239,7 @@ internal sealed class LeaseHolder
 
         source.Answered = (id, now);
         long until = question.AskedAt + _options.LeaseMilliseconds;
-        var grant = new Grant(source, question.Epoch, now, until);
+        Grant grant = source.GrantFor(now, until);
         if (fetch.Lease is not { } lease)
         {
             _wholes.Keep(fetch.Key.Partition, grant, now);

@@ -9,26 +9,15 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// The leases this node has, where the threads that run calls look them up and leave what they need. Everything else is
 /// done by <see cref="LeaseHolder"/> on one thread.
 /// </summary>
-internal sealed class LeaseTable : IKeyLeases
+internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fences, Action wake) : IKeyLeases
 {
-    private readonly ReadOptions _options;
-    private readonly FenceTable _fences;
-    private readonly Action _wake;
-    private readonly ConcurrentDictionary<byte[], KeyLease> _keys;
-    private readonly ConcurrentDictionary<byte[], KeyLease>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
+    private readonly LeaseIndex _keys = new(seed);
     private readonly ConcurrentQueue<BringRequest> _requests = new();
     private readonly ConcurrentQueue<(KeyQuery, Action<KeyListing?>)> _surveys = new();
     private readonly Grant?[] _wholes = new Grant?[Limits.Partitions];
     private readonly int[] _counts = new int[Limits.Partitions];
     private readonly ulong[] _seen = new ulong[Limits.Partitions];
     private long _now;
-
-    public LeaseTable(ReadOptions options, long seed, FenceTable fences, Action wake)
-    {
-        (_options, _fences, _wake) = (options, fences, wake);
-        _keys = new ConcurrentDictionary<byte[], KeyLease>(new NameComparer(seed));
-        _lookup = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
-    }
 
     /// <summary>Milliseconds, as of the last turn.</summary>
     public long Now
@@ -40,10 +29,10 @@ internal sealed class LeaseTable : IKeyLeases
     /// <summary>Keys there are, or may be, copies of.</summary>
     public int Count => _keys.Count;
 
-    public long KeptMilliseconds => _options.DropAfterMilliseconds;
+    public long KeptMilliseconds => options.DropAfterMilliseconds;
 
     /// <summary>Whether calls have asked for keys, surveys or fences since the last turn.</summary>
-    public bool HasRequests => !_requests.IsEmpty || !_surveys.IsEmpty || _fences.HasRequests;
+    public bool HasRequests => !_requests.IsEmpty || !_surveys.IsEmpty || fences.HasRequests;
 
     public WriteMarks Marks { get; } = new();
 
@@ -58,7 +47,7 @@ internal sealed class LeaseTable : IKeyLeases
         set => Volatile.Write(ref field, value);
     } = new();
 
-    public IEnumerable<KeyLease> All => _keys.Values;
+    public IEnumerable<KeyLease> All => _keys.ToArray();
 
     public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => Use(name) is { IsBlind: false };
 
@@ -67,7 +56,7 @@ internal sealed class LeaseTable : IKeyLeases
     public void Bring(IReadOnlyList<KeyName> keys, Action done)
     {
         _requests.Enqueue(new BringRequest(keys, done));
-        _wake();
+        wake();
     }
 
     public void Glance(IReadOnlyList<KeyGlance> glances, long mark, Action<bool> done) => Glancer!.Glance(glances, mark, done);
@@ -75,7 +64,7 @@ internal sealed class LeaseTable : IKeyLeases
     public void Survey(KeyQuery query, Action<KeyListing?> done)
     {
         _surveys.Enqueue((query, done));
-        _wake();
+        wake();
     }
 
     public long MarkWrite(ushort node, long position, ushort? partition) =>
@@ -86,15 +75,15 @@ internal sealed class LeaseTable : IKeyLeases
 
     /// <summary>Whether an owner has, and has told of, the writes in a partition that a mark stands for.</summary>
     public bool HasTold(LeaseSource source, ushort partition, long mark) =>
-        mark == 0 || source.Mark >= Math.Min(mark, Marks.Of(partition)) || _options.Fault == ReadFault.IgnoreMarks;
+        mark == 0 || source.Mark >= Math.Min(mark, Marks.Of(partition)) || options.Fault == ReadFault.IgnoreMarks;
 
-    public void NoteWritten(ushort partition, long position) => _fences.NoteWritten(partition, position);
+    public void NoteWritten(ushort partition, long position) => fences.NoteWritten(partition, position);
 
-    public bool IsFenced(ushort partition) => _fences.IsFenced(partition) && _options.Fault != ReadFault.WriteThroughFence;
+    public bool IsFenced(ushort partition) => fences.IsFenced(partition) && options.Fault != ReadFault.WriteThroughFence;
 
-    public void RaiseFence(Fence fence) => _fences.Request(fence, isLifted: false);
+    public void RaiseFence(Fence fence) => fences.Request(fence, isLifted: false);
 
-    public void LiftFence(Fence fence) => _fences.Request(fence, isLifted: true);
+    public void LiftFence(Fence fence) => fences.Request(fence, isLifted: true);
 
     public Stamp SeenThrough(ushort partition) => new(Volatile.Read(ref _seen[partition]));
 
@@ -104,14 +93,20 @@ internal sealed class LeaseTable : IKeyLeases
 
     public bool TryTakeSurvey(out (KeyQuery Query, Action<KeyListing?> Done) survey) => _surveys.TryDequeue(out survey);
 
-    public KeyLease? Find(ReadOnlySpan<byte> name) => _lookup.TryGetValue(name, out KeyLease? lease) ? lease : null;
+    public KeyLease? Find(ReadOnlySpan<byte> name) => _keys.Find(name);
+
+    public KeyLease? Find(ReadOnlySpan<byte> name, int hash) => _keys.Find(name, hash);
+
+    public int HashOf(ReadOnlySpan<byte> name) => _keys.HashOf(name);
+
+    public void Fetch(ReadOnlySpan<int> hashes) => _keys.Fetch(hashes);
 
     public KeyLease GetOrAdd(KeyName key)
     {
-        if (!_keys.TryGetValue(key.Name, out KeyLease? lease))
+        if (Find(key.Name) is not { } lease)
         {
             lease = new KeyLease(key, Now);
-            _keys[key.Name] = lease;
+            _keys.Add(lease);
             _counts[key.Partition]++;
         }
 
@@ -120,7 +115,7 @@ internal sealed class LeaseTable : IKeyLeases
 
     public void Remove(KeyLease lease)
     {
-        if (_keys.TryRemove(lease.Key.Name, out _))
+        if (_keys.Remove(lease))
         {
             _counts[lease.Key.Partition]--;
             lease.Kept?.Dispose();
@@ -147,7 +142,8 @@ internal sealed class LeaseTable : IKeyLeases
             : grant.Until;
 
     private Grant? ValidGrantOf(KeyLease lease, long now) =>
-        lease.Grant is { } grant && grant.IsKept(now, _options.SilenceMilliseconds) && now < EndOf(lease.Key.Partition, grant)
+        lease.Grant is { } grant && grant.IsKept(now, options.SilenceMilliseconds) &&
+        (now < grant.Until || now < EndOf(lease.Key.Partition, grant))
             ? grant
             : null;
 

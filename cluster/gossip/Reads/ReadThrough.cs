@@ -46,7 +46,7 @@ internal sealed class ReadThrough : IPeerProtocol
         _surveyServer = new SurveyServer(replica, options, partitions, _journals, Send, wake);
         _listener = new EventListener(replica, partitions, outbox);
         Teller = new EventTeller(replica.Copies, options, outbox, wake);
-        Glancer = new Glancer(replica, options, outbox, Table, partitions, seed);
+        Glancer = new Glancer(replica, options, outbox, Table, partitions);
 
         // Who answers without owners needs copies of all that was used.
         Table.Glancer = partitions.AwaitsOwners && options.RecentKeysMax > 0 ? Glancer : null;

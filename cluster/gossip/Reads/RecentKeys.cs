@@ -1,22 +1,29 @@
-using System.IO.Hashing;
-
 namespace Marekvs.Cluster.Gossip.Reads;
 
-/// <summary>A Bloom filter of names that is emptied when it is full. It takes one new name in a thousand for known.</summary>
-internal sealed class RecentKeys(int capacity, long seed)
+/// <summary>A Bloom filter of hashes that is emptied when it is full. It takes one new key in a thousand for known.</summary>
+internal sealed class RecentKeys(int capacity)
 {
     private const int KeysPerWord = 2;
 
-    private ulong[]? _words;
     private int _count;
 
-    /// <returns>False when the name was there.</returns>
-    public bool Add(ReadOnlySpan<byte> name)
+    private ulong[] Words => field ??= new ulong[1 + (capacity / KeysPerWord)];
+
+    /// <summary>Reads what <see cref="Add"/> will, so that the waits for memory overlap.</summary>
+    public void Fetch(ReadOnlySpan<int> hashes)
     {
-        _words ??= new ulong[1 + (capacity / KeysPerWord)];
-        ulong hash = XxHash3.HashToUInt64(name, seed);
-        ulong bits = (1UL << (int)hash) | (1UL << (int)(hash >> 6)) | (1UL << (int)(hash >> 12)) | (1UL << (int)(hash >> 18));
-        ref ulong word = ref _words[(uint)(hash >> 32) % (uint)_words.Length];
+        foreach (int hash in hashes)
+        {
+            Volatile.Read(ref WordOf(hash));
+        }
+    }
+
+    /// <returns>False when the hash was there.</returns>
+    public bool Add(int hash)
+    {
+        int mixed = (int)(((uint)hash * 0x9e3779b97f4a7c15) >> 40);
+        ulong bits = (1UL << mixed) | (1UL << (mixed >> 6)) | (1UL << (mixed >> 12)) | (1UL << (mixed >> 18));
+        ref ulong word = ref WordOf(hash);
         if ((word & bits) == bits)
         {
             return false;
@@ -24,11 +31,13 @@ internal sealed class RecentKeys(int capacity, long seed)
 
         if (++_count > capacity)
         {
-            Array.Clear(_words);
+            Array.Clear(Words);
             _count = 1;
         }
 
         word |= bits;
         return true;
     }
+
+    private ref ulong WordOf(int hash) => ref Words[(uint)hash % (uint)Words.Length];
 }

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
+using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
@@ -15,10 +16,17 @@ public ref struct KeysAhead
 
     private readonly KeyspaceData _data;
     private readonly bool _areWritten;
+    private readonly CausalContext? _context;
     private Addresses _addresses;
+    private LeaseHashes _leases;
     private int _count;
+    private int _leaseCount;
 
-    internal KeysAhead(KeyspaceData data, bool areWritten = false) => (_data, _areWritten) = (data, areWritten);
+    /// <param name="data">The data.</param>
+    /// <param name="areWritten">Whether the commands probably write.</param>
+    /// <param name="context">Where the leases of keys held elsewhere are to be fetched too.</param>
+    internal KeysAhead(KeyspaceData data, bool areWritten = false, CausalContext? context = null) =>
+        (_data, _areWritten, _context) = (data, areWritten, context);
 
     /// <summary>Adds a key.</summary>
     /// <param name="name">The key.</param>
@@ -37,6 +45,11 @@ public ref struct KeysAhead
         if (_areWritten)
         {
             _data.Partitions.Fetch(key.Partition, XxHash3.HashToUInt64(name));
+        }
+
+        if (_context?.Presence.IsHere(key.Partition) == false)
+        {
+            _leases[_leaseCount++] = _context.Cluster.Leases!.HashOf(name);
         }
 
         return key.Partition;
@@ -67,12 +80,23 @@ public ref struct KeysAhead
             shards[shard].Resting.FetchBlock(hash);
         }
 
-        _count = 0;
+        if (_leaseCount > 0)
+        {
+            _context!.Cluster.Leases!.Fetch(_leases[.._leaseCount]);
+        }
+
+        (_count, _leaseCount) = (0, 0);
     }
 
     [InlineArray(Together)]
     private struct Addresses
     {
         private (ulong Hash, int Shard) _first;
+    }
+
+    [InlineArray(Together)]
+    private struct LeaseHashes
+    {
+        private int _first;
     }
 }

@@ -109,15 +109,45 @@ public sealed class GlanceTests
         using var story = new Story();
         (string a, string b, string c) = (story.KeyOf(1), story.KeyOf(2), $"{{{story.KeyOf(1)}}}c");
         SteppedClient client = story.Client(3).Send($"GET {a}");
-        foreach (string[] next in (string[][])[["GET", b], ["SET", c]])
-        {
-            client.Node.Keyspace.TryGlanceAhead(client.Ticket, 0, SimulatedModules.Table.Find(next)!, Encoding.ASCII.GetBytes(next[1]));
-        }
-
+        GlanceAhead(client, "GET", b);
+        GlanceAhead(client, "SET", c);
         story.Finish(client);
         Assert.IsNotNull(client.Send($"GET {b}").Reply);
         story.Run(2, $"SET {b} v");
         Assert.AreEqual("v", story.Finish(client.Send($"GET {b}")).Text);
+    }
+
+    [TestMethod]
+    public void Reads_AskOneOwner_WhereThatHasAllTheirKeys()
+    {
+        using var story = new Story(replicas: 2);
+        (string a, string b, int questions) = (KeyOf(story, 1, 2), KeyOf(story, 2, 1), 0);
+        story.Run(2, $"SET {b} v");
+        story.Cluster.Run(UntilStable);
+        story.Cluster.Network.Holds = (_, _, bytes) =>
+        {
+            questions += bytes[0] == (byte)MessageKind.Glance ? 1 : 0;
+            return false;
+        };
+        SteppedClient client = story.Client(3).Send($"GET {a}");
+        GlanceAhead(client, "GET", b);
+        story.Finish(client);
+        Assert.AreEqual(("v", 1, 0), (client.Send($"GET {b}").Reply?.Text, questions, Fetches(story, 3)));
+    }
+
+    [TestMethod]
+    public void Set_BehindARead_ReplacesWhatOnlyTheFirstOwnerHas()
+    {
+        using var story = new Story(replicas: 2);
+        (string a, string b) = (KeyOf(story, 1, 2), KeyOf(story, 2, 1));
+        story.HoldStream(from: 2, to: 1);
+        story.Run(2, $"INCRBY {b} 5");
+        SteppedClient client = story.Client(3).Send($"GET {a}");
+        GlanceAhead(client, "SET", b);
+        story.Finish(client);
+        story.RunLate(client.Send($"SET {b} 7"));
+        story.Cluster.Run(500);
+        Assert.AreEqual("7", story.Run(2, $"GET {b}").Text);
     }
 
     [TestMethod]
@@ -138,6 +168,12 @@ public sealed class GlanceTests
         Assert.AreEqual(0, story.Client(3).Node.Replica.Holdings.KeysIn(MovingCluster.PartitionOf(key)));
         Assert.AreEqual("v", story.Run(3, $"GET {key}").Text);
     }
+
+    private static string KeyOf(Story story, params ushort[] owners) =>
+        story.Cluster.Keys("key").First(key => story.Cluster.Owners.Of(MovingCluster.PartitionOf(key)).SequenceEqual(owners));
+
+    private static void GlanceAhead(SteppedClient client, string command, string key) =>
+        client.Node.Keyspace.TryGlanceAhead(client.Ticket, 0, SimulatedModules.Table.Find([command, key])!, Encoding.ASCII.GetBytes(key));
 
     private static long Fetches(Story story, int node) => story.Client(node).Node.Reads!.Holder.Asked;
 }
