@@ -110,7 +110,7 @@ internal sealed class MessagePackReader(HostCall call, byte[] data, int offset, 
     {
         int place = PlaceOfShape(count);
         MapShape? shape = shapes[place];
-        (Halves keyRoom, Halves valueRoom) = (default, default);
+        (KeysOrValues keyRoom, KeysOrValues valueRoom) = (default, default);
         Span<LuaValue> keys = keyRoom[..count];
         Span<LuaValue> values = valueRoom[..count];
         bool hasShape = true;
@@ -158,9 +158,8 @@ internal sealed class MessagePackReader(HostCall call, byte[] data, int offset, 
             : value;
     }
 
-    /// <summary>The keys of a small map, or its values.</summary>
     [InlineArray(MapShape.PairsMax)]
-    private struct Halves
+    private struct KeysOrValues
     {
         private LuaValue _first;
     }

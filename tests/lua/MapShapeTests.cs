@@ -41,6 +41,10 @@ public sealed class MapShapeTests
     public void Maps_HaveTheirValuesInLuasOrder_AndShareNothing() => Assert.AreEqual(":0\r\n", Evaluation.Eval(Script));
 
     [TestMethod]
+    public void Maps_InEachOtherWithoutEnd_AreAnError() =>
+        Assert.Contains("C stack overflow", Evaluation.Eval("return cmsgpack.unpack(('\\130\\161a'):rep(1000000))"));
+
+    [TestMethod]
     public void KnownKey_ThatIsCutOff_IsAnError() => Assert.Contains(
         "Missing bytes in input.",
         Evaluation.Eval("local s = '\\130\\161a\\1\\163key\\2' cmsgpack.unpack(s) return cmsgpack.unpack(s:sub(1, -3))"));
