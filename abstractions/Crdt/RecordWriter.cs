@@ -149,7 +149,7 @@ public sealed class RecordWriter
 
     /// <summary>Writes a run of bytes.</summary>
     /// <param name="value">The bytes.</param>
-    public void WriteBytes(ReadOnlySpan<byte> value) => ShortBytes.Copy(value, Reserve(value.Length));
+    public void WriteBytes(ReadOnlySpan<byte> value) => value.CopyTo(Reserve(value.Length));
 
     /// <summary>Moves what was written last in front of what was written before it.</summary>
     /// <param name="tail">A former <see cref="Length"/>: where the part that moves begins; short.</param>

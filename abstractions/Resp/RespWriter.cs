@@ -99,7 +99,7 @@ public sealed class RespWriter
         int digits = DigitsOf((ulong)value.Length);
         Span<byte> span = _out.Reserve(digits + value.Length + 5);
         WriteHeader(span, (byte)'$', (ulong)value.Length, digits);
-        ShortBytes.Copy(value, span[(digits + 3)..]);
+        value.CopyTo(span[(digits + 3)..]);
         span[^2] = (byte)'\r';
         span[^1] = (byte)'\n';
     }
@@ -298,7 +298,7 @@ public sealed class RespWriter
     {
         Span<byte> span = _out.Reserve(text.Length + 3);
         span[0] = prefix;
-        ShortBytes.Copy(text, span[1..]);
+        text.CopyTo(span[1..]);
         span[^2] = (byte)'\r';
         span[^1] = (byte)'\n';
         return span[1..^2];

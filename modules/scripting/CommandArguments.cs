@@ -35,7 +35,7 @@ internal sealed class CommandArguments
             int begin = _length;
             if (value.AsBytes() is byte[] text)
             {
-                ShortBytes.Copy(text, Reserve(text.Length));
+                text.CopyTo(Reserve(text.Length));
                 _length += text.Length;
             }
             else if (value.IsNumber)

@@ -34,7 +34,7 @@ internal ref struct ReplyReader
         ReplyKind.Simple => Single(Ok, new LuaValue(reply.Payload.ToArray())),
         ReplyKind.Error => CountedError(reply.Payload),
         ReplyKind.Integer => new LuaValue((double)reply.Number),
-        ReplyKind.Bulk => new LuaValue(ShortBytes.ToArray(reply.Payload)),
+        ReplyKind.Bulk => new LuaValue(reply.Payload.ToArray()),
         ReplyKind.EmptyArray => new LuaValue(new LuaTable()),
         _ => isResp3 ? LuaValue.Nil : LuaValue.FromBoolean(false),
     };
@@ -71,11 +71,6 @@ internal ref struct ReplyReader
     private LuaValue Read()
     {
         byte kind = _rest[0];
-        if (kind == (byte)'$' && TryTakeShortText(out ReadOnlySpan<byte> text))
-        {
-            return new LuaValue(ShortBytes.ToArray(text));
-        }
-
         ReadOnlySpan<byte> line = TakeLine();
         switch (kind)
         {
@@ -172,20 +167,6 @@ internal ref struct ReplyReader
     {
         Invariant.That(Utf8Parser.TryParse(line, out long number, out _), "a length or an integer of RESP is a number");
         return number;
-    }
-
-    /// <summary>Most lengths have one digit or two, and to search for their end would take longer than all else.</summary>
-    private bool TryTakeShortText(out ReadOnlySpan<byte> text)
-    {
-        (int length, int header) = _rest switch
-        {
-            [_, byte ones, (byte)'\r', ..] => (ones - '0', 4),
-            [_, not (byte)'-' and byte tens, byte ones, (byte)'\r', ..] => (((tens - '0') * 10) + ones - '0', 5),
-            _ => (0, 0),
-        };
-        _rest = _rest[header..];
-        text = header > 0 ? TakeText(length) : default;
-        return header > 0;
     }
 
     private ReadOnlySpan<byte> TakeLine()

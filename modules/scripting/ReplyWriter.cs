@@ -131,23 +131,14 @@ internal ref struct ReplyWriter(RespWriter writer, bool isResp3)
     /// <summary>An array ends where its first nil is.</summary>
     private void WriteArray(LuaTable table)
     {
-        (int count, bool isFlat) = (0, true);
-        for (; table.Get(count + 1) is { IsNil: false } element; count++)
+        int count = 0;
+        while (!table.Get(count + 1).IsNil)
         {
-            isFlat &= element.AsTable() is null;
+            count++;
         }
 
         writer.Array(count);
-        if (!isFlat)
-        {
-            Enter(table, Shape.Array);
-            return;
-        }
-
-        for (int i = 1; i <= count; i++)
-        {
-            WriteOne(table.Get(i));
-        }
+        Enter(table, Shape.Array);
     }
 
     private void Enter(LuaTable table, Shape shape) =>

@@ -98,7 +98,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
             _saved.WriteBytes(state.Visible);
         }
 
-        ShortBytes.Copy(payload, room);
+        payload.CopyTo(room);
         state.Cell = null;
         state.Payload = room;
         state.Length = payload.Length;

@@ -105,7 +105,7 @@ internal static class JournalEntry
         int width = length < 0x80 ? 1 : length < 0x4000 ? 2 : length < 0x20_0000 ? 3 : length < 0x1000_0000 ? 4 : 5;
         body.Reserve(width);
         Span<byte> tail = body.At(token, length + width);
-        ShortBytes.Copy(tail[..length], tail[width..]);
+        tail[..length].CopyTo(tail[width..]);
         uint rest = (uint)length;
         for (int i = 0; i < width; i++)
         {

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -177,8 +176,8 @@ internal static class PackedElements
         block[at++] = (byte)((form & (FormBits | ForeignBit)) | (byte)ElementMarks.Stored);
         WriteVarint(block, ref at, (ulong)suffix.Length);
         WriteVarint(block, ref at, (ulong)content.Length);
-        ShortBytes.Copy(suffix, block[at..]);
-        ShortBytes.Copy(content, block[(at + suffix.Length)..]);
+        suffix.CopyTo(block[at..]);
+        content.CopyTo(block[(at + suffix.Length)..]);
         at += suffix.Length + content.Length;
     }
 
@@ -352,7 +351,7 @@ internal static class PackedElements
         block[at++] = (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0));
         WriteVarint(block, ref at, (ulong)suffix.Length);
         WriteVarint(block, ref at, (ulong)SizeOfContent(based, state));
-        ShortBytes.Copy(suffix, block[at..]);
+        suffix.CopyTo(block[at..]);
         at += suffix.Length;
         if (form == Form.Derived)
         {
@@ -372,7 +371,7 @@ internal static class PackedElements
             WriteSigned(block, ref at, state.Total);
         }
 
-        ShortBytes.Copy(state.Visible, block[at..]);
+        state.Visible.CopyTo(block[at..]);
     }
 
     private static byte[] Splice(
@@ -466,7 +465,7 @@ internal static class PackedElements
 
     private static void Append(ref Span<byte> to, scoped ReadOnlySpan<byte> bytes)
     {
-        ShortBytes.Copy(bytes, to);
+        bytes.CopyTo(to);
         to = to[bytes.Length..];
     }
 

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -83,7 +82,7 @@ internal sealed class RestingElements(KeyTypeCatalog types)
                 known = HashedNameAt;
             }
 
-            ShortBytes.Copy(block.Slice(at, own), _suffix.AsSpan(known));
+            block.Slice(at, own).CopyTo(_suffix.AsSpan(known));
             ReadOnlySpan<byte> suffix = _suffix.AsSpan(0, known + own);
             at += own;
             int place = length;

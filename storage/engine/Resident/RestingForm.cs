@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -128,7 +127,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         block[NameLengthAt] = (byte)entry.Name.Length;
         BinaryPrimitives.WriteUInt32LittleEndian(block[LastUsedAt..], entry.LastUsedSeconds);
         BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)((lot << PartitionBits) | entry.Partition));
-        ShortBytes.Copy(entry.Name, block[NameAt..]);
+        entry.Name.CopyTo(block[NameAt..]);
     }
 
     /// <summary>Reads a key into a new entry of its name.</summary>
@@ -332,7 +331,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         }
         else
         {
-            ShortBytes.Copy(value.Visible, rest);
+            value.Visible.CopyTo(rest);
         }
     }
 

@@ -73,8 +73,8 @@ internal sealed class StagedRows
             bytes[0] = (byte)row.Operation;
             BinaryPrimitives.WriteUInt16LittleEndian(bytes[1..], checked((ushort)row.Key.Length));
             BinaryPrimitives.WriteUInt16LittleEndian(bytes[3..], checked((ushort)row.Value.Length));
-            ShortBytes.Copy(row.Key, bytes[HeaderBytes..]);
-            ShortBytes.Copy(row.Value, bytes[(HeaderBytes + row.Key.Length)..]);
+            row.Key.CopyTo(bytes[HeaderBytes..]);
+            row.Value.CopyTo(bytes[(HeaderBytes + row.Key.Length)..]);
         }
 
         if (_open.Length == 0)
