@@ -234,6 +234,11 @@ internal sealed class ExpressionCompiler
             _code.Line = member.Line;
             at = _code.Emit(Opcode.GetField, register, table, _code.Constant(LuaValue.WithHash(field)));
         }
+        else if (member.Key is Constant { Value: { IsNumber: true, AsNumber: double position } } && position == (int)position)
+        {
+            _code.Line = member.Line;
+            at = _code.Emit(Opcode.GetElement, register, table, (int)position);
+        }
         else
         {
             int key = ToAny(member.Key);

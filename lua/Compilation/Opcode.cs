@@ -81,6 +81,9 @@ internal enum Opcode : byte
     /// <summary>R[A] = R[B][K[C]], a string</summary>
     GetField,
 
+    /// <summary>R[A] = R[B][C], as in <c>KEYS[1]</c></summary>
+    GetElement,
+
     /// <summary>R[A] = R[B][R[C]]</summary>
     GetMember,
 

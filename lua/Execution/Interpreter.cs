@@ -97,6 +97,18 @@ internal static class Interpreter
                         break;
                     }
 
+                case Opcode.GetElement:
+                    {
+                        if (registers[i.B].Reference is LuaTable { Elements: var elements } &&
+                            (uint)(i.C - 1) < (uint)elements.Length && !elements[i.C - 1].IsNil)
+                        {
+                            a.Set(elements[i.C - 1]);
+                            continue;
+                        }
+
+                        break;
+                    }
+
                 case Opcode.GetMember:
                     {
                         if (registers[i.B].Reference is LuaTable table)

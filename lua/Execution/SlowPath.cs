@@ -62,6 +62,8 @@ internal static class SlowPath
                 return Metatables.Read(thread, new LuaValue(closure.Globals), constants[i.B]);
             case Opcode.GetField:
                 return Metatables.Read(thread, thread.Stack[at + i.B], constants[i.C]);
+            case Opcode.GetElement:
+                return Metatables.Read(thread, thread.Stack[at + i.B], new LuaValue((double)i.C));
             case Opcode.GetMember:
                 return Metatables.Read(thread, thread.Stack[at + i.B], thread.Stack[at + i.C]);
             case Opcode.Concatenate:
