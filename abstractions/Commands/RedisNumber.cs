@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Marekvs.Abstractions.Commands;
@@ -29,6 +30,7 @@ public static class RedisNumber
     /// <param name="text">The digits.</param>
     /// <param name="value">The integer.</param>
     /// <returns>False for any other spelling or an integer out of range.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static bool TryParseInt64(ReadOnlySpan<byte> text, out long value)
     {
         value = 0;
@@ -73,6 +75,13 @@ public static class RedisNumber
     /// <returns>False when it is none.</returns>
     public static bool TryParseDouble(ReadOnlySpan<byte> text, out double value)
     {
+        // Most scores are counts and times.
+        if (TryParseInt64(text, out long whole))
+        {
+            value = whole;
+            return true;
+        }
+
         value = 0;
         if (text.Length is 0 or > DoubleBytesMax)
         {

@@ -78,6 +78,10 @@ public sealed class RedisNumberTests
     [DataRow("4e-324", 4.9406564584124654e-324)]
     [DataRow("0e-500", 0.0)]
     [DataRow("-.5e-3", -0.0005)]
+    [DataRow("-17", -17.0)]
+    [DataRow("9007199254740993", 9007199254740992.0)]
+    [DataRow("9007199254740995", 9007199254740996.0)]
+    [DataRow("-9223372036854775807", -9223372036854775808.0)]
     [DataRow("12345678901234567890", 12345678901234567890.0)]
     [DataRow(LongestDouble, double.MaxValue)]
     public void TryParseDouble_WhatRedisTakes_IsRead(string text, double expected)
