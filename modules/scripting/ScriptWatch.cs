@@ -4,7 +4,7 @@ using Marekvs.Abstractions.Scripts;
 namespace Marekvs.Modules.Scripting;
 
 /// <summary>
-/// Looks at the scripts that run, some hundred times a second while any do. It keeps their memory bounded, refuses
+/// Looks at the scripts that run, a hundred times a second while any do. It keeps their memory bounded, refuses
 /// other clients when one runs for too long, and ends scripts for whoever asks for it.
 /// </summary>
 internal sealed class ScriptWatch : IDisposable
@@ -22,7 +22,7 @@ internal sealed class ScriptWatch : IDisposable
     public static readonly TimeSpan LongRun = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How often it looks.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     private static readonly byte[] BusyEval =
         "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."u8.ToArray();

@@ -44,7 +44,7 @@ public sealed class ScriptWatchTests
     {
         var time = new InterruptedTime();
         var nested = new NestedCommandRunner();
-        var status = new ScriptStatus { BusyMilliseconds = 10 };
+        var status = new ScriptStatus { BusyMilliseconds = 20 };
         using var meeting = new Barrier(2);
         void meet() => Assert.IsTrue(meeting.SignalAndWait(Eventually.Patience));
         var steps = new StepsModule { OnPause = (Action)meet + meet };
@@ -52,14 +52,14 @@ public sealed class ScriptWatchTests
             nested, status, new MemorySharedMaps(), new NoPeers(), time, NullLogger<ScriptingModule>.Instance));
         Task<string> script = Task.Run(() => runner.Run("EVAL \"return redis.call('STEPS', 'PAUSE')[1]\" 0"));
         meet();
-        time.Advance(TimeSpan.FromMilliseconds(5));
+        time.Advance(TimeSpan.FromMilliseconds(10));
 
         time.BeforeNextReading = () =>
         {
             meet();
             Assert.IsTrue(script.Wait(Eventually.Patience));
         };
-        time.Advance(TimeSpan.FromMilliseconds(5));
+        time.Advance(TimeSpan.FromMilliseconds(10));
 
         Assert.AreEqual(Resp.Ok, await script);
         Assert.IsTrue(status.Refusal.IsEmpty);
