@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 
@@ -93,6 +94,7 @@ public sealed class RespWriter
 
     /// <summary>A byte string.</summary>
     /// <param name="value">The bytes.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Bulk(ReadOnlySpan<byte> value)
     {
         // Prefix, payload and end in one reservation: this is the path of every GET.
@@ -254,6 +256,7 @@ public sealed class RespWriter
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Header(byte prefix, long number)
     {
         if (number < 0)

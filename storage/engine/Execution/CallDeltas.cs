@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
@@ -34,6 +35,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     }
 
     /// <summary>Takes a new stamp.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Renew()
     {
         Dot = new Dot(context.Clock.Tick(Dot.Stamp.UnixMilliseconds), Dot.Origin);
@@ -89,6 +91,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         !context.Cluster.IsSeenElsewhere(entry.Partition, old.Stamp);
 
     /// <summary>Writes a value that needs to say nothing of what it replaces.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void PutPlain(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, long deadline)
     {
@@ -131,6 +134,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return next;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public RecordState Remove(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)
     {
         _hasRemoved = true;
@@ -358,6 +362,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return cell;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int BeginRecord(KeyEntry entry, byte tag, ReadOnlySpan<byte> element)
     {
         effects.Refusal ??= effects.RefusalOf(tag) ??
@@ -365,6 +370,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return JournalEntry.BeginRecord(effects.Body, entry.Partition, entry.Name, tag, element);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void EndRecord(int token)
     {
         JournalEntry.EndRecord(effects.Body, token);

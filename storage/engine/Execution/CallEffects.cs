@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -76,6 +77,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     public byte[]? RefusalOf(byte tag) => data.Kinds.RefusalOf(tag);
 
     /// <summary>Replaces the single record of a key; the new payload is copied.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void SetValue(KeyEntry entry, byte tag, Dot dot, ReadOnlySpan<byte> payload, long deadline)
     {
         ref RecordState state = ref entry.Value;
@@ -111,6 +113,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     }
 
     /// <summary>Replaces the single record of a key by another state.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void SetValue(KeyEntry entry, byte tag, in RecordState state)
     {
         ref UndoStep step = ref Remember(entry, UndoKind.Value);
@@ -184,6 +187,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     /// <param name="at">Where the element was found, or was not.</param>
     /// <param name="was">What was there; not a reference into the collection.</param>
     /// <param name="state">What it is to be.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void SetElement(
         KeyEntry entry, ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState was, in RecordState state)
     {
@@ -514,6 +518,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         state is { Cell: null, Payload: { } room } && payload.Length <= room.Length &&
         room.Length <= Math.Min(OverwriteBytesMax, (payload.Length * 2) + 32) && !payload.Overlaps(room);
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void RememberElement(
         KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, bool wasKnown, in RecordState state)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -371,6 +372,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return ElementRanks.RankOf(call, entry, kind.Tag, Suffix(kind, element).ToArray());
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private RecordCursor Open(KeyEntry entry, byte tag, ReadOnlySpan<byte> suffix, bool reverse, bool fromEnd)
     {
         AreValuesRead = true;
@@ -549,6 +551,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return removed;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ElementTree.Position Find(KeyEntry entry, ReadOnlySpan<byte> suffix)
     {
         if (entry.Elements is not { } elements)
@@ -572,6 +575,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return at;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private ReadOnlySpan<byte> Suffix(RecordKind kind, ReadOnlySpan<byte> element)
     {
         ElementSuffix.Write(_suffix, kind, element);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
@@ -326,6 +327,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void AwaitTime(long milliseconds) => AwaitedMilliseconds = Math.Min(AwaitedMilliseconds, milliseconds);
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool TryRun(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, out Reply reply)
     {
@@ -527,12 +529,14 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void RenewDot() => _deltas.Renew();
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override Key Open(ReadOnlySpan<byte> name) => Open(name, Identify(name), _space);
 
     /// <summary>Opens a key by the name under which it is stored.</summary>
     public Key OpenStored(ReadOnlySpan<byte> stored) =>
         Open(StoredName.ForClients(stored), _data.Identify(stored), StoredName.SpaceOf(stored));
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space)
     {
         (ushort partition, ulong hash) = (key.Partition, key.Hash);
@@ -594,10 +598,12 @@ internal sealed class EngineCall : KeyspaceCall
         return new Key(this, name, entry);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override KeyType? TypeOf(Key key) => Seen(key) is { } entry ? _types.TypeOf(entry) : null;
 
     public override long DeadlineOf(Key key) => Seen(key)?.Deadline ?? Cell.NoDeadline;
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override long Count(Key key, KeyType type)
     {
         KeyEntry? entry = Seen(key);
@@ -612,6 +618,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override long CountOf(Key key, RecordKind kind) => Seen(key)?.Elements?.CountOf(kind.Tag) ?? 0;
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool TryGet(Key key, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {
         value = default;
@@ -647,6 +654,7 @@ internal sealed class EngineCall : KeyspaceCall
         return _context.Cluster.IsAlone || !_presence.IsHere(partition) || _context.IsApplied(partition, dot);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool Put(
         Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
     {
@@ -672,6 +680,7 @@ internal sealed class EngineCall : KeyspaceCall
         return IsSingle(kind) && Seen(key) is { } entry && _patches.TryPatch(entry, kind, offset, bytes, meaning);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {
         Invariant.That(kind.Merge is null, "only dotted cells count");
@@ -686,6 +695,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
         Seen(key) is { } entry &&
         (IsSingle(kind) ? _values.Remove(entry, kind) : _elements.Remove(entry, kind, element));
@@ -696,6 +706,7 @@ internal sealed class EngineCall : KeyspaceCall
         return Seen(key) is { } entry && _elements.Remove(entry, kind, element, isFinal: true);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk)
     {
         KeyEntry? entry = Seen(key);
@@ -720,6 +731,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool Delete(Key key)
     {
         KeyEntry? entry = Find(key);
@@ -733,6 +745,7 @@ internal sealed class EngineCall : KeyspaceCall
         return existed;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override void SetDeadline(Key key, long deadline)
     {
         KeyEntry? entry = Seen(key);
@@ -791,6 +804,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse) =>
         Seen(key) is { Elements: not null } entry ? _elements.Scan(entry, kind, from, reverse) : NoElements.Cursor;
 
@@ -802,6 +816,7 @@ internal sealed class EngineCall : KeyspaceCall
             : NoElements.Cursor;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override ElementCursor ScanAt(Key key, RecordKind kind, long index) =>
         Seen(key) is { Elements: not null } entry ? _elements.ScanAt(entry, kind, index) : NoElements.Cursor;
 
@@ -811,6 +826,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override long RankOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
         Seen(key) is { Elements: not null } entry ? _elements.RankOf(entry, kind, element) : 0;
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool TryStream(
         Key key, RecordKind kind, ElementRange range, ElementAnswer answer, bool mayFollow)
     {

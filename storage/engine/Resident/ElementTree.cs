@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -55,6 +56,7 @@ internal sealed partial class ElementTree
 
     /// <summary>Where the element with a suffix is. When there is none it is not valid, and tells where to add it.
     /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public Position Find(ReadOnlySpan<byte> suffix)
     {
         if (_root is not { } node)

@@ -210,6 +210,7 @@ internal static class PackedElements
     }
 
     /// <summary>The record of an element with an empty payload, and the payload in the block.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static RecordState HeadAt(ReadOnlySpan<byte> block, int at, out ReadOnlySpan<byte> payload)
     {
         Form form = Open(block, at, out Dot dot, out ReadOnlySpan<byte> content);

@@ -1,4 +1,5 @@
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -10,6 +11,7 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
     private readonly RecordWriter _input = new(64);
 
     /// <summary>Where a record is, as far as digests go.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static ulong AddressOf(KeyEntry entry, ReadOnlySpan<byte> suffix) =>
         XxHash3.HashToUInt64(suffix, entry.DigestSeed);
 
@@ -24,6 +26,7 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
     public ulong Of(KeyEntry entry, in StoredElement record) => ChangeOf(entry, record.Suffix, record.State, default);
 
     /// <summary>What a record at an address contributes.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public ulong Of(ulong address, byte tag, in RecordState state)
     {
         if (state.IsEmpty)
