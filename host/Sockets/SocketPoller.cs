@@ -16,10 +16,16 @@ internal sealed class SocketPoller : IDisposable
     /// <summary>So many connections wait with their replies at most: their clients have nothing to do meanwhile.</summary>
     private const int RepliesMax = 12;
 
+    /// <summary>Looks at the sockets before the thread sleeps, about a microsecond apart.</summary>
+    private const int PollsMax = 30;
+
+    private const int SpinsPerPoll = 20;
+
     [ThreadStatic]
     private static SocketPoller? _current;
 
     private readonly Epoll _epoll = new();
+    private readonly PollBackoff _backoff = new();
     private readonly ConcurrentDictionary<int, PolledConnection> _connections = new();
     private readonly Queue<Action> _replies = new();
     private readonly Queue<Action> _unfinished = new();
@@ -87,13 +93,30 @@ internal sealed class SocketPoller : IDisposable
             for (bool goesOn = true; goesOn || _unfinished.Count > 0; Round++)
             {
                 int unfinished = _unfinished.Count;
-                goesOn &= Serve(_epoll.Wait(blocks: unfinished == 0));
+                goesOn &= Serve(unfinished == 0 ? Wait() : _epoll.Wait(blocks: false));
                 for (; unfinished > 0; unfinished--)
                 {
                     _unfinished.Dequeue()();
                 }
             }
         }
+    }
+
+    /// <returns>How many events there are.</returns>
+    private int Wait()
+    {
+        int count = 0;
+        if (_backoff.TakeTurn())
+        {
+            for (int polls = 0; polls < PollsMax && (count = _epoll.Wait(blocks: false)) == 0; polls++)
+            {
+                Thread.SpinWait(SpinsPerPoll);
+            }
+
+            _backoff.Note(hasFound: count > 0);
+        }
+
+        return count > 0 ? count : _epoll.Wait(blocks: true);
     }
 
     /// <returns>False when this round was the last.</returns>
