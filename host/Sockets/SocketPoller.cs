@@ -88,6 +88,7 @@ internal sealed class SocketPoller : IDisposable
     private void Run()
     {
         _current = this;
+        TimeSlice.Shorten();
         using (_epoll)
         {
             for (bool goesOn = true; goesOn || _unfinished.Count > 0; Round++)
