@@ -94,6 +94,11 @@ internal sealed class WaitCommands(ServerContext server)
     private static bool MustNotWait(in CommandCall call) =>
         call.Retry == CallRetry.TimedOut || call.Session.InTransaction;
 
+    /// <summary>A transaction cannot ask other nodes. So it does not know what has become of writes that ran at one, nor, when it runs
+    /// at one itself, of any.</summary>
+    private static bool CannotKnow(in CommandCall call) =>
+        call.Session is { InTransaction: true } and not Session { Routing.Writes: null };
+
     private static bool TryReadTimeout(ReadOnlySpan<byte> text, out long milliseconds, out Reply error)
     {
         bool isNumber = RedisNumber.TryParseInt64(text, out milliseconds);
@@ -113,18 +118,23 @@ internal sealed class WaitCommands(ServerContext server)
 
     /// <summary>What was written through other nodes may have yet to arrive here.</summary>
     private int CountRedisReplicas(in CommandCall call) =>
-        call.Session is Session session && server.Replicas.History.Backlog is not null &&
+        call.Session is Session session && server.Replicas.History.Backlog is not null && !CannotKnow(call) &&
         session.Routing.Acknowledgements?.HaveArrived(server.Keyspace.Streams) != false
             ? server.Replicas.CountHaving(session, isNew: call.Retry == CallRetry.None)
             : 0;
 
     private Safety Count(in CommandCall call)
     {
+        if (CannotKnow(call))
+        {
+            return default;
+        }
+
         CallTicket? ticket = TicketOf(call);
         long position = ticket?.JournalPosition ?? 0;
         (long having, long synced) = Journals?.Count(position, ticket?.LastPartition) ?? (0, 0);
         long local = server.Keyspace.IsSynced(position) ? 1 : 0;
-        if (call.Session is not Session { InTransaction: false, Routing.Acknowledgements: { } elsewhere })
+        if (call.Session is not Session { Routing.Acknowledgements: { } elsewhere })
         {
             return new Safety(having, synced, local);
         }

@@ -62,6 +62,41 @@ public sealed class RoutingFailureTests
         }
     }
 
+    [TestMethod]
+    [Timeout(120_000)]
+    public async Task Wait_InATransaction_CountsNoNodeThatLacksAWrite()
+    {
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
+        using RespClient routing = cluster.Nodes[0].Connect();
+        using RespClient plain = cluster.Nodes[0].Connect();
+        string ofSecond = KeyLedBy(cluster.Nodes[1]);
+        Signal.Send(cluster.Nodes[2].Id, Signal.Stop);
+
+        routing.Call("INCR", ofSecond);
+        AssertNotAllHaveIt("the write ran elsewhere", routing, "PING");
+        plain.Call("SET", "k", "v");
+        AssertNotAllHaveIt("the transaction runs elsewhere", plain, "INCR", ofSecond);
+
+        static void AssertNotAllHaveIt(string what, RespClient client, params string[] command)
+        {
+            client.Call("MULTI");
+            client.Call(command);
+            client.Call("WAIT", "2", "0");
+            client.Call("WAITAOF", "0", "2", "0");
+            IReadOnlyList<RespReply> replies = client.Call("EXEC").Items;
+            Assert.IsLessThan(2, replies[1].Integer, what);
+            Assert.IsLessThan(2, replies[2].Items[1].Integer, what);
+        }
+    }
+
+    private static string KeyLedBy(NodeProcess node)
+    {
+        using RespClient client = node.Connect();
+        RespReply[] ranges = [.. client.Call("CLUSTER", "SLOTS").Items.Where(range => range.Items[2].Items[1].Integer == node.Resp.Port)];
+        return Enumerable.Range(0, int.MaxValue).Select(Key).First(key => client.Call("CLUSTER", "KEYSLOT", key).Integer is var slot &&
+            ranges.Any(range => range.Items[0].Integer <= slot && slot <= range.Items[1].Integer));
+    }
+
     /// <summary>A command that was under way when its node died may end in doubt; nothing else may be wrong.</summary>
     private static void SetOnce(RespClient client, string key)
     {
