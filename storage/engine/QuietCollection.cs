@@ -44,9 +44,9 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     public void Look()
     {
         long seen = journal.End + data.Reads;
-        if (seen != _seen || !rounds.HasCaughtUp)
+        if (seen != _seen || data.IsAskedByPeer || !rounds.HasCaughtUp)
         {
-            (_seen, _seenAt) = (seen, time.GetTimestamp());
+            (_seen, _seenAt, data.IsAskedByPeer) = (seen, time.GetTimestamp(), false);
         }
         else if (IsDue && time.GetElapsedTime(_seenAt) >= QuietFor)
         {

@@ -1,5 +1,5 @@
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Records;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -16,6 +16,7 @@ public sealed class QuietCollectionTests
     [DataRow(20_000, "client", 0, DisplayName = "not while a client reads")]
     [DataRow(20_000, "glance", 0, DisplayName = "not while a peer glances")]
     [DataRow(20_000, "fetch", 0, DisplayName = "not while a peer fetches")]
+    [DataRow(20_000, "survey", 0, DisplayName = "not while a peer counts keys")]
     [DataRow(100, "", 0, DisplayName = "not for little")]
     public async Task Garbage_IsCollectedOnce_WhenTheStoreHasAll(int elements, string reader, int collections)
     {
@@ -47,10 +48,13 @@ public sealed class QuietCollectionTests
                     client.Run("BAG.COUNT b");
                     break;
                 case "glance":
-                    keyspace.Copies.ReadGlanced("b"u8, isReplaced: false, default, new RecordWriter());
+                    keyspace.Copies.FetchGlanced("b"u8, [Range.All]);
                     break;
                 case "fetch":
                     keyspace.Copies.Keep(KeyAddress.PartitionOf("b"u8), "b"u8.ToArray(), static () => { }).Dispose();
+                    break;
+                case "survey":
+                    await keyspace.Copies.ListAsync(new KeyQuery(Space: 0, PartitionSet.None, From: 0, Limit: 0, []), static () => { });
                     break;
             }
         }

@@ -28,7 +28,6 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
 
         try
         {
-            shard.Served++;
             return context.Presence.IsHere(key.Partition) && TryFind(shard, key, out RecordState state, out ReadOnlySpan<byte> value) &&
                 (state.IsEmpty || TryWrite(key.Partition, state, value, isReplaced, record))
                 ? context.Applied.In(key.Partition, asker)

@@ -34,6 +34,7 @@ internal sealed class KeyCopies(
 
     public KeptKey Keep(ushort partition, byte[] name, Action arrived)
     {
+        data.IsAskedByPeer = true;
         var supplies = new CallSupplies();
         var kept = new KeptKey(supplies.Release);
         if (reader.TryKeep(partition, name, supplies))
@@ -91,6 +92,7 @@ internal sealed class KeyCopies(
 
     public void FetchGlanced(ReadOnlySpan<byte> bytes, ReadOnlySpan<Range> names)
     {
+        data.IsAskedByPeer = true;
         var keys = new KeysAhead(data);
         foreach (Range name in names)
         {
@@ -142,6 +144,7 @@ internal sealed class KeyCopies(
 
     public Task<KeyListing?> ListAsync(KeyQuery query, Action arrived)
     {
+        data.IsAskedByPeer = true;
         var listing = new PartitionListing(data, reader, query, context.Times.Read());
         if (query.Limit == 0)
         {

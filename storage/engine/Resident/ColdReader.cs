@@ -276,7 +276,6 @@ internal sealed class ColdReader : IDisposable
         ulong hash = _data.HashOf(name);
         lock (shard.Lock)
         {
-            shard.Served++;
             if (shard.Find(hash, name) is not { } entry)
             {
                 return !shard.MayHaveCold(hash);

@@ -92,9 +92,15 @@ internal sealed class KeyspaceData
     /// <summary>New keys that were laid to rest.</summary>
     public long Rested => Shards.Sum(static shard => Volatile.Read(ref shard.Rested));
 
-    /// <summary>Keys that commands here and elsewhere have read, or looked for in vain.</summary>
-    public long Reads =>
-        Shards.Sum(static shard => Volatile.Read(ref shard.Hits) + Volatile.Read(ref shard.Misses) + Volatile.Read(ref shard.Served));
+    /// <summary>Keys that commands have read, or looked for in vain.</summary>
+    public long Reads => Shards.Sum(static shard => Volatile.Read(ref shard.Hits) + Volatile.Read(ref shard.Misses));
+
+    /// <summary>Set whenever a peer asks something for its clients; who looks whether the node is idle clears it.</summary>
+    public bool IsAskedByPeer
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>About what the keys take that are objects.</summary>
     public long AwakeBytes =>

@@ -61,9 +61,6 @@ internal sealed class Shard
     public long Expired;
     public long Dropped;
 
-    /// <summary>Keys that were looked up for a glance or a copy, which count as neither hits nor misses.</summary>
-    public long Served;
-
     /// <summary>New keys that were laid to rest.</summary>
     public long Rested;
 
