@@ -226,6 +226,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
             freshness == BestFreshnessOf(partition));
     }
 
+    /// <summary>Up to when a peer is known to have all that this node wrote in a partition.</summary>
+    public Stamp OwnWritesAt(ushort node, ushort partition) => PeerOf(node).AppliedOf(partition, _replica.Origin);
+
     /// <summary>Whether this node has got, of each partition that both hold, what a peer had.</summary>
     public bool IsComparedWith(ushort node) => _options.Fault == OwnershipFault.JoinByJournal ||
         PeerOf(node).IsCompared(_holdings.Held);

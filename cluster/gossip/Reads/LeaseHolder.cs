@@ -97,7 +97,7 @@ internal sealed class LeaseHolder
                 Join(source, fetched, chunk, now);
                 break;
             case MessageKind.Fresh:
-                Confirm(source, reader.ReadUInt32(), now);
+                TakeFresh(source, reader.ReadUInt32(), now);
                 break;
             case MessageKind.Refused:
                 _questions.Fail(source, reader.ReadUInt32(), now);
@@ -220,6 +220,19 @@ internal sealed class LeaseHolder
     private void TakeIncarnation() =>
         _replica.TakeIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
 
+    /// <summary>An owner has nothing to send.</summary>
+    private void TakeFresh(LeaseSource source, uint id, long now)
+    {
+        if (_questions.Find(source, id) is { Fetch.Lease: { } lease } && !_sources.MayConfirm(source, lease.Key.Partition))
+        {
+            _questions.AskAgain(source, id, now);
+        }
+        else
+        {
+            Confirm(source, id, now);
+        }
+    }
+
     /// <summary>What is here is what the owner has.</summary>
     private void Confirm(LeaseSource source, uint id, long now)
     {
@@ -232,8 +245,7 @@ internal sealed class LeaseHolder
         if (question.Epoch != source.Epoch || question.Drops != _partitions.DropsOf(fetch.Key.Partition))
         {
             // Something it said in between was not heard, or was dropped with the rest of the partition.
-            fetch.Owners.Enqueue(source.Node);
-            _questions.Fail(source, id, now);
+            _questions.AskAgain(source, id, now);
             return;
         }
 

@@ -69,6 +69,11 @@ internal sealed class LeaseSources(IReplica replica, ReadOptions options, LeaseT
         }
     }
 
+    /// <summary>Whether an owner may answer that what is here of a key is the same as its own. That answer has no vector, so its
+    /// reports must say that it has all that was let go of here: both may lack this node's share of a counter.</summary>
+    public bool MayConfirm(LeaseSource owner, ushort partition) =>
+        partitions.OwnWritesAt(owner.Node, partition) >= replica.Copies.DroppedThrough(partition);
+
     /// <summary>Up to when it makes sense to look for owners of a partition: not where all are long gone.</summary>
     public long PatienceFor(ushort partition, long now)
     {

@@ -94,6 +94,13 @@ internal sealed class OwnerQuestions(
         }
     }
 
+    /// <summary>An answer does not count, and its owner is asked once more, behind the others.</summary>
+    public void AskAgain(LeaseSource source, uint id, long now)
+    {
+        Find(source, id)?.Fetch.Owners.Enqueue(source.Node);
+        Fail(source, id, now);
+    }
+
     /// <summary>An owner is gone.</summary>
     public void FailAll(LeaseSource source, long now)
     {
@@ -211,7 +218,9 @@ internal sealed class OwnerQuestions(
     {
         Asked++;
         uint id = ++_lastId;
-        ulong hash = fetch.Lease is null ? 0 : replica.Copies.HashOf(fetch.Key.Partition, fetch.Key.Name);
+        ulong hash = fetch.Lease is not null && sources.MayConfirm(owner, fetch.Key.Partition)
+            ? replica.Copies.HashOf(fetch.Key.Partition, fetch.Key.Name)
+            : 0;
         FetchScope scope = fetch.Lease is null ? FetchScope.Partition
             : hash == 0 ? FetchScope.Key
             : FetchScope.KeyUnlessSame;

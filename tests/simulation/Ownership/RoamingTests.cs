@@ -72,6 +72,35 @@ public sealed class RoamingTests
     public void CountAnew_Planted_IsFound() =>
         Assert.Throws<AssertFailedException>(() => CountTwice(OwnershipFault.CountAnew));
 
+    /// <summary>A stream has brought the key, so that the owner finds nothing to tell. But it lacks the share that was let go of here.
+    /// </summary>
+    [TestMethod]
+    public void Counter_RaisedAgainAtACopyOfAPartitionThatBeganAnew_KeepsBoth()
+    {
+        SimulationOptions options = MovingOptions.Hasty();
+        using var cluster = new MovingCluster(options with { Ownership = options.Ownership with { AwaitsOwners = false } }, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(4);
+        (SimulatedNode writer, SimulatedNode founder, string key) = (nodes[0], nodes[1], cluster.KeyOf(nodes[2], nodes[3]));
+        cluster.Run(writer, "INCRBY", key, "5");
+        cluster.Settle();
+        cluster.CutOff(writer, founder);
+        cluster.Network.Holds = (_, to, message) => to == writer.Number && message[0] == (byte)MessageKind.Verdict;
+        cluster.Stepped = () => writer.Keeper.IsSettled = MovingCluster.Holds(founder, key);
+        cluster.Await(() => writer.Keeper.Wants.Partitions.Contains(MovingCluster.PartitionOf(key)));
+        cluster.Stepped = static () => { };
+        cluster.Run(200);
+        cluster.Run(founder, "INCRBY", key, "30");
+        cluster.Run(200);
+        Assert.IsFalse(MovingCluster.Holds(writer, key));
+
+        Assert.AreEqual(230, cluster.Run(writer, "INCRBY", key, "200").Number);
+        cluster.Network.Holds = static (_, _, _) => false;
+        cluster.Heal();
+
+        cluster.Settle();
+        Assert.AreEqual("235", cluster.Run(nodes[2], "GET", key).Text);
+    }
+
     private static void RetakeAndCrash(OwnershipFault fault)
     {
         using var cluster = new MovingCluster(MovingOptions.Hasty(fault) with { CheckpointMilliseconds = 600_000 }, replicas: 2);
