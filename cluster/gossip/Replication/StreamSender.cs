@@ -169,7 +169,8 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     {
         long position = replica.Journal.Resume(reader);
         Stamp floor = Stamp.Zero;
-        if (position < 0)
+        bool isNew = reader.Journal != replica.JournalIdentity;
+        if (position < 0 || (isNew && replica.Journal.End.Position - position > options.BacklogBytes))
         {
             (position, floor) = replica.Journal.Jump();
         }

@@ -1,4 +1,5 @@
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
@@ -92,6 +93,32 @@ public sealed class JoinTests
         cluster.Await(() => !cluster.IsOnTheMove);
 
         Assert.IsTrue(cluster.RunUntil(() => newcomer.Keeper.Holding.Kept.Equals(newcomer.Keeper.Wanted), 15_000), newcomer.Keeper.LeftOver);
+    }
+
+    [TestMethod]
+    public void Newcomer_WhereALongJournalIsStillWhole_GetsTheDataAndNotItsHistory()
+    {
+        const int ValueBytes = 1000;
+        const int Writes = 500;
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { SegmentBytes = 2 * Writes * ValueBytes }, replicas: 2);
+        SimulatedNode writer = cluster.Form(1)[0];
+        string key = cluster.Keys("key").First();
+        for (int i = 1; i <= Writes; i++)
+        {
+            cluster.Run(writer, "SET", key, $"{i,ValueBytes}");
+        }
+
+        long streamed = 0;
+        cluster.Network.Holds = (_, _, message) =>
+        {
+            streamed += message[0] == (byte)MessageKind.Batch ? message.Length : 0;
+            return false;
+        };
+        SimulatedNode newcomer = cluster.Add();
+        cluster.Settle();
+
+        Assert.AreEqual($"{Writes,ValueBytes}", cluster.Run(newcomer, "GET", key).Text);
+        Assert.IsLessThan(Writes * ValueBytes / 10, streamed);
     }
 
     [TestMethod]
