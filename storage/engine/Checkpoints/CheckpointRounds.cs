@@ -64,6 +64,7 @@ internal sealed class CheckpointRounds(
     private long _endAt = time.GetTimestamp();
     private long _quietFlushAt;
     private long _flushedTo;
+    private long _releasedTo;
     private bool _wasTight;
     private long _failures;
     private long _lastAt = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -85,6 +86,10 @@ internal sealed class CheckpointRounds(
     /// <summary>Whether no round runs, and none is to come for what clients have written.</summary>
     public bool HasCaughtUp => !IsRunning && journal.End == Volatile.Read(ref _position) &&
         (journal.End - _flushedTo <= AheadMaxWhenQuiet || journal.End == _quietFlushAt);
+
+    /// <summary>From where on the journal has to stay. On a full disk nothing is kept for peers that are behind: they compare
+    /// instead.</summary>
+    private long Needed => journal.IsTight ? _flushedTo : Math.Min(_flushedTo, retainedFrom());
 
     private bool HasMuchToReplay => journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
 
@@ -135,6 +140,18 @@ internal sealed class CheckpointRounds(
             if (!journal.IsWritable)
             {
                 Reclaim();
+            }
+        }
+        else if (Needed > _releasedTo && _gate.Wait(0))
+        {
+            // Peers say that they have it only after their own checkpoints, and the next one here may be long in coming.
+            try
+            {
+                Release();
+            }
+            finally
+            {
+                _gate.Release();
             }
         }
     }
@@ -252,6 +269,13 @@ internal sealed class CheckpointRounds(
         }
     }
 
+    private void Release()
+    {
+        long needed = Needed;
+        journal.Release(needed);
+        _releasedTo = needed;
+    }
+
     private Task RunTimed(bool flush)
     {
         long started = time.GetTimestamp();
@@ -262,9 +286,7 @@ internal sealed class CheckpointRounds(
             store.Flush();
             state.NoteDurable();
             journal.Stored = _flushedTo = (long)store.DurableWatermark;
-
-            // On a full disk nothing is kept for peers that are behind: they compare instead.
-            journal.Release(journal.IsTight ? _flushedTo : Math.Min(_flushedTo, retainedFrom()));
+            Release();
         }
 
         Volatile.Write(ref _lastMilliseconds, (long)time.GetElapsedTime(started).TotalMilliseconds);

@@ -108,6 +108,26 @@ public sealed class ExchangeTests
     }
 
     [TestMethod]
+    public async Task Journal_ThatPeersNeedNoMore_GoesThoughNothingIsWritten()
+    {
+        await using var sites = new Sites(1, new RunnerSettings(SegmentBytes: 16 * 1024));
+        IJournalSource journal = Sites.Of(sites.A).Journal;
+        journal.Retain(0);
+        for (int i = 0; i < 100; i++)
+        {
+            sites.A.Run($"SET k {i:D1000}");
+        }
+
+        await sites.A.Keyspace.CheckpointAsync();
+        await sites.A.Keyspace.TickAsync();
+        Assert.AreNotEqual(-1, journal.Resume(default));
+
+        journal.Retain(journal.End.Position);
+        await sites.A.Keyspace.TickAsync();
+        Assert.AreEqual(-1, journal.Resume(default));
+    }
+
+    [TestMethod]
     public async Task Incarnation_AfterALostTail_NothingIsCountedTwice()
     {
         await using var sites = new Sites(2);
