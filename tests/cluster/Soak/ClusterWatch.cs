@@ -12,7 +12,7 @@ internal sealed class ClusterWatch(ProcessCluster cluster)
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan ShowEvery = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ShowFrom = TimeSpan.FromSeconds(5);
 
     /// <summary>Asks until there is no complaint, or a node has ended. One that lasts is shown meanwhile.</summary>
     /// <returns>Null, or the last complaint.</returns>
@@ -20,7 +20,7 @@ internal sealed class ClusterWatch(ProcessCluster cluster)
     {
         TimeProvider time = TimeProvider.System;
         long began = time.GetTimestamp();
-        TimeSpan showAt = ShowEvery;
+        TimeSpan showAt = ShowFrom;
         while (true)
         {
             if (cluster.Nodes.FindIndex(node => node.HasExited) is >= 0 and int ended)
@@ -37,7 +37,7 @@ internal sealed class ClusterWatch(ProcessCluster cluster)
 
             if (waited >= showAt)
             {
-                showAt += ShowEvery;
+                showAt *= 2;
                 await output.WriteLineAsync($"      after {waited.TotalSeconds:F0} s still: {found}");
             }
 
