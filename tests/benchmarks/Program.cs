@@ -49,6 +49,7 @@ const string Usage = """
                   --rounds 5             cuts that are healed
                   --cut 7                seconds that a cut lasts
                   --keys 200000          keys of 100 bytes that a joining node gets
+                  --link 100mbit         the speed of each node's link; without it there is no limit
                   --keep all             all: nodes keep everything; own: what they own, which scale is about
                   --seconds 3            about how long one load lasts
       copies    four nodes with two copies of each key: keys held elsewhere against a node's own, and against nodes

@@ -1,7 +1,8 @@
 namespace Marekvs.Benchmarks.Cluster;
 
 /// <summary>What is measured of a cluster, and how long.</summary>
-internal sealed record ClusterOptions(IReadOnlySet<string> Only, int Rounds, TimeSpan Cut, int Keys, int Seconds, bool KeepsOwn)
+internal sealed record ClusterOptions(
+    IReadOnlySet<string> Only, int Rounds, TimeSpan Cut, int Keys, int Seconds, bool KeepsOwn, string Link)
 {
     public static readonly IReadOnlyList<string> Parts =
     [
@@ -17,7 +18,8 @@ internal sealed record ClusterOptions(IReadOnlySet<string> Only, int Rounds, Tim
             TimeSpan.FromSeconds(options.Number("cut", 7)),
             options.Number("keys", 200_000),
             options.Number("seconds", 3),
-            options.Text("keep", "all") == "own");
+            options.Text("keep", "all") == "own",
+            options.Text("link", ""));
         options.RejectUnknown();
         string[] unknown = [.. cluster.Only.Except(Parts)];
         return unknown.Length == 0

@@ -38,17 +38,22 @@ internal sealed class ClusterRun : IDisposable
 
     public static async Task RunAsync(ClusterOptions options)
     {
+        using NodeNetwork network = MakeNetwork();
+        if (options.Link.Length > 0)
+        {
+            network.LimitLinks(options.Link);
+        }
+
         if (options.Only.Contains("growth"))
         {
             Console.WriteLine("growth");
-            await Growth.MeasureAsync(options);
+            await Growth.MeasureAsync(options, network);
             if (options.Only.Count == 1)
             {
                 return;
             }
         }
 
-        using NodeNetwork network = MakeNetwork();
         using ProcessCluster cluster = await ProcessCluster.StartAsync(
             Nodes, secret: "hush", settings: SettingsOf(options), network: network, showsLogs: false);
         using var run = new ClusterRun(options, network, cluster);

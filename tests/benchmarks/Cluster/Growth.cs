@@ -11,20 +11,20 @@ internal static class Growth
     private const int ValueBytes = 500;
     private const int UsedKeys = 100;
 
-    public static async Task MeasureAsync(ClusterOptions options)
+    public static async Task MeasureAsync(ClusterOptions options, NodeNetwork network)
     {
         Console.WriteLine(" all share the processors");
-        await MeasureAsync(options, isReserved: false);
+        await MeasureAsync(options, network, isReserved: false);
         if (Processors.CanBeReserved)
         {
             Console.WriteLine(" the client and the thread that serves it have a processor to themselves");
-            await MeasureAsync(options, isReserved: true);
+            await MeasureAsync(options, network, isReserved: true);
         }
     }
 
-    private static async Task MeasureAsync(ClusterOptions options, bool isReserved)
+    private static async Task MeasureAsync(ClusterOptions options, NodeNetwork network, bool isReserved)
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: ProcessCluster.Partial, showsLogs: false);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, secret: "hush", ProcessCluster.Partial, network, showsLogs: false);
         NodeProcess first = cluster.Nodes[0];
         Fill(first, options.Keys);
         await Quiet.AwaitAsync(cluster);
@@ -44,7 +44,7 @@ internal static class Growth
                 Processors.SetAside(added);
             }
 
-            double joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, added)), isReserved);
+            double joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, network, added)), isReserved);
             double dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)), isReserved);
             Console.WriteLine($"  p99 of a client: {usual:F2} ms before, {joining:F2} ms meanwhile ({joining / usual:F1} times), " +
                 $"{dropping:F2} ms while the others let go");
@@ -79,19 +79,21 @@ internal static class Growth
         }
     }
 
-    private static async Task JoinAsync(ProcessCluster cluster, NodeProcess node)
+    private static async Task JoinAsync(ProcessCluster cluster, NodeNetwork network, NodeProcess node)
     {
         double used() => cluster.Nodes.Sum(one => one.ProcessorTime.TotalSeconds);
-        (long began, double before) = (TimeProvider.System.GetTimestamp(), used());
+        (long began, double before, long bytes) = (TimeProvider.System.GetTimestamp(), used(), network.BytesOf(cluster.Nodes.Count));
         while (ProcessCluster.Ask(node, "PING") != "PONG")
         {
             await PassAsync(0.05);
         }
 
         double seconds = TimeProvider.System.GetElapsedTime(began).TotalSeconds;
+        double megabits = (network.BytesOf(cluster.Nodes.Count) - bytes) * 8 / 1e6 / seconds;
         long keys = ProcessCluster.KeysHeldBy(node);
         Console.WriteLine($"  node {cluster.Nodes.Count} serves {keys} keys {seconds:F1} s after it listens: {keys / seconds:N0} keys/s, " +
-            $"{keys * ValueBytes / 1e6 / seconds:F1} MB/s of values, {(used() - before) * 1e6 / keys:F0} µs of all nodes for each");
+            $"{keys * ValueBytes / 1e6 / seconds:F1} MB/s of values, {megabits:F0} Mbit/s on its link, " +
+            $"{(used() - before) * 1e6 / keys:F0} µs of all nodes for each");
     }
 
     private static async Task RestAsync(ProcessCluster cluster)

@@ -101,6 +101,16 @@ public sealed class NodeNetwork : IDisposable
         }
     }
 
+    /// <summary>Each node takes in no more than a link of some speed brings, behind a switch that queues for 10 ms.</summary>
+    /// <param name="rate">As tc(8) reads it: <c>100mbit</c>.</param>
+    public void LimitLinks(string rate)
+    {
+        foreach (int node in Numbers)
+        {
+            Run("tc", "qdisc", "add", "dev", $"{_name}v{node}", "root", "tbf", "rate", rate, "burst", "128k", "latency", "10ms");
+        }
+    }
+
     /// <summary>How many packets were dropped, doubled or delayed so far.</summary>
     public long Disturbed => Numbers.Sum(node => Inside(node, "iptables", "-t", "mangle", "-nvxL", "POSTROUTING")
         .Concat(Inside(node, "iptables", "-nvxL", "INPUT"))
