@@ -31,9 +31,9 @@ internal sealed class LeaseIndex(long seed)
     public KeyLease? Find(ReadOnlySpan<byte> name, int hash)
     {
         Slot[] slots = _slots;
-        for (int at = hash & (slots.Length - 1); slots[at].Hash != 0; at = (at + 1) & (slots.Length - 1))
+        for (int at = Seek(slots, hash, from: hash); slots[at].Hash != 0; at = Seek(slots, hash, at + 1))
         {
-            if (slots[at].Hash == hash && slots[at].Lease is { } lease && name.SequenceEqual(lease.Key.Name))
+            if (slots[at].Lease is { } lease && name.SequenceEqual(lease.Key.Name))
             {
                 return lease;
             }
@@ -83,7 +83,8 @@ internal sealed class LeaseIndex(long seed)
     public bool Remove(KeyLease lease)
     {
         Slot[] slots = _slots;
-        for (int at = HashOf(lease.Key.Name) & (slots.Length - 1); slots[at].Hash != 0; at = (at + 1) & (slots.Length - 1))
+        int hash = HashOf(lease.Key.Name);
+        for (int at = Seek(slots, hash, from: hash); slots[at].Hash != 0; at = Seek(slots, hash, at + 1))
         {
             if (slots[at].Lease == lease)
             {
@@ -96,25 +97,23 @@ internal sealed class LeaseIndex(long seed)
         return false;
     }
 
-    private static KeyLease? FirstWith(Slot[] slots, int hash)
+    /// <summary>The next slot that has a hash, or was never used.</summary>
+    private static int Seek(Slot[] slots, int hash, int from)
     {
-        int at = hash & (slots.Length - 1);
+        int at = from & (slots.Length - 1);
         while (slots[at].Hash is not 0 and int other && other != hash)
         {
             at = (at + 1) & (slots.Length - 1);
         }
 
-        return slots[at].Lease;
+        return at;
     }
+
+    private static KeyLease? FirstWith(Slot[] slots, int hash) => slots[Seek(slots, hash, from: hash)].Lease;
 
     private static void Put(Slot[] slots, int hash, KeyLease lease)
     {
-        int at = hash & (slots.Length - 1);
-        while (slots[at].Hash != 0)
-        {
-            at = (at + 1) & (slots.Length - 1);
-        }
-
+        int at = Seek(slots, hash: 0, from: hash);
         slots[at].Lease = lease;
         slots[at].Hash = hash;
     }
