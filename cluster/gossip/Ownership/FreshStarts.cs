@@ -20,7 +20,7 @@ internal sealed class FreshStarts(IReplica replica, OwnershipOptions options)
     private long? _since;
 
     /// <param name="isHollow">Whether an owner lacks a part of what some node wrote in a partition that this node cannot
-    /// compare.</param>
+    /// compare, or this node's own vector of one that it holds does not say that it has all that it wrote.</param>
     /// <param name="now">Milliseconds.</param>
     public void Look(bool isHollow, long now)
     {

@@ -194,6 +194,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void FindSeen(long now, Action<ushort, Stamp> tell)
     {
         PartitionSet held = _holdings.Held;
+        bool lacksOwn = held.Except(Holding.Whole).Members.Any(partition => !_holdings.IsWhole(partition, []));
+        _freshStarts.Look(lacksOwn || _ordered.Any(peer => peer.IsHollowBeyond(held)), now);
         if (_view is null || (held.IsAll && _deliveries.Count == 0))
         {
             return;
@@ -215,7 +217,6 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         _isStale |= _deliveries.TakeChange();
-        _freshStarts.Look(_ordered.Any(peer => peer.IsHollowBeyond(held)), now);
     }
 
     /// <summary>Whether a peer has a complete copy of a partition, and no other one has a copy that is fresher.</summary>

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Reads;
@@ -119,6 +120,32 @@ public sealed class JoinTests
 
         Assert.AreEqual($"{Writes,ValueBytes}", cluster.Run(newcomer, "GET", key).Text);
         Assert.IsLessThan(Writes * ValueBytes / 10, streamed);
+    }
+
+    /// <summary>The clock starts at the newest stamp in any vector, so the node seems to lack its own writes up to there. No other
+    /// holder can tell it otherwise.</summary>
+    [TestMethod]
+    public void Restart_OfTheLastHolderOfWhatItTookOver_LeavesNoHoleForGood()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { RetainBytes = 0 }, replicas: 2) { StepMilliseconds = 50 };
+        SimulatedNode[] nodes = cluster.Form(3);
+        string key = cluster.KeyOf(nodes[1], nodes[2]);
+        cluster.Run(nodes[0], "INCR", key);
+        cluster.Settle();
+        Origin lost = nodes[2].Keyspace.Origin;
+        cluster.Kill(nodes[2]);
+        cluster.Settle();
+        cluster.Kill(nodes[1], backAfter: 2000);
+        cluster.Of(nodes[1]).Wipe();
+        cluster.OutrunJournal(nodes[0]);
+        VersionVector aheadOfClock = nodes[0].Replica.Applied;
+        aheadOfClock.Raise(lost, nodes[0].Replica.LatestAcceptable);
+        nodes[0].Replica.Partitions.Adopt([MovingCluster.PartitionOf(key)], aheadOfClock);
+        cluster.Stop(nodes[0], backAfter: 100);
+        cluster.Await(() => !cluster.IsOnTheMove);
+
+        Assert.IsTrue(cluster.RunUntil(() => cluster.Active.All(node => node.Keeper.Holding.Whole.Equals(node.Keeper.Holding.Held)), 30_000));
+        Assert.AreEqual(2, cluster.Run(nodes[0], "INCR", key).Number);
     }
 
     [TestMethod]
