@@ -103,7 +103,7 @@ internal sealed class CausalContext
 
     /// <summary>Whether the applied vector will go on saying that a dot is applied, so that its removal need not be
     /// remembered: that of a partition which is not held is forgotten one day.</summary>
-    public bool IsSettled(ushort partition, Dot dot) => Presence.IsHere(partition) && IsApplied(partition, dot);
+    public bool IsSettled(ushort partition, Dot dot) => Presence.IsHeld(partition) && IsApplied(partition, dot);
 
     /// <summary>The applied vector of a partition.</summary>
     public VersionVector AppliedIn(ushort partition)

@@ -23,6 +23,9 @@ internal sealed class Presence(
     /// <summary>Whether all of a partition is here.</summary>
     public bool IsHere(ushort partition) => cluster.Leases is null || held.Contains(partition);
 
+    /// <summary>The same, and true to the journal while that is replayed, when no cluster grants leases yet.</summary>
+    public bool IsHeld(ushort partition) => held.Contains(partition);
+
     /// <summary>Whether a key can be answered from here.</summary>
     /// <param name="partition">Its partition.</param>
     /// <param name="name">The key.</param>

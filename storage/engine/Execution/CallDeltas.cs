@@ -51,13 +51,13 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         }
     }
 
-    /// <summary>Whether a record holds something that the vector of a delete would not cover.</summary>
+    /// <summary>Whether a record holds something that the vector of a delete would not cover, or not for good.</summary>
     public bool IsBeyondVector(KeyEntry entry, in RecordState state)
     {
         Cell cell = state.ToCell();
         foreach (CellDot dot in cell.Dots)
         {
-            if (dot.IsLive && !context.IsApplied(entry.Partition, dot.Dot))
+            if (dot.IsLive && !context.IsSettled(entry.Partition, dot.Dot))
             {
                 return true;
             }
@@ -65,7 +65,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
         foreach (CellDeadline deadline in cell.Deadlines)
         {
-            if (deadline.IsLive && !context.IsApplied(entry.Partition, new Dot(deadline.Stamp, deadline.Origin)))
+            if (deadline.IsLive && !context.IsSettled(entry.Partition, new Dot(deadline.Stamp, deadline.Origin)))
             {
                 return true;
             }

@@ -146,12 +146,13 @@ internal sealed class PartitionSweeper(
     private bool IsKept(KeyEntry entry) =>
         (context.Cluster.Leases is { } leases &&
             (leases.IsLeased(entry.Partition, entry.Name) || leases.IsOutOfReach(entry.Name))) ||
-        IsNew(entry.Value) ||
+        IsNew(entry, entry.Value) ||
         (entry.Elements is { } elements &&
-            (IsNew(elements.Register) || reader.ElementsOf(entry).Any(element => IsNew(element.State))));
+            (IsNew(entry, elements.Register) || reader.ElementsOf(entry).Any(element => IsNew(entry, element.State))));
 
-    /// <summary>Whether this node wrote something of a record later than the owners are known to have.</summary>
-    private bool IsNew(in RecordState state)
+    /// <summary>Whether this node wrote something of a record later than the owners are known to have. A removal does not say
+    /// who made it or when, so the last write to its key stands for that.</summary>
+    private bool IsNew(KeyEntry entry, in RecordState state)
     {
         if (state.IsEmpty)
         {
@@ -159,8 +160,9 @@ internal sealed class PartitionSweeper(
         }
 
         Cell cell = state.ToCell();
-        return cell.Dots.Any(dot => IsNew(dot.Dot)) ||
-            cell.Deadlines.Any(entry => IsNew(new Dot(entry.Stamp, entry.Origin))) ||
+        bool hasRemovals = cell.HasMarkers || cell.Slots.Any(static slot => slot.ResetAt > Stamp.Zero);
+        return (hasRemovals && entry.WrittenThrough > _written) || cell.Dots.Any(dot => IsNew(dot.Dot)) ||
+            cell.Deadlines.Any(deadline => IsNew(new Dot(deadline.Stamp, deadline.Origin))) ||
             cell.Slots.Any(slot => IsNew(new Dot(slot.Updated, slot.Origin)));
     }
 

@@ -143,6 +143,33 @@ public sealed class HoldingTests
         Assert.AreEqual("$-1\r\n", sites.A.Run("GET {k}b"));
     }
 
+    /// <summary>The owners may lose it with their power, and the journal may be let go.</summary>
+    [TestMethod]
+    [DataRow("DEL k", "EXISTS k", false)]
+    [DataRow("DEL k", "EXISTS k", true)]
+    [DataRow("BAG.REMOVE {k}bag x", "BAG.COUNT {k}bag", false)]
+    [DataRow("BAG.REMOVE {k}bag x", "BAG.COUNT {k}bag", true)]
+    [DataRow("DEL {k}bag", "BAG.COUNT {k}bag", false)]
+    [DataRow("DEL {k}bag", "BAG.COUNT {k}bag", true)]
+    public async Task Drop_KeepsWhatWasRemovedHereSince(string removal, string count, bool crashes)
+    {
+        await using var sites = new Sites(2);
+        sites.B.Run("SET k 1");
+        sites.B.Run("BAG.PUT {k}bag x 1");
+        sites.PullAll();
+        var leases = new FakeLeases(copier: sites.A, owner: sites.B, isHolding: true);
+        IPartitionHoldings holdings = Sites.Of(sites.A).Holdings;
+        holdings.Detach([OfK]);
+        Stamp written = Sites.Of(sites.A).Partitions.AppliedIn(OfK)[sites.A.Keyspace.Origin];
+        Assert.AreEqual(":1\r\n", leases.Run(removal));
+        leases.Lapse();
+        holdings.Drop([OfK], written);
+        await (crashes ? sites.A.CrashAsync() : sites.A.Keyspace.TickAsync());
+
+        Sites.Exchange(sites.B, sites.A);
+        Assert.AreEqual(":0\r\n", sites.B.Run(count));
+    }
+
     [TestMethod]
     public async Task Return_AfterADrop_BringsAllBackAndNothingThatWasDeleted()
     {
