@@ -24,7 +24,7 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
     private bool _hasWrittenLong;
 
     /// <summary>How long each call took.</summary>
-    public List<TimeSpan> Waits { get; } = [];
+    public List<(TimeSpan Took, Operation Call)> Waits { get; } = [];
 
     /// <summary>Works on a thread of its own until it is stopped.</summary>
     public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(
@@ -198,8 +198,9 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
         }
         finally
         {
-            Waits.Add(TimeProvider.System.GetElapsedTime(began));
-            Array.ForEach(places, place => round.History.Enqueue(new Operation(number, _session, verb, place, value, outcome, answer)));
+            var operation = new Operation(number, _session, verb, places[0], value, outcome, answer);
+            Waits.Add((TimeProvider.System.GetElapsedTime(began), operation));
+            Array.ForEach(places, place => round.History.Enqueue(operation with { Place = place }));
         }
     }
 }

@@ -8,6 +8,9 @@ internal sealed class SoakReport(ProcessCluster cluster, TextWriter output)
 {
     private const int Megabyte = 1024 * 1024;
 
+    /// <summary>It breaks no promise, but somebody will want to know why.</summary>
+    private static readonly TimeSpan Slow = TimeSpan.FromSeconds(12);
+
     private readonly long _began = TimeProvider.System.GetTimestamp();
     private readonly List<TimeSpan> _agreements = [];
     private readonly List<string> _errors = [];
@@ -19,9 +22,9 @@ internal sealed class SoakReport(ProcessCluster cluster, TextWriter output)
         "so that all promises were checked. Memory and disk: megabytes of the largest node.\n\n" +
         " time round fault    as one calls    p50    p99   most agreed memory  disk errors");
 
-    public void Add(Round round, string fault, bool wasConnected, IEnumerable<TimeSpan> waits, TimeSpan agreed)
+    public void Add(Round round, string fault, bool wasConnected, IReadOnlyList<(TimeSpan Took, Operation Call)> waits, TimeSpan agreed)
     {
-        double[] seconds = [.. waits.Select(wait => wait.TotalSeconds).Order().DefaultIfEmpty()];
+        double[] seconds = [.. waits.Select(wait => wait.Took.TotalSeconds).Order().DefaultIfEmpty()];
         string[] errors =
             [.. round.History.Where(o => o.Outcome != Outcome.Acknowledged).Select(o => o.Answer?.Split(' ')[0] ?? "unanswered")];
         _calls += seconds.Length;
@@ -34,6 +37,12 @@ internal sealed class SoakReport(ProcessCluster cluster, TextWriter output)
             $"{(wasConnected ? "yes" : "no"),-6} {seconds.Length,5} {seconds[seconds.Length / 2],6:F3} " +
             $"{seconds[seconds.Length * 99 / 100],6:F3} {seconds[^1],6:F1} {agreed.TotalSeconds,6:F1} " +
             $"{memory / Megabyte,6} {cluster.Nodes.Max(DiskOf) / Megabyte,5} {Count(errors)}");
+        string[] slow = [.. waits.Where(wait => wait.Took >= Slow).Select(wait => $"      {wait.Took.TotalSeconds:F1} s: {wait.Call}")];
+        if (slow.Length > 0 || agreed >= Slow)
+        {
+            Array.ForEach(slow, output.WriteLine);
+            output.WriteLine($"      Logs: {KeepLogs([round])}");
+        }
     }
 
     /// <summary>Sums up; after a violation the logs of the nodes and the calls of the last rounds are kept.</summary>
@@ -49,18 +58,24 @@ internal sealed class SoakReport(ProcessCluster cluster, TextWriter output)
             return;
         }
 
+        output.WriteLine($"{HistoryCheck.Describe(violations)}\nLogs: {KeepLogs(last)}");
+    }
+
+    private static string Count(IEnumerable<string> errors) =>
+        string.Join(", ", errors.CountBy(error => error).Select(error => $"{error.Value} {error.Key}").DefaultIfEmpty("none"));
+
+    /// <returns>The folder.</returns>
+    private string KeepLogs(IEnumerable<Round> rounds)
+    {
         string folder = Directory.CreateTempSubdirectory("marekvs-soak-").FullName;
-        File.WriteAllLines(Path.Combine(folder, "calls.log"), last.SelectMany(round => round.History).Select(o => $"{o}"));
+        File.WriteAllLines(Path.Combine(folder, "calls.log"), rounds.SelectMany(round => round.History).Select(o => $"{o}"));
         foreach ((int index, NodeProcess node) in cluster.Nodes.Index())
         {
             File.WriteAllText(Path.Combine(folder, $"node{index + 1}.log"), node.Log);
         }
 
-        output.WriteLine($"{HistoryCheck.Describe(violations)}\nLogs: {folder}");
+        return folder;
     }
-
-    private static string Count(IEnumerable<string> errors) =>
-        string.Join(", ", errors.CountBy(error => error).Select(error => $"{error.Value} {error.Key}").DefaultIfEmpty("none"));
 
     private long DiskOf(NodeProcess node) => new DirectoryInfo(cluster.DirectoryOf(node))
         .EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);

@@ -97,7 +97,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         bool wasConnected = fault is SoakFaults.None or "loss" && _watch.HasKept(links) &&
             !round.History.Any(o => o is { Outcome: Outcome.Indeterminate, Answer: null });
         ObservedState? state = await AgreeAsync(round);
-        _report.Add(round, fault, wasConnected, clients.SelectMany(c => c.Waits), TimeProvider.System.GetElapsedTime(ended));
+        _report.Add(round, fault, wasConnected, [.. clients.SelectMany(c => c.Waits)], TimeProvider.System.GetElapsedTime(ended));
         _violations.AddRange(SoakCheck.OfAnswers([.. round.History]));
         _violations.AddRange(wasConnected && state is not null ? SoakCheck.OfConnected([.. round.History], state) : []);
     }

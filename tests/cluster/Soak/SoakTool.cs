@@ -11,7 +11,7 @@ internal static class SoakTool
         usage: ./dev.sh soak MINUTES [SEED [FAULT...]]
 
         Five nodes with two copies of each key, in network namespaces (as root). Rounds without a fault and with one take
-        turns. The exit code is 1 when a promise was broken, and the logs of the nodes are kept then.
+        turns. The exit code is 1 when a promise was broken, and the logs of the nodes are kept then, as after a slow round.
         Faults: {string.Join(", ", SoakFaults.Names)}; all unless some are named.
         """;
 
