@@ -20,6 +20,10 @@ internal sealed class Turn
     /// <summary>For the time of so many turns after others have had a socket's thread, it counts as shared.</summary>
     private const int SharedTurns = 100;
 
+    /// <summary>Who is alone takes so many turns as one. Each ends with a send, and the client pays for every piece that it reads.
+    /// </summary>
+    private const int TurnsAlone = 3;
+
     [ThreadStatic]
     private static Turn? _last;
 
@@ -77,7 +81,11 @@ internal sealed class Turn
     }
 
     /// <summary>Begins anew: others had their chance.</summary>
-    public void Renew() => (_commandsLeft, _ticksLeft) = (Commands, _ticks);
+    public void Renew()
+    {
+        bool isAlone = SocketPoller.Current is { } poller && IsAlone(poller.Switches);
+        (_commandsLeft, _ticksLeft) = (Commands, isAlone ? TurnsAlone * _ticks : _ticks);
+    }
 
     /// <summary>Counts work.</summary>
     /// <param name="commands">How much.</param>
