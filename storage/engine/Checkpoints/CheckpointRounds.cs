@@ -103,7 +103,7 @@ internal sealed class CheckpointRounds(
     public void BeginAt(long position)
     {
         Volatile.Write(ref _position, position);
-        journal.Stored = _releasedTo = _flushedTo = (long)store.DurableWatermark;
+        journal.Stored = _flushedTo = (long)store.DurableWatermark;
     }
 
     /// <summary>Runs one if it is due.</summary>
