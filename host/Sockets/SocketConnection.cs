@@ -36,12 +36,14 @@ internal abstract class SocketConnection : ConnectionContext, IDuplexPipe, IConn
 
     public abstract PipeWriter Output { get; }
 
-    /// <summary>Ends both directions, behind what the system has yet to send.</summary>
+    /// <summary>Ends what is sent, behind what the system has yet to send.</summary>
+    /// <remarks>Were receiving ended too, Linux would no longer tell of room. A client that waits for some would not send, so
+    /// get no reset, and hang for a minute.</remarks>
     protected void ShutDown()
     {
         try
         {
-            Socket.Shutdown(SocketShutdown.Both);
+            Socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {

@@ -118,6 +118,18 @@ public sealed class PolledConnectionTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Dispose_WhileTheClientWaitsForRoomToSend_EndsThatWait()
+    {
+        _client.SendBufferSize = ManyBytes / 32;
+        Task<int> sending = _client.SendAsync(new byte[ManyBytes]);
+
+        await Connection.DisposeAsync();
+
+        // Left alone, the system ends it after a minute.
+        await Assert.ThrowsAsync<SocketException>(() => sending.WaitAsync(Eventually.Patience / 2, TimeProvider.System));
+    }
+
+    [TestMethod]
     public async Task Work_ThatGoesOnWhenOthersHaveRun_LetsWhatArrivesBeServedAndKeepsItsThread()
     {
         async ValueTask<bool> WorkAsync(ValueTask<ReadResult> first)
