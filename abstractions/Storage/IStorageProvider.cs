@@ -38,6 +38,9 @@ public interface IStore : IDisposable
     /// <summary>How large a batch the store takes in best; it gets smaller ones where memory is short.</summary>
     long BatchBytes => Limits.BatchBytes;
 
+    /// <summary>Whether what <see cref="Reclaim"/> has begun goes on.</summary>
+    bool IsReclaiming => false;
+
     /// <summary>Reads one value.</summary>
     /// <param name="key">0 B to 16 MiB and more.</param>
     /// <returns>The value, or null.</returns>

@@ -24,6 +24,8 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
 
     public long BatchBytes => inner.BatchBytes;
 
+    public bool IsReclaiming => inner.IsReclaiming;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         long started = meters.Start();

@@ -106,6 +106,8 @@ internal sealed class RocksDbStore : IStore
 
     public long BatchBytes => 2 * _bufferBytes;
 
+    public bool IsReclaiming => _reclaimer.IsBusy;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);

@@ -21,6 +21,7 @@ internal sealed class SpaceReclaimer : IDisposable
     private readonly Database _db;
     private readonly BlockingCollection<(byte[] From, byte[] To)> _ranges = [];
     private readonly Thread _thread;
+    private int _unfinished;
 
     public SpaceReclaimer(Database db)
     {
@@ -29,6 +30,9 @@ internal sealed class SpaceReclaimer : IDisposable
         _thread.Start();
     }
 
+    /// <summary>Whether a range waits or is being compacted.</summary>
+    public bool IsBusy => Volatile.Read(ref _unfinished) > 0;
+
     /// <summary>Takes note of ranges that the batch just written has deleted.</summary>
     public void Add(List<(byte[] From, byte[] To)> ranges)
     {
@@ -36,20 +40,14 @@ internal sealed class SpaceReclaimer : IDisposable
         {
             if (_db.SizeOf(from, to) >= RangeBytesAtLeast)
             {
-                _ranges.Add((from, to));
+                Add(from, to);
             }
         }
     }
 
     /// <summary>Compacts everything, once what waits is done: single deleted rows take their space until
     /// then.</summary>
-    public void AddAll()
-    {
-        if (_ranges.Count == 0)
-        {
-            _ranges.Add((RowKey.Watermark.ToArray(), RowKey.End));
-        }
-    }
+    public void AddAll() => Add(RowKey.Watermark.ToArray(), RowKey.End);
 
     /// <summary>Ends the compaction under way, if there is one.</summary>
     public void Dispose()
@@ -60,11 +58,18 @@ internal sealed class SpaceReclaimer : IDisposable
         _ranges.Dispose();
     }
 
+    private void Add(byte[] from, byte[] to)
+    {
+        Interlocked.Increment(ref _unfinished);
+        _ranges.Add((from, to));
+    }
+
     private void Run()
     {
         foreach ((byte[] from, byte[] to) in _ranges.GetConsumingEnumerable())
         {
             _db.Compact(from, to);
+            Interlocked.Decrement(ref _unfinished);
         }
     }
 }

@@ -65,6 +65,7 @@ internal sealed class CheckpointRounds(
     private long _quietFlushAt;
     private long _flushedTo;
     private long _releasedTo;
+    private long? _reclaiming;
     private bool _wasTight;
     private long _failures;
     private long _lastAt = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -91,6 +92,8 @@ internal sealed class CheckpointRounds(
     /// instead.</summary>
     private long Needed => journal.IsTight ? _flushedTo : Math.Min(_flushedTo, retainedFrom());
 
+    private bool IsReclaimDue => _reclaiming is null && journal.Room.IsReclaimDue;
+
     private bool HasMuchToReplay => journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
 
     /// <summary>Bounds the rounds, since the node closes: what is not written then stays with the journal.</summary>
@@ -104,6 +107,7 @@ internal sealed class CheckpointRounds(
     {
         Volatile.Write(ref _position, position);
         journal.Stored = _flushedTo = (long)store.DurableWatermark;
+        journal.Room.Begin(store.BatchBytes);
     }
 
     /// <summary>Runs one if it is due.</summary>
@@ -115,6 +119,12 @@ internal sealed class CheckpointRounds(
             // The store must not hold what the journal may lose. Whoever waits for memory is refused.
             waits.Resume();
             return;
+        }
+
+        if (_reclaiming is { } reclaimed && !store.IsReclaiming)
+        {
+            journal.Room.NoteReclaimed(reclaimed);
+            _reclaiming = null;
         }
 
         long ahead = journal.End - Volatile.Read(ref _position);
@@ -130,15 +140,17 @@ internal sealed class CheckpointRounds(
         _wasTight = isTight;
 
         // What expires is not journaled, and must leave the store all the same.
-        bool isBehind = ahead != 0 || data.DirtyKeys > 0 || journal.HasLessToStore;
+        bool isBehind = ahead != 0 || data.DirtyKeys > 0 || IsReclaimDue;
         bool isFlushDue = state.AwaitsFlush || (time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
             _end - _flushedTo > AheadMaxWhenQuiet);
         if (isRequested || (isBehind && isTime) || ahead >= pace.Bytes || isFlushDue)
         {
             _quietFlushAt = isFlushDue ? _end : _quietFlushAt;
-            await RunAsync(flush: isTight || isFlushDue || HasMuchToReplay, CancellationToken.None).ConfigureAwait(false);
-            if (!journal.IsWritable)
+            (long deletes, bool reclaims) = (journal.Room.Deletes, IsReclaimDue);
+            await RunAsync(flush: isTight || reclaims || isFlushDue || HasMuchToReplay, CancellationToken.None).ConfigureAwait(false);
+            if (reclaims || (_reclaiming is null && !journal.IsWritable))
             {
+                _reclaiming = deletes;
                 Reclaim();
             }
         }
@@ -173,7 +185,7 @@ internal sealed class CheckpointRounds(
         {
             Interlocked.Increment(ref _failures);
             if (e is StorageException failure &&
-                (failure.MustReopen || (failure.HoldsUnwritten && journal.HasLessToStore)))
+                (failure.MustReopen || (failure.HoldsUnwritten && journal.Room.HasLessToStore)))
             {
                 _storeFailed.TrySetResult();
             }
@@ -262,7 +274,7 @@ internal sealed class CheckpointRounds(
         }
         catch (StorageException e) when (e.HoldsUnwritten)
         {
-            if (journal.HasLessToStore)
+            if (journal.Room.HasLessToStore)
             {
                 _storeFailed.TrySetResult();
             }

@@ -17,7 +17,7 @@ namespace Marekvs.Storage.Engine.Journal;
 /// </para>
 /// <para>
 /// On a full disk the last room is kept for what makes room: the end of the last segment for calls that only delete,
-/// and as much of the disk as the next checkpoint may take, by which the journal grows shorter.
+/// and of the disk what <see cref="DiskRoom"/> says.
 /// </para>
 /// </summary>
 internal sealed class JournalLog : IDisposable
@@ -28,9 +28,6 @@ internal sealed class JournalLog : IDisposable
 
     /// <summary>The part of a segment that is left to deletes when no other is ready.</summary>
     private const int PartForDeletes = 8;
-
-    /// <summary>What opening a store takes of the disk, with room to spare.</summary>
-    private const long RoomToOpen = 2 * 1024 * 1024;
 
     private readonly string _directory;
     private readonly int _segmentBytes;
@@ -52,7 +49,6 @@ internal sealed class JournalLog : IDisposable
     private ulong _sequence;
     private Action? _tellGrowth;
     private bool _refused;
-    private bool _hasDeletedWhileFull;
     private bool _isTight;
     private volatile IOException? _fault;
 
@@ -78,6 +74,7 @@ internal sealed class JournalLog : IDisposable
         _current = segments[^1];
         _end = _ownEnd = end;
         Stored = end;
+        Room = new DiskRoom(() => DiskRoom.FreeBytesOf(directory), () => _current.End - Stored, segmentBytes);
         _synced = Math.Min(end, segments.Max(segment => segment.Synced));
         _sequence = sequence;
         if (preparesAhead)
@@ -118,9 +115,8 @@ internal sealed class JournalLog : IDisposable
     /// <summary>Whether there was no room for another segment when one was to be made ready.</summary>
     public bool IsTight => Volatile.Read(ref _isTight);
 
-    /// <summary>Whether keys were deleted on a full disk that has some room, but too little to go on: opened again, the store
-    /// need not write, nor keep when it merges files, what is deleted by now.</summary>
-    public bool HasLessToStore => Volatile.Read(ref _hasDeletedWhileFull) && FreeBytes >= RoomToOpen && !HasRoom(_segmentBytes);
+    /// <summary>Says whether it may grow.</summary>
+    public DiskRoom Room { get; }
 
     /// <summary>Up to where the store has everything on disk.</summary>
     public long Stored { get; set; }
@@ -229,9 +225,9 @@ internal sealed class JournalLog : IDisposable
                 return -1;
             }
 
-            if (onlyDeletes && (_refused || IsTight))
+            if (onlyDeletes)
             {
-                Volatile.Write(ref _hasDeletedWhileFull, true);
+                Room.NoteDelete();
             }
 
             Span<byte> entry = _current.Room(_end - _current.First, (int)length);
@@ -529,7 +525,7 @@ internal sealed class JournalLog : IDisposable
             next = null;
         }
 
-        if (next is null && !onlyDeletes && !HasRoom(wanted))
+        if (next is null && !onlyDeletes && !Room.Admits(wanted))
         {
             return false;
         }
@@ -560,25 +556,6 @@ internal sealed class JournalLog : IDisposable
         return true;
     }
 
-    /// <summary>Whether the disk has room for a segment, and then for what the store has yet to write.</summary>
-    private bool HasRoom(long bytes) => FreeBytes is not { } free || free >= bytes + End - Stored + _segmentBytes;
-
-    /// <summary>What the disk has left; null where the file system does not tell, and is asked by making a file.</summary>
-    private long? FreeBytes
-    {
-        get
-        {
-            try
-            {
-                return new DriveInfo(_directory).AvailableFreeSpace;
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                return null;
-            }
-        }
-    }
-
     /// <summary>Keeps one segment ready ahead of the writer, so that rolling over costs nothing.</summary>
     private void PrepareSegments()
     {
@@ -604,7 +581,7 @@ internal sealed class JournalLog : IDisposable
             }
         }
 
-        if (!HasRoom(_segmentBytes))
+        if (!Room.Admits(_segmentBytes))
         {
             Volatile.Write(ref _isTight, true);
             return;

@@ -168,6 +168,39 @@ public sealed class FullDiskTests
         Assert.IsFalse(node.HasExited);
     }
 
+    /// <summary>RocksDB goes on by itself only with room for a whole write buffer. The journal has room all the time.</summary>
+    [TestMethod]
+    public async Task StoreAloneFoundNoRoom_KeysDeleted_SavesAgain()
+    {
+        const int Keys = 200;
+        const int BytesFreed = 24 * 1024 * 1024;
+        using var ports = new ReservedPorts();
+        using var disk = new MemoryDisk(DiskMegabytes);
+        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
+        {
+            DataDirectory = Directory.CreateDirectory(disk.File("data")).FullName,
+            RespAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports.Next()}"),
+            Environment = new Dictionary<string, string> { ["MAREKVS_SEGMENT"] = "8mb", ["MAREKVS_CHECKPOINT_SECONDS"] = "3600" },
+        });
+        using (RespClient client = node.Connect())
+        {
+            SampleData.Write(client, 0, Keys / 2, ValueBytes);
+            Assert.IsFalse(client.Call("SAVE").IsError);
+            SampleData.Write(client, Keys / 2, Keys / 2, valueBytes: 100);
+            await Eventually.HoldsAsync("a segment is ready", () =>
+                Directory.EnumerateFiles(disk.Path, "*.prepared", SearchOption.AllDirectories).Any());
+            using (FileStream ballast = File.OpenWrite(disk.Fill()))
+            {
+                Assert.IsTrue(client.Call("SAVE").IsError);
+                ballast.SetLength(ballast.Length - BytesFreed);
+            }
+
+            Assert.AreEqual(1, client.Call("DEL", SampleData.Key(0)).Integer);
+        }
+
+        await RecoversAsync(node, writer => !writer.Call("SAVE").IsError, reader => Assert.AreEqual(Keys - 1, reader.Call("DBSIZE").Integer));
+    }
+
     /// <summary>Waits until a write is taken, and checks the data then. A node whose store has met the full disk starts
     /// anew some time after there is room, which ends its connections.</summary>
     private static Task RecoversAsync(NodeProcess node, Func<RespClient, bool> write, Action<RespClient> check) =>

@@ -1,0 +1,81 @@
+using Marekvs.Storage.Engine.Journal;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+[TestClass]
+public sealed class DiskRoomTests
+{
+    private const long Segment = 8 * 1024 * 1024;
+    private const long Spare = 8 * Segment;
+
+    private readonly DiskRoom _room;
+    private long? _free = 100 * Segment;
+    private long _unstored;
+
+    public DiskRoomTests()
+    {
+        _room = new DiskRoom(() => _free, () => _unstored, Segment);
+        _room.Begin(Spare);
+    }
+
+    [TestMethod]
+    public void LargeEntry_NeedsRoomInTheStoreToo()
+    {
+        (_free, _unstored) = ((7 * Segment) + DiskRoom.BytesKept, Segment);
+
+        Assert.IsTrue(_room.Admits(3 * Segment));
+        Assert.IsFalse(_room.Admits((3 * Segment) + 1));
+        Assert.IsFalse(_room.IsReclaimDue, "nothing was deleted");
+    }
+
+    [TestMethod]
+    public void AfterADelete_TheLastRoomIsTheStores_UntilItHasReclaimed()
+    {
+        _room.NoteDelete();
+        _free = 4 * Segment;
+        Assert.IsFalse(_room.IsReclaimDue, "no room was missed");
+
+        Assert.IsFalse(_room.Admits(Segment));
+        Assert.IsTrue(_room.IsReclaimDue);
+
+        _room.NoteReclaimed(_room.Deletes);
+        Assert.IsTrue(_room.Admits(Segment));
+        Assert.IsFalse(_room.IsReclaimDue);
+    }
+
+    [TestMethod]
+    public void DeleteWhileTheStoreReclaims_IsStillOwed()
+    {
+        long before = _room.Deletes;
+        _room.NoteDelete();
+        _room.NoteReclaimed(before);
+        _free = 4 * Segment;
+
+        Assert.IsFalse(_room.Admits(Segment));
+    }
+
+    [TestMethod]
+    public void OpenedOnAFullDisk_ReclaimsFirst_AndIsNotOpenedAgain()
+    {
+        _free = 4 * Segment;
+        _room.Begin(Spare);
+
+        Assert.IsFalse(_room.Admits(Segment));
+        Assert.IsTrue(_room.IsReclaimDue);
+        Assert.IsFalse(_room.HasLessToStore);
+    }
+
+    [TestMethod]
+    [DataRow(0L, false)]
+    [DataRow(Segment, true)]
+    [DataRow(Spare, true)]
+    [DataRow(Spare + (2 * Segment) + DiskRoom.BytesKept, false)]
+    [DataRow(null, false)]
+    public void AfterADelete_ToOpenTheStoreAgainHelps_WithLittleRoomOnly(long? free, bool helps)
+    {
+        _room.NoteDelete();
+        _free = free;
+
+        Assert.AreEqual(helps, _room.HasLessToStore);
+    }
+}
