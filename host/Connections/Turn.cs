@@ -6,9 +6,9 @@ namespace Marekvs.Host.Connections;
 /// How long one connection may keep a thread that serves others too. What it does in a row on one thread is one turn,
 /// however many reads it takes: while a client sends without pause, nobody else comes between them.
 /// </summary>
-/// <remarks>Commands run on the thread that received them, and a connection gives it back after a millisecond or 2,000
-/// commands. Handing over every burst costs a third of the throughput; never doing so lets one client that loads data
-/// keep all others waiting.</remarks>
+/// <remarks>Commands run on the thread that received them, and a connection gives it back after a millisecond (three, while it is
+/// alone) or 2,000 commands. Handing over every burst costs a third of the throughput; never doing so lets one client that
+/// loads data keep all others waiting.</remarks>
 internal sealed class Turn
 {
     /// <summary>Commands in one turn.</summary>

@@ -9,8 +9,6 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 /// goes on under a new incarnation, of which nothing is missing anywhere; but less and less often, for each is remembered
 /// for ever.
 /// </summary>
-/// <remarks>Where some writes of a node can never reach an owner, nothing that the node writes there would ever count
-/// as applied. It goes on under a new incarnation.</remarks>
 internal sealed class FreshStarts(IReplica replica, OwnershipOptions options)
 {
     private const long PauseMax = 3_600_000;

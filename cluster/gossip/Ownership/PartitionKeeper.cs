@@ -188,14 +188,20 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether nobody who can be reached has a partition, while somebody is down who may.</summary>
     public bool IsOutOfReach(ushort partition) => IsAnyDown && CopiesOf(partition) == 0;
 
+    /// <summary>Takes a new incarnation when a hole in what this node wrote has stayed open for long.</summary>
+    public void LookForHoles(long now)
+    {
+        PartitionSet held = _holdings.Held;
+        bool lacksOwn = held.Except(Holding.Whole).Members.Any(partition => !_holdings.IsWhole(partition, []));
+        _freshStarts.Look(lacksOwn || _ordered.Any(peer => peer.IsHollowBeyond(held)), now);
+    }
+
     /// <summary>Finds out what the owners of the partitions not held here have of what this node wrote there.</summary>
     /// <param name="now">Milliseconds.</param>
     /// <param name="tell">Receives of each partition up to when all owners have everything.</param>
     public void FindSeen(long now, Action<ushort, Stamp> tell)
     {
         PartitionSet held = _holdings.Held;
-        bool lacksOwn = held.Except(Holding.Whole).Members.Any(partition => !_holdings.IsWhole(partition, []));
-        _freshStarts.Look(lacksOwn || _ordered.Any(peer => peer.IsHollowBeyond(held)), now);
         if (_view is null || (held.IsAll && _deliveries.Count == 0))
         {
             return;

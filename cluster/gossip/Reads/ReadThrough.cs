@@ -175,6 +175,7 @@ internal sealed class ReadThrough : IPeerProtocol
         if (now >= _seenAt)
         {
             _seenAt = now + _options.SeenMilliseconds;
+            _partitions.LookForHoles(now);
             _partitions.FindSeen(now, Table.SetSeen);
         }
 
