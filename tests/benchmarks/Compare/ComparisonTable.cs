@@ -3,6 +3,8 @@ using System.Globalization;
 namespace Marekvs.Benchmarks.Compare;
 
 /// <summary>Medians and ratios of a comparison, as a Markdown table.</summary>
+/// <remarks>A ratio is taken in each round, and then their median. A virtual machine changes its speed by a third from one
+/// moment to another, and the medians of the two servers may come from different ones.</remarks>
 internal sealed class ComparisonTable(string baseline, string subject)
 {
     private readonly List<(int Pipeline, string Test, bool IsSubject, LoadResult Result)> _results = [];
@@ -15,23 +17,26 @@ internal sealed class ComparisonTable(string baseline, string subject)
         foreach (var pipeline in _results.GroupBy(result => result.Pipeline))
         {
             output.WriteLine($"\nPipeline {pipeline.Key}: medians; p99 in ms, server CPU in µs a request\n");
-            Row(output, "Test", $"{baseline} /s", $"{subject} /s", "ratio",
+            Row(output, "Test", $"{baseline} /s", $"{subject} /s", "ratio", "middle half",
                 $"{baseline} p99", $"{subject} p99", $"{baseline} CPU", $"{subject} CPU");
-            output.WriteLine("|---|--:|--:|--:|--:|--:|--:|--:|");
+            output.WriteLine("|---|--:|--:|--:|--:|--:|--:|--:|--:|");
             var ratios = new List<double>();
             foreach (var test in pipeline.GroupBy(result => result.Test))
             {
-                LoadResult a = Median(test.Where(result => !result.IsSubject).Select(result => result.Result));
-                LoadResult b = Median(test.Where(result => result.IsSubject).Select(result => result.Result));
-                double ratio = b.RequestsPerSecond / a.RequestsPerSecond;
+                ILookup<bool, LoadResult> ofSubject = test.ToLookup(result => result.IsSubject, result => result.Result);
+                (LoadResult a, LoadResult b) = (Median(ofSubject[false]), Median(ofSubject[true]));
+                double[] rounds =
+                    [.. ofSubject[true].Zip(ofSubject[false], (own, other) => own.RequestsPerSecond / other.RequestsPerSecond).Order()];
+                double ratio = MedianOf(rounds, round => round);
                 ratios.Add(ratio);
                 Row(output, test.Key, Whole(a.RequestsPerSecond), Whole(b.RequestsPerSecond), Fraction(ratio),
+                    $"{Fraction(rounds[rounds.Length / 4])} to {Fraction(rounds[^(1 + (rounds.Length / 4))])}",
                     Fraction(a.Percentile99Milliseconds), Fraction(b.Percentile99Milliseconds),
                     Fraction(a.ServerMicroseconds), Fraction(b.ServerMicroseconds));
             }
 
             double mean = Math.Exp(ratios.Average(Math.Log));
-            Row(output, "**geometric mean**", "", "", $"**{Fraction(mean)}**", "", "", "", "");
+            Row(output, "**geometric mean**", "", "", $"**{Fraction(mean)}**", "", "", "", "", "");
         }
     }
 
@@ -45,7 +50,7 @@ internal sealed class ComparisonTable(string baseline, string subject)
             MedianOf(all, result => result.ServerMicroseconds));
     }
 
-    private static double MedianOf(LoadResult[] results, Func<LoadResult, double> figure)
+    private static double MedianOf<T>(T[] results, Func<T, double> figure)
     {
         double[] sorted = [.. results.Select(figure).Order()];
         int middle = sorted.Length / 2;
