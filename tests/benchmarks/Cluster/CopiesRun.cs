@@ -72,7 +72,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
     {
         List<Figure> figures = [];
         (int Connections, int Pipeline) shape = default;
-        void Step(string what, NodeProcess node, IEnumerable<string[][]> calls, int times = 1, bool addsKeys = false)
+        void Step(string what, NodeProcess? node, IEnumerable<string[][]> calls, int times = 1, bool addsKeys = false)
         {
             if (calls.ToArray() is [_, ..] all)
             {
@@ -81,6 +81,8 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
             }
         }
 
+        shape = (Nodes, 2 * inFlight);
+        Step("SET of new keys, at all nodes", node: null, Enumerable.Range(0, keys).Select(i => Call(["SET", $"{prefix}:{i}", Value])), addsKeys: true);
         string[] names = [];
         foreach ((int connections, int pipeline, int share) in ((int, int, int)[])[(1, inFlight, 1), (inFlight, 1, 4), (1, 1, 25)])
         {
@@ -122,8 +124,9 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         return PartitionSet.Where(partition => !client.Call("CLUSTER", "FLUSHSLOT", $"{partition * Limits.Slots / Limits.Partitions}").IsError);
     }
 
+    /// <summary>Sends calls to a node, or to all in turn where none is given.</summary>
     /// <returns>Calls a second, and microseconds of processor time for each, until other nodes have what they wrote.</returns>
-    private (double Rate, double Cost) Load(NodeProcess node, string[][][] calls, int connections, int pipeline, int times, bool addsKeys)
+    private (double Rate, double Cost) Load(NodeProcess? node, string[][][] calls, int connections, int pipeline, int times, bool addsKeys)
     {
         (byte[] Bytes, int Replies)[] bursts =
         [
@@ -131,7 +134,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
                 (commands.Aggregate(new CommandBuffer(), (buffer, words) => buffer.Add(words)).Written.ToArray(), commands.Length)),
         ];
         long awaited = addsKeys ? cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) + ((long)copies * calls.Length) : 0;
-        RespClient[] clients = [.. Enumerable.Range(0, connections).Select(_ => node.Connect())];
+        RespClient[] clients = [.. Enumerable.Range(0, connections).Select(i => (node ?? cluster.Nodes[i % Nodes]).Connect())];
         int[] owed = new int[connections];
         (TimeSpan used, long began) = (ProcessorTime, TimeProvider.System.GetTimestamp());
         for (int sent = 0; sent < (bursts.Length * times) + connections; sent++)

@@ -15,7 +15,9 @@ internal static class Growth
     {
         Console.WriteLine(" all share the processors");
         await MeasureAsync(options, network, isReserved: false);
-        if (Processors.CanBeReserved)
+
+        // With a processor less, no link would be the bound.
+        if (Processors.CanBeReserved && options.Link.Length == 0)
         {
             Console.WriteLine(" the client and the thread that serves it have a processor to themselves");
             await MeasureAsync(options, network, isReserved: true);
