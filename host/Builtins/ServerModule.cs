@@ -75,10 +75,10 @@ internal sealed class ServerModule : IModule
                 "Draws a picture."));
         registry.AddCommands(
             "generic",
-            Row("WAIT", 3, NoScript, _wait.ForReplicas, "3.0.0", "O(1)",
+            Row("WAIT", 3, None, _wait.ForReplicas, "3.0.0", "O(1)",
                 "Waits until replicas have what the connection wrote.", "request_policy:all_shards",
                 "response_policy:agg_min").InCategories("connection"),
-            Row("WAITAOF", 4, NoScript, _wait.ForDisks, "7.2.0", "O(1)",
+            Row("WAITAOF", 4, None, _wait.ForDisks, "7.2.0", "O(1)",
                 "Waits until what the connection wrote is safe on disk.", "request_policy:all_shards",
                 "response_policy:agg_min").InCategories("connection"));
         RegisterModule(registry);

@@ -91,13 +91,11 @@ internal sealed class WaitCommands(ServerContext server)
 
     private static CallTicket? TicketOf(in CommandCall call) => (call.Session as ITicketHolder)?.Ticket;
 
-    private static bool MustNotWait(in CommandCall call) =>
-        call.Retry == CallRetry.TimedOut || call.Session.InTransaction;
+    private static bool MustNotWait(in CommandCall call) => call.Retry == CallRetry.TimedOut || call.IsNested;
 
-    /// <summary>A transaction cannot ask other nodes. So it does not know what has become of writes that ran at one, nor, when it runs
-    /// at one itself, of any.</summary>
-    private static bool CannotKnow(in CommandCall call) =>
-        call.Session is { InTransaction: true } and not Session { Routing.Writes: null };
+    /// <summary>A transaction or script cannot ask other nodes. So it does not know what has become of writes that ran at one, nor,
+    /// when it runs at one itself, of any.</summary>
+    private static bool CannotKnow(in CommandCall call) => call.IsNested && call.Session is not Session { Routing.Writes: null };
 
     private static bool TryReadTimeout(ReadOnlySpan<byte> text, out long milliseconds, out Reply error)
     {

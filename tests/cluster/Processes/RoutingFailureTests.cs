@@ -64,7 +64,7 @@ public sealed class RoutingFailureTests
 
     [TestMethod]
     [Timeout(120_000)]
-    public async Task Wait_InATransaction_CountsNoNodeThatLacksAWrite()
+    public async Task Wait_InATransactionOrScript_CountsNoNodeThatLacksAWrite()
     {
         using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
         using RespClient routing = cluster.Nodes[0].Connect();
@@ -86,6 +86,8 @@ public sealed class RoutingFailureTests
             IReadOnlyList<RespReply> replies = client.Call("EXEC").Items;
             Assert.IsLessThan(2, replies[1].Integer, what);
             Assert.IsLessThan(2, replies[2].Items[1].Integer, what);
+            string script = "redis.call(ARGV[1], unpack(KEYS)) return redis.call('WAIT', 2, 0)";
+            Assert.IsLessThan(2, client.Call(["EVAL", script, $"{command.Length - 1}", .. command[1..], command[0]]).Integer, what);
         }
     }
 

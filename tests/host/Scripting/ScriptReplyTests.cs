@@ -34,6 +34,17 @@ public sealed class ScriptReplyTests
         Assert.AreEqual("", differences.ToString());
     }
 
+    [TestMethod]
+    [DataRow("'WAIT', 1, 0", ":0\r\n")]
+    [DataRow("'WAITAOF', 0, 1, 0", "*2\r\n:1\r\n:0\r\n")]
+    public async Task Wait_InAScript_AnswersAtOnce(string command, string reply)
+    {
+        await using TestNode node = await ScriptNode.StartAsync();
+        using RedisConnection client = node.Connect();
+
+        Assert.AreEqual(reply, client.RunArguments("EVAL", $"return redis.call({command})", "0"));
+    }
+
     private static string Escape(string text)
     {
         var escaped = new StringBuilder();
