@@ -23,9 +23,19 @@ public sealed class DiskRoomTests
     {
         (_free, _unstored) = ((7 * Segment) + DiskRoom.BytesKept, Segment);
 
-        Assert.IsTrue(_room.Admits(3 * Segment));
-        Assert.IsFalse(_room.Admits((3 * Segment) + 1));
+        Assert.AreEqual(3 * Segment, _room.Grant(3 * Segment));
+        Assert.AreEqual(0, _room.Grant((3 * Segment) + 1));
         Assert.IsFalse(_room.IsReclaimDue, "nothing was deleted");
+    }
+
+    [TestMethod]
+    public void LittleRoom_MakesSegmentsSmall()
+    {
+        _room.NoteDelete();
+        _free = Spare + (2 * Segment) + DiskRoom.BytesKept - 1;
+
+        Assert.AreEqual(Segment / 8, _room.Grant(1));
+        Assert.IsFalse(_room.IsReclaimDue);
     }
 
     [TestMethod]
@@ -35,11 +45,11 @@ public sealed class DiskRoomTests
         _free = 4 * Segment;
         Assert.IsFalse(_room.IsReclaimDue, "no room was missed");
 
-        Assert.IsFalse(_room.Admits(Segment));
+        Assert.AreEqual(0, _room.Grant(1));
         Assert.IsTrue(_room.IsReclaimDue);
 
         _room.NoteReclaimed(_room.Deletes);
-        Assert.IsTrue(_room.Admits(Segment));
+        Assert.AreEqual(Segment, _room.Grant(1));
         Assert.IsFalse(_room.IsReclaimDue);
     }
 
@@ -51,7 +61,21 @@ public sealed class DiskRoomTests
         _room.NoteReclaimed(before);
         _free = 4 * Segment;
 
-        Assert.IsFalse(_room.Admits(Segment));
+        Assert.AreEqual(0, _room.Grant(1));
+    }
+
+    [TestMethod]
+    public void DeletesWithoutEnd_LetASegmentPassAfterEachReclaim()
+    {
+        _room.NoteDelete();
+        long before = _room.Deletes;
+        _room.NoteDelete();
+        _room.NoteReclaimed(before);
+        _free = 4 * Segment;
+
+        Assert.AreEqual(Segment, _room.Grant(1));
+        _room.NoteGrown();
+        Assert.AreEqual(0, _room.Grant(1));
     }
 
     [TestMethod]
@@ -60,7 +84,7 @@ public sealed class DiskRoomTests
         _free = 4 * Segment;
         _room.Begin(Spare);
 
-        Assert.IsFalse(_room.Admits(Segment));
+        Assert.AreEqual(0, _room.Grant(1));
         Assert.IsTrue(_room.IsReclaimDue);
         Assert.IsFalse(_room.HasLessToStore);
     }

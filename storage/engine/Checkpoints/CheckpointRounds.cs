@@ -63,6 +63,7 @@ internal sealed class CheckpointRounds(
     private long _end;
     private long _endAt = time.GetTimestamp();
     private long _quietFlushAt;
+    private long _dueAt;
     private long _flushedTo;
     private long _releasedTo;
     private long? _reclaiming;
@@ -135,8 +136,10 @@ internal sealed class CheckpointRounds(
         bool areMany = isQuiet ? newKeys > NewKeysMaxWhenQuiet : newKeys - data.StagedKeys > NewKeysMax;
         bool isTime = (elapsed >= pace.Interval && !MayWait(elapsed, ahead)) || (elapsed >= GrowthInterval && areMany) ||
             data.StagedBytes >= StagedBytesMax;
+
+        // What is not stored takes room twice, so a tight disk does not let it pile up.
         bool isTight = journal.IsTight && journal.End != _flushedTo;
-        bool isRequested = data.Checkpoints.Take() || (isTight && !_wasTight);
+        bool isRequested = data.Checkpoints.Take() || (isTight && (!_wasTight || journal.End - _dueAt >= journal.Room.SmallBytes));
         _wasTight = isTight;
 
         // What expires is not journaled, and must leave the store all the same.
@@ -145,7 +148,7 @@ internal sealed class CheckpointRounds(
             _end - _flushedTo > AheadMaxWhenQuiet);
         if (isRequested || (isBehind && isTime) || ahead >= pace.Bytes || isFlushDue)
         {
-            _quietFlushAt = isFlushDue ? _end : _quietFlushAt;
+            (_quietFlushAt, _dueAt) = (isFlushDue ? _end : _quietFlushAt, journal.End);
             (long deletes, bool reclaims) = (journal.Room.Deletes, IsReclaimDue);
             await RunAsync(flush: isTight || reclaims || isFlushDue || HasMuchToReplay, CancellationToken.None).ConfigureAwait(false);
             if (reclaims || (_reclaiming is null && !journal.IsWritable))

@@ -18,13 +18,19 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     private long _spareBytes;
     private long _deletes;
     private long _reclaimed;
-    private bool _isMissed;
+    private volatile bool _isMissed;
+
+    // A segment follows each reclaim, or deletes that never end would keep all other writes out.
+    private volatile bool _isJournalsTurn;
+
+    /// <summary>Bytes of a segment where there is no room for a usual one.</summary>
+    public long SmallBytes => segmentBytes / 8;
 
     /// <summary>Calls that have deleted keys since the journal was opened.</summary>
     public long Deletes => Volatile.Read(ref _deletes);
 
     /// <summary>Whether room was missed, and the store may have some to give.</summary>
-    public bool IsReclaimDue => Volatile.Read(ref _isMissed) && (IsReclaimOwed || HasLessToStore);
+    public bool IsReclaimDue => _isMissed && (IsReclaimOwed || HasLessToStore);
 
     /// <summary>Whether keys were deleted, and the disk has some room but too little to go on: opened again, the store
     /// need not write, nor keep when it merges files, what is deleted by now.</summary>
@@ -53,17 +59,26 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
         Volatile.Write(ref _reclaimed, Has(segmentBytes, spareBytes) ? 0 : -1);
     }
 
-    /// <summary>Whether the journal may take a segment of some bytes.</summary>
-    public bool Admits(long bytes)
+    /// <summary>How large the next segment may be: as usual, or small where the disk is.</summary>
+    /// <param name="bytesLeast">What it has to hold.</param>
+    /// <returns>0 when there may be none.</returns>
+    public long Grant(long bytesLeast)
     {
-        bool fits = Has(bytes, IsReclaimOwed ? Volatile.Read(ref _spareBytes) : 0);
-        if (!fits)
+        long spare = IsReclaimOwed && !_isJournalsTurn ? Volatile.Read(ref _spareBytes) : 0;
+        foreach (long bytes in (ReadOnlySpan<long>)[Math.Max(segmentBytes, bytesLeast), Math.Max(SmallBytes, bytesLeast)])
         {
-            Volatile.Write(ref _isMissed, true);
+            if (Has(bytes, spare))
+            {
+                return bytes;
+            }
         }
 
-        return fits;
+        _isMissed = true;
+        return 0;
     }
+
+    /// <summary>The journal has gone on in another segment.</summary>
+    public void NoteGrown() => _isJournalsTurn = false;
 
     /// <summary>A call has deleted keys; one tells at a time.</summary>
     public void NoteDelete() => Volatile.Write(ref _deletes, _deletes + 1);
@@ -72,8 +87,8 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <param name="deletes"><see cref="Deletes"/> that it had when it began.</param>
     public void NoteReclaimed(long deletes)
     {
-        Volatile.Write(ref _reclaimed, deletes);
-        Volatile.Write(ref _isMissed, false);
+        _isJournalsTurn |= Interlocked.Exchange(ref _reclaimed, deletes) != deletes;
+        _isMissed = false;
     }
 
     /// <summary>What comes into the segment is written to the store as well.</summary>

@@ -112,7 +112,7 @@ internal sealed class JournalLog : IDisposable
     /// there.</summary>
     public bool IsWritable => !Volatile.Read(ref _refused) && _fault is null;
 
-    /// <summary>Whether there was no room for another segment when one was to be made ready.</summary>
+    /// <summary>Whether there was no room for a usual segment when one was to be made ready.</summary>
     public bool IsTight => Volatile.Read(ref _isTight);
 
     /// <summary>Says whether it may grow.</summary>
@@ -212,7 +212,7 @@ internal sealed class JournalLog : IDisposable
             }
 
             long left = _current.End - _end - padded;
-            bool fits = left >= 0 && (onlyDeletes || !IsTight || left >= _segmentBytes / PartForDeletes);
+            bool fits = left >= 0 && (onlyDeletes || !IsTight || left >= _current.Length / PartForDeletes);
             if (!fits && !TryRoll(padded, onlyDeletes))
             {
                 if (!_refused)
@@ -515,17 +515,17 @@ internal sealed class JournalLog : IDisposable
     /// </summary>
     private bool TryRoll(long padded, bool onlyDeletes)
     {
-        long usual = onlyDeletes && IsTight ? _segmentBytes / PartForDeletes : _segmentBytes;
-        long wanted = Math.Max(usual, JournalSegment.HeaderBytes + padded);
+        long least = JournalSegment.HeaderBytes + padded;
         JournalSegment? next = _next;
         _next = null;
-        if (next is not null && next.Length < wanted)
+        if (next is not null && next.Length < least)
         {
             next.Delete();
             next = null;
         }
 
-        if (next is null && !onlyDeletes && !Room.Admits(wanted))
+        long wanted = next?.Length ?? (onlyDeletes ? Math.Max(IsTight ? Room.SmallBytes : _segmentBytes, least) : Room.Grant(least));
+        if (wanted == 0)
         {
             return false;
         }
@@ -548,6 +548,7 @@ internal sealed class JournalLog : IDisposable
         }
 
         _segments.Add(next);
+        Room.NoteGrown();
         Volatile.Write(ref _hasNewNames, 1);
         _current = next;
         Volatile.Write(ref _end, next.First + JournalSegment.HeaderBytes);
@@ -581,9 +582,16 @@ internal sealed class JournalLog : IDisposable
             }
         }
 
-        if (!Room.Admits(_segmentBytes))
+        long granted = Room.Grant(bytesLeast: 0);
+        if (granted < _segmentBytes)
         {
+            // A small one is made when it is needed.
             Volatile.Write(ref _isTight, true);
+            if (granted > 0)
+            {
+                Volatile.Write(ref _refused, false);
+            }
+
             return;
         }
 

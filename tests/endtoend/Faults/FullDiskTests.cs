@@ -168,6 +168,23 @@ public sealed class FullDiskTests
         Assert.IsFalse(node.HasExited);
     }
 
+    /// <summary>The disk holds three segments of the usual size, and the journal goes through more.</summary>
+    [TestMethod]
+    public async Task SmallDisk_WithFewKeysWrittenAndDeleted_NeverRefuses()
+    {
+        using var disk = new MemoryDisk(DiskMegabytes);
+        using NodeProcess node = await NodeProcess.StartAsync(
+            new NodeSettings { DataDirectory = Directory.CreateDirectory(disk.File("data")).FullName });
+        using RespClient client = node.Connect();
+
+        for (int written = 0; written < DiskMegabytes * 1024 * 1024; written += KeysBefore * ValueBytes)
+        {
+            SampleData.Write(client, 0, KeysBefore, ValueBytes);
+            Assert.AreEqual(KeysBefore, client.Call(["DEL", .. Enumerable.Range(0, KeysBefore).Select(SampleData.Key)]).Integer);
+            Assert.IsFalse(client.Call("SAVE").IsError);
+        }
+    }
+
     /// <summary>RocksDB goes on by itself only with room for a whole write buffer. The journal has room all the time.</summary>
     [TestMethod]
     public async Task StoreAloneFoundNoRoom_KeysDeleted_SavesAgain()
