@@ -101,6 +101,15 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
     public bool HasPast(PeerHoldings owner, ushort partition, CopyWrites written, VersionVector past) =>
         ComparedBy(owner, partition) >= written.Earlier || owner.Covers(partition, past);
 
+    /// <summary>Whether an owner has what this node wrote at its copies of a partition up to a stamp.</summary>
+    public bool IsWith(PeerHoldings owner, ushort partition, VersionVector past, Stamp through)
+    {
+        CopyWrites written = replica.Copies.WrittenIn(partition);
+        Stamp needed = written.Newest < through ? written.Newest : through;
+        return ComparedBy(owner, partition) >= needed ||
+            (HasPast(owner, partition, written, past) && owner.AppliedOf(partition, replica.Origin) >= needed);
+    }
+
     /// <summary>What owners have of a partition, for people.</summary>
     public string Describe(ushort partition, PeerHoldings[] owners, VersionVector past)
     {

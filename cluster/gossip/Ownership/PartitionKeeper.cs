@@ -236,6 +236,15 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Up to when a peer is known to have all that this node wrote in a partition.</summary>
     public Stamp OwnWritesAt(ushort node, ushort partition) => PeerOf(node).AppliedOf(partition, _replica.Origin);
 
+    /// <summary>Whether a peer has, in the partitions that it owns, all that this node wrote up to a stamp.</summary>
+    public bool HasWrites(ushort node, Stamp through)
+    {
+        (PeerHoldings peer, VersionVector past) = (PeerOf(node), HandOver.OwnPast(_replica));
+        return _shares is null || _shares.Of(node).Members.All(partition => _holdings.IsHeld(partition)
+            ? peer.AppliedOf(partition, _replica.Origin) >= through
+            : _deliveries.IsWith(peer, partition, past, through));
+    }
+
     /// <summary>Whether this node has got, of each partition that both hold, what a peer had.</summary>
     public bool IsComparedWith(ushort node) => _options.Fault == OwnershipFault.JoinByJournal ||
         PeerOf(node).IsCompared(_holdings.Held);

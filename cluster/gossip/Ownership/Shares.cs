@@ -11,6 +11,9 @@ internal sealed class Shares(ClusterView view, PartitionSet partitions)
             .Select(node => (node, partitions.Filter(partition => view.Owners.Owns(partition, node)))),
     ];
 
+    /// <summary>The partitions that another member owns.</summary>
+    public PartitionSet Of(ushort node) => Array.Find(_others, other => other.Node == node).Owned ?? PartitionSet.None;
+
     /// <summary>The partitions of which all those among them that are owners have a complete copy on disk.</summary>
     public PartitionSet WithOwners(IReadOnlyDictionary<ushort, PeerHoldings> peers) => _others.Aggregate(
         PartitionSet.All,

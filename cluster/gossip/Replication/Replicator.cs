@@ -29,6 +29,7 @@ internal sealed class Replicator(
     private PeerSession[] _ordered = [];
     private HashSet<ushort> _members = [];
     private ushort[] _left = [];
+    private ushort[] _serving = [];
     private uint _rounds;
     private long _activeAt;
     private long? _throttledAt;
@@ -71,8 +72,10 @@ internal sealed class Replicator(
         }
     }
 
-    /// <summary>Whether this node may go: every connected peer has what it has to tell.</summary>
-    public bool IsTakenIn => _ordered.All(session => !session.IsConnected || IsTakenInBy(session));
+    /// <summary>Whether this node may go: every connected peer has what it has to tell, and no owner of that is out of reach.
+    /// </summary>
+    public bool IsTakenIn => _ordered.All(session =>
+        session.IsConnected ? IsTakenInBy(session) : !keeper.IsPartial || keeper.HasWrites(session.Node, through: Stamp.Latest));
 
     /// <summary>Whether the others may be told that this node has left: they wait for nothing of such a one.</summary>
     public bool IsDispensable => !keeper.IsPartial || (keeper.IsDispensable && IsTakenIn);
@@ -87,6 +90,7 @@ internal sealed class Replicator(
             .ToLookup(m => m.State == MemberState.Left, m => m.Origin.Node);
         _members = [.. others[false], .. unmet];
         _left = [.. others[true]];
+        _serving = [.. view.Members.Where(m => m.State == MemberState.Active).Select(m => m.Origin.Node)];
         foreach (ushort node in _members)
         {
             // A node that is new counts as heard of, and has its time to answer.
@@ -141,7 +145,7 @@ internal sealed class Replicator(
     /// who lost power may have lost what only this node has got. The end of the journal says nothing, for what others write
     /// moves it without a pause.</summary>
     public bool IsTakenInBy(PeerSession session) =>
-        session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd &&
+        session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd && HasWhatStreamLeftOut(session) &&
         (keeper.IsPartial || replica.Applied.Entries.All(entry =>
             entry.Key == replica.Origin || ConnectedWriters.Contains(entry.Key) ||
             session.Status?.Applied[entry.Key] >= entry.Value));
@@ -467,6 +471,11 @@ internal sealed class Replicator(
             .Where(session => session is { IsConnected: true, HasReported: true, Receiver.Obstacle: null })
             .Select(session => session.Status!.Value.Origin),
     ];
+
+    /// <summary>A place in the journal says nothing of holes before it. A peer that joins gets all from the others.</summary>
+    private bool HasWhatStreamLeftOut(PeerSession session) => keeper.IsPartial
+        ? keeper.HasWrites(session.Node, through: session.Sender.BegunAt)
+        : !_serving.Contains(session.Node) || session.Status?.Applied[replica.Origin] >= session.Sender.BegunAt;
 
     private void UpdateActive(long now)
     {

@@ -53,6 +53,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
 
     public bool IsStreaming => _isStreaming;
 
+    /// <summary>Up to when this node had written as the stream began. It may leave out what is older.</summary>
+    public Stamp BegunAt { get; private set; }
+
     /// <summary>The connection is gone.</summary>
     public void Stop() => (_isStreaming, _version) = (false, 0);
 
@@ -176,6 +179,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         }
 
         _origin = replica.Origin;
+        BegunAt = replica.Applied[_origin];
         _sent = _read = _acknowledged = position;
         _synced = Math.Min(_synced, position);
         _kept = Math.Min(_kept, position);
