@@ -82,8 +82,8 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         }
 
         shape = (Nodes, 2 * inFlight);
-        Step("SET of new keys, at all nodes", node: null, Enumerable.Range(0, keys).Select(i => Call(["SET", $"{prefix}:{i}", Value])), addsKeys: true);
-        string[] names = [];
+        string[] names = [.. Enumerable.Range(0, keys).Select(i => $"{prefix}:{i}")];
+        Step("SET of new keys, at all nodes", node: null, names.Select(name => Call(["SET", name, Value])), addsKeys: true);
         foreach ((int connections, int pipeline, int share) in ((int, int, int)[])[(1, inFlight, 1), (inFlight, 1, 4), (1, 1, 25)])
         {
             shape = (connections, pipeline);

@@ -215,7 +215,8 @@ public sealed class FullDiskTests
             Assert.AreEqual(1, client.Call("DEL", SampleData.Key(0)).Integer);
         }
 
-        await RecoversAsync(node, writer => !writer.Call("SAVE").IsError, reader => Assert.AreEqual(Keys - 1, reader.Call("DBSIZE").Integer));
+        await RecoversAsync(
+            node, writer => !writer.Call("SAVE").IsError, reader => Assert.AreEqual(Keys - 1, reader.Call("DBSIZE").Integer));
     }
 
     /// <summary>Waits until a write is taken, and checks the data then. A node whose store has met the full disk starts
