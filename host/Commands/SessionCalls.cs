@@ -54,7 +54,8 @@ internal sealed class SessionCalls : NestedCalls
             _seeker.SeeksLead = false;
         }
 
-        _partition = _owner.Lead is { IsAgreed: false } lead && !lead.IsSuspended() && call.Command.Routing is not null &&
+        // How the call was routed decides, not whether there is a lead by now: that may be another node.
+        _partition = _owner.Lead is { } lead && !lead.IsSuspended() && call.Command.Routing is not null &&
             !call.IsNested && _seeker is { MayUseAnyKey: false }
             ? PartitionOf(call.Command, call.Args)
             : null;

@@ -167,6 +167,7 @@ internal sealed class CommandRoutes
             return false;
         }
 
+        routing.MayUseAnyKey |= isLed;
         ushort partition = isLed ? OneLead.Partition : keys.Partition;
         ushort owner = routing.Tries < TriesMax ? _router.SoftOwnerOf(partition, routing.Refuser) : (ushort)0;
         if (isLed && owner == _self && !(Lead!.IsAgreed && Lead.IsReady))
@@ -204,7 +205,7 @@ internal sealed class CommandRoutes
             WaitedMilliseconds = Waited(session),
         };
         routing.Follow(
-            copied is null ? _router.Send(owner, command) : new CopyingCall(_router, owner, command, copied),
+            copied is null ? _owners.Send(owner, command) : new CopyingCall(_router, owner, command, copied),
             partition);
         return true;
     }

@@ -70,8 +70,9 @@ internal sealed class ManyOwnersCall : IRoutedCall
         var command = _form with { Arguments = arguments, Partition = _owners.For(partition), NeverWaits = true };
         if (node != 0)
         {
-            Node = node;
-            RoutedReply reply = await _owners.Router.Send(node, command).Reply.ConfigureAwait(false);
+            IRoutedCall call = _owners.Send(node, command);
+            RoutedReply reply = await call.Reply.ConfigureAwait(false);
+            Node = call.Node;
             if (reply.End != RoutedEnd.NotRun)
             {
                 return reply;
@@ -126,6 +127,12 @@ internal sealed record ManyOwners(ICommandRouter Router, ushort Self, RoutedExec
 {
     /// <summary>The partition whose soft owner runs what looks at another.</summary>
     public ushort For(ushort partition) => Here.Lead?.For(partition) ?? partition;
+
+    /// <summary>Sends a command to the soft owner of its partition.</summary>
+    public IRoutedCall Send(ushort node, RoutedCommand command) =>
+        command.Partition != OneLead.Partition && Here.Lead is { } lead
+            ? new UnledCall(Router.Send(node, command), lead)
+            : Router.Send(node, command);
 
     /// <summary>The soft owner of a partition; 0 when that is this node, or nobody.</summary>
     public ushort OwnerOf(ushort partition) =>

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Microsoft.Extensions.Logging;
 
@@ -14,8 +13,10 @@ namespace Marekvs.Host.Routing;
 /// <para>A node begins to lead, whether after the agreement or because nodes came or went, when every connected node
 /// has said that it takes this one for the lead, that nothing is under way there any more which looks and writes, and
 /// that its journal has arrived, behind which the answer comes. Until then calls wait, and are refused when that takes
-/// long: silence is never taken for consent. <code>
+/// long: silence is never taken for consent. All know of the lead before one is asked to yield, for that gives calls
+/// back, and a sender that knew of none would run them itself. <code>
 /// "can"                          -> 1   this version knows how
+/// "agree"                        -> 1   what it is sent from now on goes to the lead
 /// "yield" number of the lead u16 -> 1   done, or 0 and the number u16 of the node that leads instead
 /// </code></para>
 /// </summary>
@@ -111,6 +112,12 @@ internal sealed class OneLead : IPeerQuestions
         return new SentOn(_router.Send(lead, command with { Partition = Partition, After = 0 }), listener);
     }
 
+    /// <summary>Asks the lead something, since the answer comes behind its journal.</summary>
+    /// <returns>Null when no other node leads.</returns>
+    public IRoutedCall? TryCatchUp() => IsAgreed && _router.SoftOwnerOf(Partition) is > 0 and var lead && lead != _self
+        ? _router.Send(lead, Question(["can"u8.ToArray()]))
+        : null;
+
     /// <summary>Prepares this node to lead.</summary>
     public Task<LeadClaim> PrepareAsync()
     {
@@ -128,6 +135,9 @@ internal sealed class OneLead : IPeerQuestions
         {
             case [var word] when word.AsSpan().SequenceEqual("can"u8):
                 return Yes;
+            case [var word] when word.AsSpan().SequenceEqual("agree"u8):
+                Agree();
+                return Yes;
             case [var word, { Length: 2 } lead] when word.AsSpan().SequenceEqual("yield"u8):
                 Agree();
                 byte[] followed = ToBytes(_router.SoftOwnerOf(Partition));
@@ -142,6 +152,8 @@ internal sealed class OneLead : IPeerQuestions
                 return null;
         }
     }
+
+    private static RoutedCommand Question(byte[][] words) => new(RoutedArguments.Write(["@lead"u8.ToArray(), .. words]));
 
     private static byte[] ToBytes(ushort node)
     {
@@ -181,6 +193,11 @@ internal sealed class OneLead : IPeerQuestions
             if (consent == Consent.Given)
             {
                 await KeepAsync().WaitAsync(patience).ConfigureAwait(false);
+                consent = await AskAllAsync(["agree"u8.ToArray()], patience).ConfigureAwait(false);
+            }
+
+            if (consent != Consent.Withheld)
+            {
                 consent = await AskAllAsync(["yield"u8.ToArray(), ToBytes(_self)], patience).ConfigureAwait(false);
             }
 
@@ -205,7 +222,7 @@ internal sealed class OneLead : IPeerQuestions
     /// <returns>The least that a connected node grants.</returns>
     private async Task<Consent> AskAllAsync(byte[][] question, CancellationToken patience)
     {
-        var command = new RoutedCommand(RoutedArguments.Write([Encoding.ASCII.GetBytes("@lead"), .. question]));
+        RoutedCommand command = Question(question);
         Consent[] all = await Task.WhenAll(_router.Peers.Select(peer => AskAsync(peer, command)))
             .WaitAsync(patience).ConfigureAwait(false);
         return all.Append(Consent.Given).Min();

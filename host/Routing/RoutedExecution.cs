@@ -74,7 +74,7 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
 
     AclUser? ILeadSeeker.RestrictedUser => _user;
 
-    bool ILeadSeeker.MayUseAnyKey => _mayUseAnyKey;
+    bool ILeadSeeker.MayUseAnyKey => _mayUseAnyKey || Lead is not null;
 
     bool ISession.MayReadEveryKey => _user is null || _user.Rules.ReadsEveryKey;
 

@@ -181,9 +181,10 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     }
 
     /// <summary>Whether a command belongs where its sender says: to the soft owner of the partition that it looks at,
-    /// or to the one lead.</summary>
-    private bool IsFor(ushort partition, LookedAt keys) => !keys.IsNone &&
-        ((!keys.IsSeveral && keys.Partition == partition) || (Lead is not null && partition == OneLead.Partition));
+    /// or to the one lead. Only this node may have learnt that a script uses more keys than it names.</summary>
+    private bool IsFor(ushort partition, LookedAt keys) => !keys.IsNone && (keys.IsSeveral
+        ? Lead is not null
+        : keys.Partition == partition || (Lead is not null && partition == OneLead.Partition));
 
     private static bool RunsAlone(CommandSpec spec, CommandArgs args, RoutedCommand command) =>
         command.Partition is null ? AcknowledgementCount.IsAsked(spec) || EveryNodeCall.IsAsked(spec)

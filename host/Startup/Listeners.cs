@@ -102,7 +102,7 @@ internal sealed class Listeners : IAsyncDisposable
         executor.Scripts = server.Clients.Scripts;
 
         // A lead for all has to have all data.
-        if (settings.Get(SettingTable.LeadsAsOne) && server.Cluster.Leases is null)
+        if (settings.Get(SettingTable.RoutesDestructive) && settings.Get(SettingTable.LeadsAsOne) && server.Cluster.Leases is null)
         {
             executor.Runs = new RunsHere(server.Clients);
             executor.Lead = new OneLead(

@@ -7,6 +7,7 @@ using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Routing;
 using Marekvs.Host.Settings;
+using Marekvs.Host.Tests.Routing;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -35,6 +36,8 @@ internal sealed class NodeRunner : IAsyncDisposable
         registry.Register(new TransactionModule());
         registry.Register(bags);
         registry.Register(Probe);
+        ScriptLike = new ScriptLikeModule(Nested);
+        registry.Register(ScriptLike);
         Clients = new ClientRegistry(
             Settings, new ServerStatistics(), _runner.Time, NullLogger<ClientRegistry>.Instance);
         _runner.Keyspace.Observer = Clients.Tracking;
@@ -44,6 +47,7 @@ internal sealed class NodeRunner : IAsyncDisposable
         registry.Register(new HotKeysModule(Clients.Accounts, _runner.Time, hasSlots: true));
         Probe.Clock = _runner.Time;
         Table = registry.ToTable();
+        Nested.Open(Table, Clients);
         Clients.Users.Open(Table, [], "", []);
         Executor = new RoutedExecutor(_runner.Keyspace, Table, NullLogger.Instance);
         Dispatcher = new Dispatcher(_runner.Keyspace, Table, Clients, NullLogger<Dispatcher>.Instance)
@@ -57,6 +61,10 @@ internal sealed class NodeRunner : IAsyncDisposable
     }
 
     public ProbeModule Probe { get; }
+
+    public ScriptLikeModule ScriptLike { get; }
+
+    public NestedCommands Nested { get; } = new();
 
     public LiveSettings Settings { get; } = new();
 

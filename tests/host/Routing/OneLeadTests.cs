@@ -88,12 +88,7 @@ public sealed class OneLeadTests
         MemoryConnection client = node.Connect();
         await client.SendAsync("BAG.TAKE near 0\r\n");
         var routed = new ExecutionListener();
-        node.Executor.Start(
-            new RoutedCommand(RoutedArguments.Write([.. CommandLine.ToBytes(["BAG.TAKE", "near", "0"])]))
-            {
-                Partition = KeyAddress.PartitionOf("near"u8),
-            },
-            routed);
+        node.Executor.Start(ForOwnerOfNear("BAG.TAKE", "near", "0"), routed);
         await routed.WhenWaiting;
         await WaitForAsync(() => node.Keyspace.Statistics.WaitingCalls == 2);
         Assert.AreEqual("\u0000\u0002\u0000", await AskAsync(node, "yield", "\u0003\u0000"));
@@ -107,6 +102,7 @@ public sealed class OneLeadTests
     /// <summary>The others are silent, or follow a node that is connected: that one may still hand things out.</summary>
     [TestMethod]
     [DataRow("can", null)]
+    [DataRow("agree", null)]
     [DataRow("yield", null)]
     [DataRow("yield", "\u0000")]
     [DataRow("yield", "\u0000\u0003\u0000")]
@@ -116,7 +112,7 @@ public sealed class OneLeadTests
         await using NodeRunner node = Start();
         MemoryConnection client = node.Connect();
         await client.SendAsync("BAG.PUT k1 a v\r\n" + TakesTwo);
-        if (question == "yield")
+        if (question != "can")
         {
             await AnswerAllAsync(node, "can", "\u0001");
         }
@@ -156,6 +152,88 @@ public sealed class OneLeadTests
         await WaitForAsync(() => _router.Calls.Count == 2);
         AssertIsForLead(_router.Calls[1]);
     }
+
+    /// <summary>The nodes agree between the moment in which the script is routed and that in which it begins.</summary>
+    [TestMethod]
+    [DataRow("USE jobs", DisplayName = "names no key")]
+    [DataRow("USE jobs near", DisplayName = "names one of this node")]
+    public async Task Script_ThatWasRoutedBeforeTheAgreement_UsesOtherKeysAtTheLeadOnly(string script)
+    {
+        _router.OwnerOf[KeyAddress.PartitionOf("near"u8)] = 1;
+        await using NodeRunner node = Start();
+        node.ScriptLike.Meanwhile = () => Agree(node);
+        MemoryConnection client = node.Connect();
+        await client.SendAsync($"BAG.PUT jobs a v\r\n{script}\r\nBAG.COUNT jobs\r\nPROBE.COUNT\r\n");
+        await WaitForAsync(() => _router.Calls.Count > 0 || node.Probe.Runs > 0);
+        Assert.HasCount(1, _router.Calls);
+        _router.Calls[0].Answer("+THERE\r\n");
+        AssertIsForLead(_router.Calls[0]);
+        Assert.AreEqual(":1\r\n+THERE\r\n:1\r\n", await client.ReceiveAsync(16));
+    }
+
+    [TestMethod]
+    public async Task Script_OfAnotherNodeThatWasTakenBeforeTheAgreement_UsesOtherKeysAtTheLeadOnly()
+    {
+        await using NodeRunner node = Start();
+        await node.ConverseAsync("BAG.PUT jobs a v\r\n");
+        node.ScriptLike.Meanwhile = () => Agree(node);
+        node.Executor.Start(ForOwnerOfNear("USE", "jobs", "near"), new ExecutionListener());
+        await WaitForAsync(() => _router.Calls.Count == 1);
+        AssertIsForLead(_router.Calls[0]);
+        Assert.AreEqual(":1\r\n", await node.ConverseAsync("BAG.COUNT jobs\r\n"));
+    }
+
+    /// <summary>Were it refused, its sender would run it.</summary>
+    [TestMethod]
+    public async Task Script_OfWhichOnlyItsOwnerKnowsThatItUsesOtherKeys_GoesOnToTheLead()
+    {
+        await using NodeRunner node = Start();
+        node.ScriptLike.KnowsOfUnnamed = true;
+        node.Executor.Start(ForOwnerOfNear("USE", "jobs", "near"), new ExecutionListener());
+        Assert.HasCount(1, _router.Calls);
+        AssertIsForLead(_router.Calls[0]);
+    }
+
+    /// <summary>The owner has passed it on, and its answer comes behind the owner's journal only.</summary>
+    [TestMethod]
+    public async Task Answer_OfACallThatMayHaveGoneOnToTheLead_WaitsForTheLeadsJournal()
+    {
+        _router.OwnerOf[KeyAddress.PartitionOf("far"u8)] = 3;
+        await using NodeRunner node = Start();
+        MemoryConnection client = node.Connect();
+        await client.SendAsync("BAG.TAKE far 0\r\nPROBE.COUNT\r\n");
+        await WaitForAsync(() => _router.Calls.Count == 1);
+        Agree(node);
+        _router.Calls[0].Answer("$1\r\na\r\n");
+        await WaitForAsync(() => _router.Calls.Count == 2 || node.Probe.Runs > 0);
+        Assert.AreEqual(0, node.Probe.Runs);
+        Assert.AreEqual(2, _router.Calls[1].Node);
+        _router.Calls[1].Answer("\u0001");
+        Assert.AreEqual("$1\r\na\r\n", await client.ReceiveAsync(7));
+    }
+
+    /// <summary>Whoever is given a call back must know where to bring it, or would run it itself.</summary>
+    [TestMethod]
+    public async Task Claim_AsksNobodyToYield_BeforeAllKnowOfTheLead()
+    {
+        _router.Owners = [1];
+        await using NodeRunner node = Start();
+        await node.Connect().SendAsync(TakesTwo);
+        await AnswerAllAsync(node, "can", "\u0001");
+        await AnswerOneQuestionAsync(node, "agree", answer: null);
+        await AnswerOneQuestionAsync(node, "agree", "\u0001");
+        await AnswerOneQuestionAsync(node, "yield", "\u0001");
+    }
+
+    /// <summary>Another node tells of the agreement; nothing is given back yet.</summary>
+    private static void Agree(NodeRunner node)
+    {
+        Assert.IsTrue(node.Executor.Lead!.AnswerAsync(["agree"u8.ToArray()]).IsCompleted);
+        Assert.IsTrue(node.Executor.Lead.IsAgreed);
+    }
+
+    private static RoutedCommand ForOwnerOfNear(params string[] command) =>
+        new(RoutedArguments.Write([.. CommandLine.ToBytes(command)])) { Partition = KeyAddress.PartitionOf("near"u8) };
 
     private static async Task YieldAsync(NodeRunner node)
     {
@@ -201,12 +279,24 @@ public sealed class OneLeadTests
             Reconsider = node.Dispatcher.Routes!.SendWaitingOnward,
         };
         node.Executor.Lead = new OneLead(_router, 1, _map, node.Executor.Runs, node.Time, NullLogger.Instance);
+        node.Nested.Lead = node.Executor.Lead;
         node.Executor.Questions = [node.Executor.Lead];
         return node;
     }
 
-    /// <summary>Both other nodes are asked something, and answer after some time; null: they never do.</summary>
+    /// <summary>Both other nodes are asked something, and answer after some time; null: they never do. They agree
+    /// before they are asked to yield.</summary>
     private async Task AnswerAllAsync(NodeRunner node, string question, string? answer, TimeSpan after = default)
+    {
+        if (question == "yield")
+        {
+            await AnswerOneQuestionAsync(node, "agree", "\u0001");
+        }
+
+        await AnswerOneQuestionAsync(node, question, answer, after);
+    }
+
+    private async Task AnswerOneQuestionAsync(NodeRunner node, string question, string? answer, TimeSpan after = default)
     {
         await Eventually.HoldsAsync($"both are asked: {question}", () =>
         {
