@@ -11,7 +11,8 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// <param name="Command">The command.</param>
 internal sealed record RoutedRun(ushort Node, ulong Id, RoutedCommand Command)
 {
-    /// <summary>Whether it has been handed to the node; before that it waits for the peer's journal.</summary>
+    /// <summary>Whether it has been handed to the node; before that it waits for the peer's journal, or until the
+    /// peer has fetched long replies.</summary>
     public bool IsStarted { get; set; }
 
     public bool Waits { get; set; }
@@ -77,8 +78,7 @@ internal sealed class RoutedRuns(
         }
 
         peer.Runs.Add(id, run);
-        peer.HeldBytes += command.Arguments.Length;
-        if (IsBehind(run))
+        if (IsBehind(run) || !HasRoom(run))
         {
             _behind.Add(run);
         }
@@ -91,13 +91,13 @@ internal sealed class RoutedRuns(
     /// <summary>The sender's client wants to wait no longer.</summary>
     public void Stop(ushort node, ulong id, CallStop how)
     {
-        if (!_peers[node].Runs.TryGetValue(id, out RoutedRun? run) || run.Reply is not null)
+        if (!_peers[node].Runs.TryGetValue(id, out RoutedRun? run))
         {
             return;
         }
 
         run.Stop = how;
-        if (run.IsStarted)
+        if (run is { IsStarted: true, Reply: null })
         {
             sink.Stop(run, how);
         }
@@ -189,7 +189,7 @@ internal sealed class RoutedRuns(
         foreach (RoutedRun run in _behind.ToArray())
         {
             bool isBehind = IsBehind(run);
-            if (!isBehind || streams.IsHeldUp(run.Node))
+            if ((!isBehind || streams.IsHeldUp(run.Node)) && HasRoom(run))
             {
                 Early += isBehind ? 1 : 0;
                 _behind.Remove(run);
@@ -199,8 +199,9 @@ internal sealed class RoutedRuns(
     }
 
     private bool IsWelcome(Peer peer, RoutedCommand command) =>
-        peer.Runs.Count < options.RunsMax && peer.HeldBytes < options.HeldBytesMax &&
-        (command.Partition is not { } partition || IsMine(partition));
+        peer.Runs.Count < options.RunsMax && (command.Partition is not { } partition || IsMine(partition));
+
+    private bool HasRoom(RoutedRun run) => _peers[run.Node].HeldBytes < options.HeldBytesMax;
 
     private bool IsBehind(RoutedRun run) => streams.TakenIn(run.Node) < run.Command.After;
 
@@ -238,7 +239,7 @@ internal sealed class RoutedRuns(
     {
         Peer peer = _peers[run.Node];
         peer.Runs.Remove(run.Id);
-        peer.HeldBytes -= run.Command.Arguments.Length + (run.Reply?.Length ?? 0);
+        peer.HeldBytes -= run.Reply?.Length ?? 0;
     }
 
     private sealed class Peer

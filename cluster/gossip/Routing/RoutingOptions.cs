@@ -1,3 +1,5 @@
+using Marekvs.Abstractions;
+
 namespace Marekvs.Cluster.Gossip.Routing;
 
 /// <summary>The times and bounds of routing.</summary>
@@ -8,7 +10,10 @@ internal sealed record RoutingOptions
     public long AnswerMilliseconds { get; init; } = 10_000;
 
     /// <summary>The largest command that is sent.</summary>
-    public int RequestBytesMax { get; init; } = 4 * 1024 * 1024;
+    public int RequestBytesMax { get; init; } = Limits.EntryBytesMax;
+
+    /// <summary>Messages are held back while so many bytes wait for the network.</summary>
+    public long BacklogBytesMax { get; init; } = 16 * 1024 * 1024;
 
     /// <summary>A reply is sent in parts of this size, one after the other.</summary>
     public int PartBytes { get; init; } = 512 * 1024;
@@ -16,9 +21,10 @@ internal sealed record RoutingOptions
     /// <summary>The largest reply that is taken.</summary>
     public uint ReplyBytesMax { get; init; } = 1024 * 1024 * 1024;
 
-    /// <summary>Commands of one peer that may be under way here.</summary>
-    public int RunsMax { get; init; } = 20_000;
+    /// <summary>Commands of one peer that may be under way here: more than a node has clients, for what is refused runs
+    /// at its sender.</summary>
+    public int RunsMax { get; init; } = 1024 * 1024;
 
-    /// <summary>Bytes of commands and replies of one peer that may be held here; more commands are refused.</summary>
+    /// <summary>Bytes of replies that may be held here for one peer; its next commands wait until it has them.</summary>
     public long HeldBytesMax { get; init; } = 64 * 1024 * 1024;
 }

@@ -24,7 +24,6 @@ internal sealed class RoutingProtocol : IPeerProtocol
     private readonly IRoutingSink _sink;
     private readonly IStreamProgress _streams;
     private readonly Queue<Outgoing> _outbox;
-    private readonly List<Outgoing> _held = [];
     private readonly SortedList<ushort, Step> _steps = [];
     private OwnerTable _ownersByView = OwnerTable.Empty;
     private ushort[] _active = [];
@@ -39,12 +38,15 @@ internal sealed class RoutingProtocol : IPeerProtocol
         ushort self, RoutingOptions options, IRoutingSink sink, IStreamProgress streams, Queue<Outgoing> outbox)
     {
         (_self, _sink, _streams, _outbox) = (self, sink, streams, outbox);
-        Calls = new RoutedCalls(streams, options, _held.Add);
-        Runs = new RoutedRuns(streams, options, sink, _held.Add)
+        Unsent = new RoutedOutbox(options.BacklogBytesMax);
+        Calls = new RoutedCalls(streams, options, Unsent.Add);
+        Runs = new RoutedRuns(streams, options, sink, Unsent.Add)
         {
             IsMine = partition => Owners.Of(partition) == _self,
         };
     }
+
+    public RoutedOutbox Unsent { get; }
 
     public RoutedCalls Calls { get; }
 
@@ -68,6 +70,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     {
         _steps[node] = new Step(_streams.OwnEnd);
         _isAllInStep = false;
+        Unsent.Connect(node);
         Runs.Connect(node);
         UpdateOwners();
     }
@@ -75,7 +78,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     public void Disconnect(ushort node)
     {
         _steps.Remove(node);
-        _held.RemoveAll(message => message.Node == node);
+        Unsent.Disconnect(node);
         Calls.Disconnect(node);
         Runs.Disconnect(node);
         UpdateOwners();
@@ -136,8 +139,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
         Calls.Tick(now);
 
         // Behind the streams, which have put what they have into the outbox by now.
-        _held.ForEach(_outbox.Enqueue);
-        _held.Clear();
+        Unsent.MoveTo(_outbox);
     }
 
     private void FallInStep()

@@ -94,13 +94,13 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _replicator = new Replicator(
             context.Replica, _keeper, new ReplicationOptions { BulkBytesPerSecond = settings.BulkBytesPerSecond },
             new Random(context.Random.Next()), outbox);
-        _publication = new Publication(
-            context.Messages, outbox, node => _mesh!.QueuedBytes(node, (byte)Lane.Prompt), Wake);
+        _publication = new Publication(context.Messages, outbox, Backlog, Wake);
         _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
+        _routed.Protocol.Unsent.Backlog = Backlog;
         _acknowledgements = new JournalAcknowledgements(() => Volatile.Read(ref _nextView), Wake);
         _reads = new ReadThrough(
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, Wake);
-        _reads.Teller.Backlog = node => _mesh!.QueuedBytes(node, (byte)Lane.Prompt);
+        _reads.Teller.Backlog = Backlog;
         _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now);
         _conversations = new Conversations(
@@ -273,6 +273,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         Stamp newest = _context.Replica.Applied[_context.Replica.Origin];
         return newest > _context.Replica.LatestAcceptable ? newest.UnixMilliseconds : day;
     }
+
+    /// <summary>Bytes that wait for a peer on the lane that clients wait for.</summary>
+    private long Backlog(ushort node) => _mesh.QueuedBytes(node, (byte)Lane.Prompt);
 
     private MeshHello Hello(byte lane) => new(
         lane, lane == (byte)Lane.Bulk && _settings.Compresses, _context.Replica.Origin.Node,

@@ -104,6 +104,19 @@ public sealed class OneLeadTests
         }
     }
 
+    /// <summary>All of them together are more than a connection between nodes holds.</summary>
+    [TestMethod]
+    [Timeout(120_000)]
+    public async Task SetNx_OfLongValuesByManyClients_SucceedsOnce()
+    {
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
+        string value = new('v', 5 * 1024 * 1024);
+        var answers = new ConcurrentBag<string>();
+        OnAllNodes(cluster, 60, (client, _) => answers.Add(client.Call("SET", "long", value, "NX").TextOrNull ?? ""));
+        Assert.AreEqual("OK", string.Concat(answers));
+        Assert.AreEqual(0, cluster.Nodes.Sum(node => ProcessCluster.Figure(node, "cluster_routed_calls_local_total")));
+    }
+
     private static async Task FillAsync(ProcessCluster cluster)
     {
         using (RespClient client = cluster.Running.First().Connect())

@@ -261,6 +261,36 @@ public sealed class RoutingProtocolTests
         Assert.AreEqual(0, sites[0].Protocol.Runs.Count);
     }
 
+    /// <summary>What an owner refuses, its sender runs.</summary>
+    [TestMethod]
+    [DataRow(false, DisplayName = "is fetched")]
+    [DataRow(true, DisplayName = "is not wanted any more")]
+    public void Call_WhileALongReplyIsHeld_WaitsForItsTurn(bool isAbandoned)
+    {
+        Site owner = new(1, new RoutingOptions { HeldBytesMax = 100, PartBytes = 10 });
+        Site entry = new(2);
+        owner.Follow(1, 2);
+        entry.Follow(1, 2);
+        owner.Meet(entry);
+        entry.Meet(owner);
+        Site.Caller first = entry.Send(1, Pop);
+        Site.Run(1, owner, entry);
+        owner.Protocol.Runs.End(owner.Started[0], new byte[1000], 0);
+        Site.Caller second = entry.Send(1, Pop);
+        if (isAbandoned)
+        {
+            entry.Protocol.Calls.Stop(first.Id, CallStop.Abandon);
+        }
+
+        entry.Conversations.Tick(2);
+        owner.Conversations.Receive(2, entry.Outbox.Dequeue().Bytes, 2);
+        Assert.HasCount(1, owner.Started);
+        Site.Run(2, owner, entry);
+        Assert.IsNull(second.Reply);
+        Assert.HasCount(2, owner.Started);
+        Assert.AreEqual(1, owner.Protocol.Runs.Count);
+    }
+
     [TestMethod]
     public void Bounds_AreKept()
     {
