@@ -70,12 +70,8 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
     /// of an earlier incarnation.</returns>
     public Stamp Look(ushort partition, CopyWrites written, PeerHoldings[] owners, VersionVector past, long now)
     {
-        Stamp seenBy(PeerHoldings owner) =>
-            HasPast(owner, partition, written, past)
-                ? owner.AppliedOf(partition, replica.Origin)
-                : Stamp.Zero;
-        bool isWithAll(Stamp stamp) => Array.TrueForAll(owners, owner =>
-            ComparedBy(owner, partition) >= stamp || seenBy(owner) >= stamp);
+        Stamp seenBy(PeerHoldings owner) => SeenBy(owner, partition, written, past);
+        bool isWithAll(Stamp stamp) => Array.TrueForAll(owners, owner => IsWith(owner, partition, written, past, stamp));
 
         bool wasOffered = IsOffered(partition);
         Count -= _awaited[partition] is null ? 0 : 1;
@@ -105,9 +101,7 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
     public bool IsWith(PeerHoldings owner, ushort partition, VersionVector past, Stamp through)
     {
         CopyWrites written = replica.Copies.WrittenIn(partition);
-        Stamp needed = written.Newest < through ? written.Newest : through;
-        return ComparedBy(owner, partition) >= needed ||
-            (HasPast(owner, partition, written, past) && owner.AppliedOf(partition, replica.Origin) >= needed);
+        return IsWith(owner, partition, written, past, written.Newest < through ? written.Newest : through);
     }
 
     /// <summary>What owners have of a partition, for people.</summary>
@@ -119,6 +113,13 @@ internal sealed class Deliveries(IReplica replica, OwnershipOptions options)
             $"compared {ComparedBy(owner, partition).Value}");
         return $"written {written.Newest.Value} earlier {written.Earlier.Value} as {replica.Origin}; {string.Join(", ", has)}";
     }
+
+    private bool IsWith(PeerHoldings owner, ushort partition, CopyWrites written, VersionVector past, Stamp through) =>
+        ComparedBy(owner, partition) >= through || SeenBy(owner, partition, written, past) >= through;
+
+    /// <summary>Up to when streams have brought an owner all that this node wrote in a partition.</summary>
+    private Stamp SeenBy(PeerHoldings owner, ushort partition, CopyWrites written, VersionVector past) =>
+        HasPast(owner, partition, written, past) ? owner.AppliedOf(partition, replica.Origin) : Stamp.Zero;
 
     /// <summary>How much of what all owners have applied is on their disks.</summary>
     private Stamp FollowDisks(ushort partition, Stamp seen, Stamp written, PeerHoldings[] owners)

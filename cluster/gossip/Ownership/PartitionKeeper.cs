@@ -241,7 +241,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         (PeerHoldings peer, VersionVector past) = (PeerOf(node), HandOver.OwnPast(_replica));
         return _shares is null || _shares.Of(node).Members.All(partition => _holdings.IsHeld(partition)
-            ? peer.AppliedOf(partition, _replica.Origin) >= through
+            ? OwnWritesAt(node, partition) >= through
             : _deliveries.IsWith(peer, partition, past, through));
     }
 

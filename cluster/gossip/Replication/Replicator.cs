@@ -145,10 +145,7 @@ internal sealed class Replicator(
     /// who lost power may have lost what only this node has got. The end of the journal says nothing, for what others write
     /// moves it without a pause.</summary>
     public bool IsTakenInBy(PeerSession session) =>
-        session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd && HasWhatStreamLeftOut(session) &&
-        (keeper.IsPartial || replica.Applied.Entries.All(entry =>
-            entry.Key == replica.Origin || ConnectedWriters.Contains(entry.Key) ||
-            session.Status?.Applied[entry.Key] >= entry.Value));
+        session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd && HasWhatNoStreamBrings(session);
 
     /// <summary>Everything stamped up to here is applied on every active node that holds a partition.</summary>
     /// <param name="partition">The partition, or a number beyond the last for all of them.</param>
@@ -472,10 +469,13 @@ internal sealed class Replicator(
             .Select(session => session.Status!.Value.Origin),
     ];
 
-    /// <summary>A place in the journal says nothing of holes before it. A peer that joins gets all from the others.</summary>
-    private bool HasWhatStreamLeftOut(PeerSession session) => keeper.IsPartial
+    /// <summary>A place in the journal says nothing of holes before it. A peer that joins gets this node's from the others.
+    /// </summary>
+    private bool HasWhatNoStreamBrings(PeerSession session) => keeper.IsPartial
         ? keeper.HasWrites(session.Node, through: session.Sender.BegunAt)
-        : !_serving.Contains(session.Node) || session.Status?.Applied[replica.Origin] >= session.Sender.BegunAt;
+        : replica.Applied.Entries.All(entry => entry.Key == replica.Origin
+            ? !_serving.Contains(session.Node) || session.Status?.Applied[entry.Key] >= session.Sender.BegunAt
+            : ConnectedWriters.Contains(entry.Key) || session.Status?.Applied[entry.Key] >= entry.Value);
 
     private void UpdateActive(long now)
     {
