@@ -14,14 +14,15 @@ namespace Marekvs.Host.Routing;
 /// </summary>
 internal sealed class CommandRoutes
 {
-    // After so many nodes that would not, the command runs here.
-    private const int TriesMax = 3;
+    /// <summary>After so many nodes that would not, while owners stay the same, the command runs here.</summary>
+    public const int TriesMax = 3;
 
     private readonly ICommandRouter _router;
     private readonly ushort _self;
     private readonly ManyOwners _owners;
     private readonly RoutingSettings _settings;
     private readonly ClientRegistry _clients;
+    private volatile int _round;
 
     /// <summary>Begins to route.</summary>
     /// <param name="router">The way to other nodes.</param>
@@ -86,9 +87,9 @@ internal sealed class CommandRoutes
     /// <summary>Sends a command that has waited here, if its soft owner is another node by now.</summary>
     public bool TrySendOnward(Session session, CommandEntry entry, CommandArgs args)
     {
-        if (Lead is { IsAgreed: true })
+        if (Lead is { IsAgreed: true } || session.Routing.Round != _round)
         {
-            // A node that refused it may be about to lead, and waits until nothing is left here.
+            // A node that refused it may be about to lead, or to own it, and waits until nothing is left here.
             (session.Routing.Refuser, session.Routing.Tries) = (0, 0);
         }
 
@@ -100,8 +101,15 @@ internal sealed class CommandRoutes
     /// <returns>False when it runs here.</returns>
     public bool TrySendElsewhere(Session session, CommandEntry entry, CommandArgs args, ushort refuser)
     {
-        session.Routing.Refuser = refuser;
-        session.Routing.Tries++;
+        SessionRouting routing = session.Routing;
+        if (routing.Partition is { } partition && Succession is not null)
+        {
+            routing.Follow(new RefusedCall(refuser, Succession.AgreeAsync(refuser, partition)), partition: null);
+            return true;
+        }
+
+        int round = _round;
+        (routing.Refuser, routing.Tries, routing.Round) = (refuser, routing.Round == round ? routing.Tries + 1 : 1, round);
 
         // Where not all nodes know how to agree on one lead, it runs where it was sent.
         return (IsRouted(session, entry, args, out LookedAt keys) &&
@@ -132,6 +140,8 @@ internal sealed class CommandRoutes
 
     private OneLead? Lead => _owners.Here.Lead;
 
+    private Succession? Succession => _owners.Here.Succession;
+
     /// <summary>Lets a command that runs here wait for what it needs from other nodes, once.</summary>
     private bool TryPrepare(Session session, CommandSpec command, CommandArgs args, bool isNew)
     {
@@ -155,6 +165,7 @@ internal sealed class CommandRoutes
     {
         // Said before the owner is looked at: see RunsHere.
         SessionRouting routing = session.Routing;
+        routing.Keys = keys;
         routing.IsHere = true;
         if (TrySendToMany(session, entry.Spec, args))
         {
@@ -173,6 +184,12 @@ internal sealed class CommandRoutes
         if (isLed && owner == _self && !(Lead!.IsAgreed && Lead.IsReady))
         {
             routing.Follow(new PreparedCall(Lead.PrepareAsync()), partition: null);
+            return true;
+        }
+
+        if (!isLed && owner == _self && Succession?.MayRun(partition) == false && _router.SoftOwnerOf(partition) == _self)
+        {
+            routing.Follow(new PreparedCall(Succession.WhenClaimed()), partition: null);
             return true;
         }
 
@@ -334,7 +351,9 @@ internal sealed class CommandRoutes
     /// <summary>Soft owners may have changed.</summary>
     private void Reconsider()
     {
+        _round++;
         Lead?.Reconsider();
+        Succession?.Reconsider();
         OwnersChanged();
         SendWaitingOnward();
     }

@@ -45,14 +45,10 @@ internal sealed class ManyOwnersCall : IRoutedCall
     {
         while (true)
         {
-            foreach ((ushort node, ushort partition, byte[] arguments) in _command.Parts(_owners.OwnerOf))
+            if (await AskAllAsync().ConfigureAwait(false) is { } reply)
             {
-                RoutedReply reply = await AskAsync(node, partition, arguments).ConfigureAwait(false);
-                if (reply.End != RoutedEnd.Answered || !IsNothing(reply.Bytes))
-                {
-                    _reply.SetResult(reply);
-                    return;
-                }
+                _reply.SetResult(reply);
+                return;
             }
 
             if (Volatile.Read(ref _stop) != Goes || !_command.Waits || !await WaitAsync().ConfigureAwait(false))
@@ -64,27 +60,52 @@ internal sealed class ManyOwnersCall : IRoutedCall
         }
     }
 
-    /// <summary>Asks an owner for some of the keys. What it does not run runs here.</summary>
-    private async Task<RoutedReply> AskAsync(ushort node, ushort partition, byte[] arguments)
+    /// <summary>Asks the owners in turn, and anew when they have changed. What one of them will not run runs here.</summary>
+    /// <param name="tries">How often they were asked in vain.</param>
+    /// <returns>Null when none has anything.</returns>
+    private async Task<RoutedReply?> AskAllAsync(int tries = 0)
     {
-        var command = _form with { Arguments = arguments, Partition = _owners.For(partition), NeverWaits = true };
-        if (node != 0)
+        foreach ((ushort node, ushort keys, byte[] arguments) in _command.Parts(_owners.OwnerOf))
         {
-            IRoutedCall call = _owners.Send(node, command);
-            RoutedReply reply = await call.Reply.ConfigureAwait(false);
-            Node = call.Node;
-            if (reply.End != RoutedEnd.NotRun)
+            ushort partition = _owners.For(keys);
+            var command = _form with { Arguments = arguments, Partition = partition, NeverWaits = true };
+            RoutedReply reply = await (node == 0 ? RunHere(command, asOwner: true) : SendAsync(node, command))
+                .ConfigureAwait(false);
+            if (reply.End == RoutedEnd.NotRun)
+            {
+                if (tries < CommandRoutes.TriesMax && _owners.Here.Succession is { } succession &&
+                    await succession.AgreeAsync(node == 0 ? _owners.Self : node, partition).ConfigureAwait(false))
+                {
+                    return await AskAllAsync(tries + 1).ConfigureAwait(false);
+                }
+
+                _owners.Router.CountLocal();
+                reply = await RunHere(command, asOwner: false).ConfigureAwait(false);
+            }
+
+            if (reply.End != RoutedEnd.Answered || !IsNothing(reply.Bytes))
             {
                 return reply;
             }
-
-            _owners.Router.CountLocal();
         }
 
+        return null;
+    }
+
+    private async Task<RoutedReply> SendAsync(ushort node, RoutedCommand command)
+    {
+        IRoutedCall call = _owners.Send(node, command);
+        RoutedReply reply = await call.Reply.ConfigureAwait(false);
+        Node = call.Node;
+        return reply;
+    }
+
+    private Task<RoutedReply> RunHere(RoutedCommand command, bool asOwner)
+    {
         Node = 0;
         var listener = new ExecutionEnd();
-        _owners.Here.Start(command, listener);
-        return await listener.WhenEnded.ConfigureAwait(false);
+        _owners.Here.Start(command, listener, asOwner);
+        return listener.WhenEnded;
     }
 
     /// <summary>Waits until one of the keys may have something.</summary>

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions.Cluster;
 using Microsoft.Extensions.Logging;
 
@@ -25,14 +24,13 @@ internal sealed class OneLead : IPeerQuestions
     /// <summary>The partition whose soft owner leads for all.</summary>
     public const ushort Partition = 0;
 
+    private const string Name = "@lead";
+
     private static readonly byte[] Yes = [1];
     private static readonly byte[] Mark = "lead"u8.ToArray();
 
     // Calls are refused before the nodes that sent them give up, and would be in doubt.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
-
-    // A lead that others reach and this node does not is behind a cut after so long, and each side goes on by itself.
-    private static readonly TimeSpan CutAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
 
     private readonly ICommandRouter _router;
@@ -73,7 +71,7 @@ internal sealed class OneLead : IPeerQuestions
         Given,
     }
 
-    string IPeerQuestions.Name => "@lead";
+    string IPeerQuestions.Name => Name;
 
     /// <summary>Whether one node leads for all partitions.</summary>
     public bool IsAgreed => _isAgreed && !IsSuspended();
@@ -115,7 +113,7 @@ internal sealed class OneLead : IPeerQuestions
     /// <summary>Asks the lead something, since the answer comes behind its journal.</summary>
     /// <returns>Null when no other node leads.</returns>
     public IRoutedCall? TryCatchUp() => IsAgreed && _router.SoftOwnerOf(Partition) is > 0 and var lead && lead != _self
-        ? _router.Send(lead, Question(["can"u8.ToArray()]))
+        ? _router.Send(lead, PeerQuestion.Of(Name, "can"u8.ToArray()))
         : null;
 
     /// <summary>Prepares this node to lead.</summary>
@@ -140,7 +138,7 @@ internal sealed class OneLead : IPeerQuestions
                 return Yes;
             case [var word, { Length: 2 } lead] when word.AsSpan().SequenceEqual("yield"u8):
                 Agree();
-                byte[] followed = ToBytes(_router.SoftOwnerOf(Partition));
+                byte[] followed = PeerQuestion.ToBytes(_router.SoftOwnerOf(Partition));
                 if (!followed.AsSpan().SequenceEqual(lead))
                 {
                     return [0, .. followed];
@@ -151,15 +149,6 @@ internal sealed class OneLead : IPeerQuestions
             default:
                 return null;
         }
-    }
-
-    private static RoutedCommand Question(byte[][] words) => new(RoutedArguments.Write(["@lead"u8.ToArray(), .. words]));
-
-    private static byte[] ToBytes(ushort node)
-    {
-        byte[] bytes = new byte[sizeof(ushort)];
-        BinaryPrimitives.WriteUInt16LittleEndian(bytes, node);
-        return bytes;
     }
 
     private async Task<LeadClaim> BeginAsync()
@@ -198,10 +187,10 @@ internal sealed class OneLead : IPeerQuestions
 
             if (consent != Consent.Withheld)
             {
-                consent = await AskAllAsync(["yield"u8.ToArray(), ToBytes(_self)], patience).ConfigureAwait(false);
+                consent = await AskAllAsync(["yield"u8.ToArray(), PeerQuestion.ToBytes(_self)], patience).ConfigureAwait(false);
             }
 
-            bool isCut = consent == Consent.Apart && _time.GetElapsedTime(began) >= CutAfter;
+            bool isCut = consent == Consent.Apart && _time.GetElapsedTime(began) >= PeerQuestion.CutAfter;
             if ((consent == Consent.Given || isCut) && round == Volatile.Read(ref _round))
             {
                 if (isCut)
@@ -222,7 +211,7 @@ internal sealed class OneLead : IPeerQuestions
     /// <returns>The least that a connected node grants.</returns>
     private async Task<Consent> AskAllAsync(byte[][] question, CancellationToken patience)
     {
-        RoutedCommand command = Question(question);
+        RoutedCommand command = PeerQuestion.Of(Name, question);
         Consent[] all = await Task.WhenAll(_router.Peers.Select(peer => AskAsync(peer, command)))
             .WaitAsync(patience).ConfigureAwait(false);
         return all.Append(Consent.Given).Min();
@@ -234,8 +223,8 @@ internal sealed class OneLead : IPeerQuestions
         return (reply.End, reply.Bytes) switch
         {
             (RoutedEnd.Answered, [1]) => Consent.Given,
-            (RoutedEnd.Answered, [0, .. { Length: sizeof(ushort) } lead])
-                when !_router.Peers.Contains(BinaryPrimitives.ReadUInt16LittleEndian(lead)) => Consent.Apart,
+            (RoutedEnd.Answered, [0, .. var word])
+                when PeerQuestion.ToNumber(word) is { } lead && !_router.Peers.Contains(lead) => Consent.Apart,
             (RoutedEnd.NotRun, _) when _router.Peers.Contains(peer) => Consent.Apart,
             _ => Consent.Withheld,
         };

@@ -28,6 +28,7 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
     private AclUser? _user;
     private bool _mayUseAnyKey;
     private bool _seeksLead;
+    private volatile bool _waitsForKeys;
 
     public RoutedExecution(Keyspace keyspace, RoutedCommand command, IExecutionListener listener, ILogger logger)
     {
@@ -68,6 +69,15 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
 
     /// <summary>The one lead there may be, for a command that comes upon keys of several owners.</summary>
     public OneLead? PossibleLead { get; set; }
+
+    /// <summary>Set when it runs only while this node is the soft owner of its partition.</summary>
+    public Succession? Succession { get; set; }
+
+    /// <summary>The partition for whose soft owner it is.</summary>
+    public ushort Partition => _command.Partition ?? 0;
+
+    /// <summary>Whether it has had no effect, and will look who the owner is before it runs again.</summary>
+    public bool WaitsForKeys => _waitsForKeys;
 
     /// <summary>Tells whether a script keeps this node busy.</summary>
     public ScriptStatus Scripts { get; init; } = new();
@@ -129,6 +139,12 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
         if (Lead is not null && await Lead.PrepareAsync().ConfigureAwait(false) is not LeadClaim.Won and var claim)
         {
             EndUnled(claim);
+            return;
+        }
+
+        if (!IsWelcome)
+        {
+            End(reply: null, journalPosition: 0);
             return;
         }
 
@@ -241,6 +257,8 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
         End(_writer.Written.ToArray(), hasWritten ? Ticket.JournalPosition : 0);
     }
 
+    private bool IsWelcome => Succession?.MayRun(Partition) != false;
+
     private string Name => Transaction is null ? _commands[0].Spec.Name : TransactionQueue.Exec;
 
     /// <summary>Runs the command until it has its answer.</summary>
@@ -277,10 +295,13 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
                 Ticket.TimeOutNow();
             }
 
+            _waitsForKeys = Ticket.IsBlocked;
             await Ticket.WhenReady().ConfigureAwait(false);
+            _waitsForKeys = false;
             switch (Volatile.Read(ref _stop))
             {
                 case (int)CallStop.Abandon:
+                case Goes when Ticket.IsBlocked && !IsWelcome:
                     Ticket.Abandon();
                     return false;
                 case (int)CallStop.Unblock when Ticket.IsBlocked:

@@ -20,6 +20,10 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     /// </summary>
     public OneLead? Lead { get; set; }
 
+    /// <summary>Tells whether this node may run what is an owner's; null where it may as soon as it takes itself for that.
+    /// </summary>
+    public Succession? Succession { get; set; }
+
     /// <summary>Is told what runs here; null where nobody wants to know.</summary>
     public RunsHere? Runs { get; set; }
 
@@ -30,7 +34,13 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     public Func<CommandSpec, CommandArgs, bool> Looks { get; set; } =
         (command, args) => command.Routing?.AppliesTo(args) == true;
 
-    public IExecution Start(RoutedCommand command, IExecutionListener listener)
+    public IExecution Start(RoutedCommand command, IExecutionListener listener) => Start(command, listener, asOwner: true);
+
+    /// <summary>Begins a command.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="listener">Who waits for it.</param>
+    /// <param name="asOwner">False when it runs here for want of an owner.</param>
+    public IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner)
     {
         if (command.Partition is null && Questions.Count > 0 &&
             QuestionAnswer.TryFind(command, Questions) is { } answer)
@@ -62,6 +72,7 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
 
             execution.Lead = isLed ? Lead : null;
             execution.PossibleLead = Lead;
+            execution.Succession = asOwner && !isLed ? Succession : null;
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(execution, preferLocal: false);

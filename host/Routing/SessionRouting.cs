@@ -7,7 +7,6 @@ namespace Marekvs.Host.Routing;
 internal sealed class SessionRouting
 {
     private IRoutedCall? _call;
-    private ushort? _partition;
     private volatile bool _isHere;
 
     /// <summary>The command under way at another node, or null; others may read it.</summary>
@@ -21,6 +20,12 @@ internal sealed class SessionRouting
         set => _isHere = value;
     }
 
+    /// <summary>What that command looks at.</summary>
+    public LookedAt Keys { get; set; }
+
+    /// <summary>The partition for whose soft owner the last call was; null when it was for none.</summary>
+    public ushort? Partition { get; private set; }
+
     /// <summary>When the command came, as a timestamp.</summary>
     public long Since { get; private set; }
 
@@ -29,6 +34,9 @@ internal sealed class SessionRouting
 
     /// <summary>Nodes that have not run it.</summary>
     public int Tries { get; set; }
+
+    /// <summary>How often soft owners had changed when the last of them did not.</summary>
+    public int Round { get; set; }
 
     /// <summary>Whether the command may use any key here, as far as it does not name them.</summary>
     public bool MayUseAnyKey { get; set; }
@@ -54,7 +62,7 @@ internal sealed class SessionRouting
     /// <param name="partition">The partition of its keys.</param>
     public void Follow(IRoutedCall call, ushort? partition)
     {
-        _partition = partition;
+        Partition = partition;
         Volatile.Write(ref _call, call);
     }
 
@@ -73,7 +81,7 @@ internal sealed class SessionRouting
         }
         else if (reply.JournalPosition > 0)
         {
-            (Writes ??= [])[call.Node] = new RemoteWrite(reply.JournalPosition, _partition);
+            (Writes ??= [])[call.Node] = new RemoteWrite(reply.JournalPosition, Partition);
         }
 
         return (reply, call.Node);

@@ -100,14 +100,15 @@ internal sealed class Listeners : IAsyncDisposable
 
         ushort self = (ushort)settings.Get(SettingTable.NodeId);
         executor.Scripts = server.Clients.Scripts;
+        ILogger logger = blueprint.Logs.CreateLogger("routing");
+        executor.Runs = new RunsHere(server.Clients);
+        executor.Succession = new Succession(router, self, executor.Runs, server.Time, logger);
+        executor.Questions = [.. executor.Questions, executor.Succession];
 
         // A lead for all has to have all data.
         if (settings.Get(SettingTable.RoutesDestructive) && settings.Get(SettingTable.LeadsAsOne) && server.Cluster.Leases is null)
         {
-            executor.Runs = new RunsHere(server.Clients);
-            executor.Lead = new OneLead(
-                router, self, blueprint.Shared.Open("routing"), executor.Runs, server.Time,
-                blueprint.Logs.CreateLogger("routing"))
+            executor.Lead = new OneLead(router, self, blueprint.Shared.Open("routing"), executor.Runs, server.Time, logger)
             {
                 IsSuspended = () => server.Keyspace.UsesFences,
             };
@@ -123,13 +124,11 @@ internal sealed class Listeners : IAsyncDisposable
             OwnersChanged = blueprint.Shared.Compare,
             HasReplicas = () => server.Replicas.History.Backlog is not null,
         };
-        if (executor.Runs is not null)
-        {
-            executor.Runs.Reconsider = routes.SendWaitingOnward;
-        }
+        executor.Runs.Reconsider = routes.SendWaitingOnward;
 
         // Nodes may have been connected before there was anybody to tell.
         blueprint.Shared.Compare();
+        executor.Succession.Reconsider();
 
         return routes;
     }

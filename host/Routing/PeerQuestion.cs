@@ -1,0 +1,29 @@
+using System.Buffers.Binary;
+using System.Text;
+using Marekvs.Abstractions.Cluster;
+
+namespace Marekvs.Host.Routing;
+
+/// <summary>Writes what nodes ask each other about who runs commands; see <see cref="IPeerQuestions"/>.</summary>
+internal static class PeerQuestion
+{
+    /// <summary>Nodes that differ about that for so long have a cut between them, and each side goes on by itself.</summary>
+    public static readonly TimeSpan CutAfter = TimeSpan.FromSeconds(5);
+
+    /// <param name="name">Who answers it.</param>
+    /// <param name="words">What is asked.</param>
+    public static RoutedCommand Of(string name, params byte[][] words) =>
+        new(RoutedArguments.Write([Encoding.ASCII.GetBytes(name), .. words]));
+
+    /// <summary>The number of a node or a partition as a word.</summary>
+    public static byte[] ToBytes(ushort number)
+    {
+        byte[] bytes = new byte[sizeof(ushort)];
+        BinaryPrimitives.WriteUInt16LittleEndian(bytes, number);
+        return bytes;
+    }
+
+    /// <returns>Null when the word is no such number.</returns>
+    public static ushort? ToNumber(ReadOnlySpan<byte> word) =>
+        word.Length == sizeof(ushort) ? BinaryPrimitives.ReadUInt16LittleEndian(word) : null;
+}

@@ -1,0 +1,56 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.Cluster.Tests.Processes;
+
+/// <summary>Real processes: one soft owner follows another while clients go on.</summary>
+[TestClass]
+[DoNotParallelize]
+public sealed class SuccessionTests
+{
+    private const int Counters = 12;
+
+    /// <summary>Counters stand for all that is handed out once, and never run dry.</summary>
+    [TestMethod]
+    [Timeout(240_000)]
+    public async Task Numbers_WhileTheirOwnerIsRestarted_AreGivenOnce()
+    {
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
+        NodeProcess restarted = cluster.Nodes[2];
+        var given = new ConcurrentBag<string>();
+        using var end = new CancellationTokenSource();
+        Task[] clients = [.. Enumerable.Range(0, 8).Select(i => Task.Factory.StartNew(
+            () => Count(cluster.Nodes[i % 2], given, end.Token),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
+        try
+        {
+            for (int round = 0; round < 2; round++)
+            {
+                await restarted.StopAsync();
+                await restarted.RestartAsync();
+                await cluster.WaitForMembersAsync(3);
+                await Eventually.HoldsAsync(
+                    "it counts for the others", () => ProcessCluster.Figure(restarted, "cluster_routed_runs_total") > 100);
+            }
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await Task.WhenAll(clients);
+        }
+
+        Assert.AreEqual("", string.Join(' ', given.CountBy(one => one).Where(one => one.Value > 1).Select(one => one.Key).Take(20)));
+    }
+
+    private static void Count(NodeProcess node, ConcurrentBag<string> given, CancellationToken end)
+    {
+        using RespClient client = node.Connect();
+        for (int turn = 0; !end.IsCancellationRequested; turn++)
+        {
+            string key = string.Create(CultureInfo.InvariantCulture, $"counter:{turn % Counters}");
+            given.Add(string.Create(CultureInfo.InvariantCulture, $"{key}={client.Call("INCR", key).Integer}"));
+        }
+    }
+}
