@@ -172,12 +172,12 @@ internal sealed class RoutingProtocol : IPeerProtocol
             ready.UnionWith(_steps.Keys);
         }
 
-        if (Owners.IsSame(_ownersByView, ready))
+        if (Owners.IsSame(_ownersByView, ready, _steps.Keys))
         {
             return;
         }
 
-        Owners = new SoftOwners(_ownersByView, ready, _self);
+        Owners = new SoftOwners(_ownersByView, ready, _steps.Keys.ToHashSet(), _self);
         Runs.OwnersChanged();
         _sink.OwnersChanged(Owners);
     }

@@ -15,9 +15,12 @@ public sealed class SuccessionTests
     /// <summary>Counters stand for all that is handed out once, and never run dry.</summary>
     [TestMethod]
     [Timeout(240_000)]
-    public async Task Numbers_WhileTheirOwnerIsRestarted_AreGivenOnce()
+    [DataRow(false, DisplayName = "all keep everything")]
+    [DataRow(true, DisplayName = "each keeps a part")]
+    public async Task Numbers_WhileTheirOwnerIsRestarted_AreGivenOnce(bool isPartial)
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(
+            3, settings: isPartial ? ProcessCluster.Partial : null, isPatient: true);
         NodeProcess restarted = cluster.Nodes[2];
         var given = new ConcurrentBag<string>();
         using var end = new CancellationTokenSource();
@@ -26,14 +29,11 @@ public sealed class SuccessionTests
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
         try
         {
-            for (int round = 0; round < 2; round++)
-            {
-                await restarted.StopAsync();
-                await restarted.RestartAsync();
-                await cluster.WaitForMembersAsync(3);
-                await Eventually.HoldsAsync(
-                    "it counts for the others", () => ProcessCluster.Figure(restarted, "cluster_routed_runs_total") > 100);
-            }
+            await CountsForOthersAsync(restarted);
+            await restarted.StopAsync();
+            await restarted.RestartAsync();
+            await cluster.WaitForMembersAsync(3);
+            await CountsForOthersAsync(restarted);
         }
         finally
         {
@@ -43,6 +43,9 @@ public sealed class SuccessionTests
 
         Assert.AreEqual("", string.Join(' ', given.CountBy(one => one).Where(one => one.Value > 1).Select(one => one.Key).Take(20)));
     }
+
+    private static Task CountsForOthersAsync(NodeProcess node) => Eventually.HoldsAsync(
+        "it counts for the others", () => ProcessCluster.Figure(node, "cluster_routed_runs_total") > 100);
 
     private static void Count(NodeProcess node, ConcurrentBag<string> given, CancellationToken end)
     {

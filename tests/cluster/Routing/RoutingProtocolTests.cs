@@ -246,6 +246,21 @@ public sealed class RoutingProtocolTests
         Array.ForEach(sites, site => Assert.AreEqual(1, site.Protocol.Owners.Of(7), $"as {site.Number} sees it"));
     }
 
+    /// <summary>A node that has just started may serve before it hears that the others have its journal.</summary>
+    [TestMethod]
+    public void Node_ThatIsNoOwner_NamesOneThatIsConnected_ThoughNoneIsInStep()
+    {
+        Site[] sites = [new(1), new(2), new(3)];
+        Array.ForEach(sites, site => site.Follow(1, 2));
+        sites[2].MeetAgain(sites[1]);
+        sites[2].TakeIn(sites[1], 100);
+        sites[2].Conversations.Tick(1);
+        Assert.AreEqual(2, sites[2].Protocol.Owners.Of(7));
+        Assert.AreEqual(0, sites[2].Protocol.Owners.Of(7, except: 2));
+        sites[2].Conversations.Disconnect(2);
+        Assert.AreEqual(0, sites[2].Protocol.Owners.Of(7));
+    }
+
     [TestMethod]
     public void LongReply_ComesInParts_AndTheLastByteTells()
     {
