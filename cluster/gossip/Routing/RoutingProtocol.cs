@@ -172,12 +172,19 @@ internal sealed class RoutingProtocol : IPeerProtocol
             ready.UnionWith(_steps.Keys);
         }
 
-        if (Owners.IsSame(_ownersByView, ready, _steps.Keys))
+        bool isSame = Owners.IsSame(_ownersByView, ready);
+        if (isSame && Owners.Connected.SetEquals(_steps.Keys))
         {
             return;
         }
 
-        Owners = new SoftOwners(_ownersByView, ready, _steps.Keys.ToHashSet(), _self);
+        (SoftOwners before, Owners) = (Owners, new SoftOwners(_ownersByView, ready, _steps.Keys.ToHashSet(), _self));
+        if (isSame && PartitionSet.All.Members.All(partition => before.Of(partition) == Owners.Of(partition)))
+        {
+            // Told of a change, a lead would wait for a node that is only catching up.
+            return;
+        }
+
         Runs.OwnersChanged();
         _sink.OwnersChanged(Owners);
     }

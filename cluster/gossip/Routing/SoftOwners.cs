@@ -12,6 +12,8 @@ internal sealed class SoftOwners(OwnerTable owners, IReadOnlySet<ushort> ready, 
 {
     public static SoftOwners None { get; } = new(OwnerTable.Empty, new HashSet<ushort>(), new HashSet<ushort>(), self: 0);
 
+    public IReadOnlySet<ushort> Connected => connected;
+
     /// <summary>The node that runs the commands of a partition; 0 for none. An owner that is not known to be in step
     /// still has more of it than a node that is none.</summary>
     /// <param name="partition">0 to 4095.</param>
@@ -21,8 +23,8 @@ internal sealed class SoftOwners(OwnerTable owners, IReadOnlySet<ushort> ready, 
         : owners.Owns(partition, self) ? self
         : FirstOf(connected, partition, except);
 
-    public bool IsSame(OwnerTable others, IEnumerable<ushort> otherReady, IEnumerable<ushort> otherConnected) =>
-        ReferenceEquals(owners, others) && ready.SetEquals(otherReady) && connected.SetEquals(otherConnected);
+    public bool IsSame(OwnerTable others, IReadOnlySet<ushort> otherReady) =>
+        ReferenceEquals(owners, others) && ready.SetEquals(otherReady);
 
     private ushort FirstOf(IReadOnlySet<ushort> nodes, ushort partition, ushort except)
     {

@@ -262,6 +262,19 @@ public sealed class RoutingProtocolTests
     }
 
     [TestMethod]
+    public void Node_ThatIsMetAndNotInStep_IsNoNews()
+    {
+        Site[] sites = Site.Cluster(1, 2);
+        sites[0].Conversations.Disconnect(2);
+        int changes = sites[0].OwnerChanges;
+        sites[0].End = 1_000_000;
+        sites[0].MeetAgain(sites[1]);
+        sites[0].TakeIn(sites[1], 100);
+        sites[0].Conversations.Tick(1);
+        Assert.AreEqual(changes, sites[0].OwnerChanges);
+    }
+
+    [TestMethod]
     public void LongReply_ComesInParts_AndTheLastByteTells()
     {
         Site[] sites = Site.Cluster(1, 2);

@@ -42,6 +42,8 @@ internal sealed class Site : IStreamProgress, IRoutingSink
 
     public List<ushort> Hurried { get; } = [];
 
+    public int OwnerChanges { get; private set; }
+
     long IStreamProgress.OwnEnd => End;
 
     public static Site[] Cluster(params ushort[] numbers)
@@ -131,9 +133,7 @@ internal sealed class Site : IStreamProgress, IRoutingSink
 
     void IRoutingSink.Stop(RoutedRun run, CallStop how) => Stopped.Add((run, how));
 
-    void IRoutingSink.OwnersChanged(SoftOwners owners)
-    {
-    }
+    void IRoutingSink.OwnersChanged(SoftOwners owners) => OwnerChanges++;
 
     internal sealed class Caller : IRoutedCaller
     {
