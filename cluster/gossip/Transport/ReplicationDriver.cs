@@ -56,9 +56,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private IReadOnlyList<ClusterFigure> _figures = [];
     private CopyCount? _copies;
     private ClusterView? _view;
-    private ClusterView? _nextView;
-    private bool _isSettled;
-    private bool _expectsOthers;
+    private volatile Members? _members;
     private bool _isDispensable;
     private long _inboxBytes;
     private long _figuresAt;
@@ -97,7 +95,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _publication = new Publication(context.Messages, outbox, Backlog, Wake);
         _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
         _routed.Protocol.Unsent.Backlog = Backlog;
-        _acknowledgements = new JournalAcknowledgements(() => Volatile.Read(ref _nextView), Wake);
+        _acknowledgements = new JournalAcknowledgements(() => _members?.View, Wake);
         _reads = new ReadThrough(
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, Wake);
         _reads.Teller.Backlog = Backlog;
@@ -172,9 +170,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <param name="expectsOthers">Whether the first seed is another node.</param>
     public void Follow(ClusterView view, bool isSettled, bool isRefusing, bool expectsOthers)
     {
-        Volatile.Write(ref _expectsOthers, expectsOthers);
-        Volatile.Write(ref _isSettled, isSettled);
-        if (Interlocked.Exchange(ref _nextView, view)?.Number != view.Number)
+        if (Interlocked.Exchange(ref _members, new Members(view, isSettled, expectsOthers))?.View.Number != view.Number)
         {
             Wake();
         }
@@ -206,7 +202,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         return drained.Task.WaitAsync(cancellation);
     }
 
-    string? IMeshSink.WhyNot(MeshHello hello) => Volatile.Read(ref _nextView)?.Find(hello.Node) switch
+    string? IMeshSink.WhyNot(MeshHello hello) => _members?.View.Find(hello.Node) switch
     {
         null => "it is not known here yet",
         { IsCompatible: false } => "one of the two uses record kinds that not all nodes know: run the same modules on all",
@@ -420,22 +416,26 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private void FollowView(long now)
     {
-        ClusterView? view = Volatile.Read(ref _nextView);
-        if (view is not null && view.Number != _view?.Number)
+        if (_members is not { } members)
+        {
+            return;
+        }
+
+        if (members.View.Number != _view?.Number)
         {
             // Figures of partitions tell of this view, and are there before the node serves.
             _figuresAt = now;
-            _view = view;
-            _conversations.Follow(view, now);
+            _view = members.View;
+            _conversations.Follow(_view, now);
         }
+
+        (_keeper.IsSettled, _keeper.ExpectsOthers) = (members.IsSettled, members.ExpectsOthers);
     }
 
     private void Turn(long now)
     {
         _seenEnd = _context.Replica.Journal.End.Position;
         FollowView(now);
-        _keeper.IsSettled = Volatile.Read(ref _isSettled);
-        _keeper.ExpectsOthers = Volatile.Read(ref _expectsOthers);
         _routed.TakeTold(now);
         if (_acknowledgements.TakeAwaited())
         {
@@ -456,7 +456,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             Volatile.Write(ref _figures, ReadFigures(now));
         }
 
-        if (_view is not null && Volatile.Read(ref _isSettled))
+        if (_view is not null && _keeper.IsSettled)
         {
             if (_catchUp.Look(_view, _replicator.Sessions))
             {
@@ -587,4 +587,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     }
 
     private readonly record struct MeshEvent(ushort Node, MeshEventKind Kind, byte[] Message, MeshLink? Link = null);
+
+    /// <summary>Told as one: with an earlier view, a node would take it for settled that it is alone.</summary>
+    private sealed record Members(ClusterView View, bool IsSettled, bool ExpectsOthers);
 }

@@ -264,7 +264,7 @@ public sealed class RoutingProtocolTests
     [TestMethod]
     public void Node_ThatIsMetAndNotInStep_IsNoNews()
     {
-        Site[] sites = Site.Cluster(1, 2);
+        Site[] sites = Site.Cluster(1, 2, 3);
         sites[0].Conversations.Disconnect(2);
         int changes = sites[0].OwnerChanges;
         sites[0].End = 1_000_000;
