@@ -105,7 +105,8 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
             return null;
         }
 
-        bool isPast = !_wanted.IsAll && _leftOut == Stamp.Latest && replica.Journal.FloorAt(_sent) != Stamp.Latest;
+        // Also a peer that wants everything may be taking partitions over, and then needs the floor.
+        bool isPast = _leftOut == Stamp.Latest && replica.Journal.FloorAt(_sent) != Stamp.Latest;
         if (_origin != replica.Origin || isPast)
         {
             // A new incarnation begins a new stream, and so does the end of an earlier one; the peer is where it was.

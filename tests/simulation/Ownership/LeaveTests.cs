@@ -32,4 +32,23 @@ public sealed class LeaveTests
 
         CollectionAssert.AreEqual(new[] { "m" }, cluster.Run(nodes[0], "SMEMBERS", key).Texts);
     }
+
+    /// <summary>Who leaves waits until its writes count at the owners, which they do where no stream has a hole.</summary>
+    [TestMethod]
+    public void Owner_OfAllPartitions_ClosesItsHoles_ThoughAStreamBeganInAnEarlierIncarnation()
+    {
+        using var cluster = new MovingCluster(MovingOptions.AllPartitions, replicas: 2) { DownAfter = 1000 };
+        SimulatedNode[] nodes = cluster.Form(3);
+        cluster.Run(3000);
+        cluster.CutOff(nodes[1]);
+        cluster.Run(nodes[1], "SADD", cluster.KeyOf(nodes[1], nodes[2]), "m");
+        cluster.Kill(nodes[1]);
+        cluster.Kill(nodes[2]);
+        cluster.Heal();
+        cluster.Await(() => nodes[0].Keeper.Wants.Partitions.IsAll);
+
+        cluster.Start(nodes[1]);
+
+        cluster.Await(() => nodes[0].Keeper.Holding.Whole.IsAll);
+    }
 }
