@@ -109,8 +109,12 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         bool isPast = _leftOut == Stamp.Latest && replica.Journal.FloorAt(_sent) != Stamp.Latest;
         if (_origin != replica.Origin || isPast)
         {
-            // A new incarnation begins a new stream, and so does the end of an earlier one; the peer is where it was.
-            return Resume(replica.Journal.End with { Incarnation = _origin.Incarnation, Position = _sent });
+            // A new incarnation begins a new stream, and so does the end of an earlier one. The peer is where it was, and
+            // has yet to acknowledge what is under way.
+            long acknowledged = _acknowledged;
+            byte[] begin = Resume(replica.Journal.End with { Incarnation = _origin.Incarnation, Position = _sent });
+            _acknowledged = Math.Min(acknowledged, _sent);
+            return begin;
         }
 
         bool isBeat = _isHurried || IsBeatDue(now);

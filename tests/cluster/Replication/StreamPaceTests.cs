@@ -113,6 +113,20 @@ public sealed class StreamPaceTests : IAsyncDisposable
         Assert.IsNotNull(_sender.Resume(ask, _now), "by now it is lost");
     }
 
+    /// <summary>WAIT counts by it.</summary>
+    [TestMethod]
+    public void Batch_UnderWayWhenTheStreamBeginsAnew_IsNotAcknowledged()
+    {
+        Exchange("SET a 1");
+        long acknowledged = _sender.Acknowledged;
+        _now += Options.PaceMilliseconds;
+        _writer.Site.Run("SET a 2");
+        Assert.IsNotNull(_sender.Next(_now));
+        _writer.Replica.TakeIncarnation((ushort)(_writer.Replica.Origin.Incarnation + 1), isComplete: true);
+        Assert.AreEqual((byte)MessageKind.Begin, _sender.Next(_now)![0]);
+        Assert.AreEqual(acknowledged, _sender.Acknowledged);
+    }
+
     [TestMethod]
     public void Silence_IsAskedAboutLessAndLessOften()
     {
