@@ -31,10 +31,15 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     private long _saidAt;
     private long _activeAt;
     private (long From, long Until) _underWay;
+    private JournalCursor _askedFrom;
     private bool _isStreaming;
     private bool _isFull;
     private bool _isHurried;
     private bool _isAwaited;
+
+    // The peer has acknowledged since it asked. Until then it may have missed where the stream began, and would take a
+    // later beginning for the first, without what lies between.
+    private bool _isFollowed;
 
     /// <summary>Whether it beats less often while the journal does not grow.</summary>
     public bool MayIdle { get; set; } = true;
@@ -81,6 +86,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
             (_version, _wanted) = (resume.Version, resume.Wanted);
         }
 
+        (_askedFrom, _isFollowed) = (resume.Cursor, false);
         return Resume(resume.Cursor);
     }
 
@@ -89,6 +95,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         JournalCursor cursor = message.Cursor;
         if (cursor.Journal == replica.JournalIdentity && cursor.Incarnation == _origin.Incarnation)
         {
+            _isFollowed = true;
             _acknowledged = Math.Max(_acknowledged, Math.Min(cursor.Position, _sent));
             _synced = Math.Max(_synced, Math.Min(message.Synced, _acknowledged));
             _kept = Math.Max(_kept, Math.Min(message.Kept, _acknowledged));
@@ -106,7 +113,12 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         }
 
         // Also a peer that wants everything may be taking partitions over, and then needs the floor.
-        bool isPast = _leftOut == Stamp.Latest && replica.Journal.FloorAt(_sent) != Stamp.Latest;
+        bool isPast = _isFollowed && _leftOut == Stamp.Latest && replica.Journal.FloorAt(_sent) != Stamp.Latest;
+        if (_origin != replica.Origin && !_isFollowed)
+        {
+            return Resume(_askedFrom);
+        }
+
         if (_origin != replica.Origin || isPast)
         {
             // A new incarnation begins a new stream, and so does the end of an earlier one. The peer is where it was, and

@@ -25,7 +25,8 @@ public sealed class StreamPaceTests : IAsyncDisposable
         _sender = new StreamSender(_writer.Replica, Options);
         _receiver = new StreamReceiver(1, _reader.Replica, new WantedPartitions(), Options);
         _receiver.Start(_now);
-        var begin = new RecordReader(_sender.Resume(Ask(after: 0), _now).AsSpan(1));
+        ResumeMessage fromNow = Ask(after: 0) with { Cursor = _writer.Replica.Journal.End };
+        var begin = new RecordReader(_sender.Resume(fromNow, _now).AsSpan(1));
         _receiver.Begin(BeginMessage.Read(ref begin), _now);
     }
 
@@ -125,6 +126,18 @@ public sealed class StreamPaceTests : IAsyncDisposable
         _writer.Replica.TakeIncarnation((ushort)(_writer.Replica.Origin.Incarnation + 1), isComplete: true);
         Assert.AreEqual((byte)MessageKind.Begin, _sender.Next(_now)![0]);
         Assert.AreEqual(acknowledged, _sender.Acknowledged);
+    }
+
+    /// <summary>The reader may have missed the first beginning, and cannot tell that a second one leaves something out.</summary>
+    [TestMethod]
+    public void Stream_ThatBeginsAnewBeforeAnyAcknowledgement_BeginsWhereItDid()
+    {
+        long began = _sender.Acknowledged;
+        _writer.Site.Run("SET a 1");
+        Assert.IsNotNull(_sender.Next(_now));
+        _writer.Replica.TakeIncarnation((ushort)(_writer.Replica.Origin.Incarnation + 1), isComplete: true);
+        var begin = new RecordReader(_sender.Next(_now).AsSpan(1));
+        Assert.AreEqual(began, BeginMessage.Read(ref begin).Cursor.Position);
     }
 
     [TestMethod]

@@ -13,6 +13,7 @@ namespace Marekvs.Simulation.Tests.Workloads;
 internal sealed class PairFamily(string name, Func<string, string[][]> write, string[] readA, string[] readB) : Family(name)
 {
     private readonly Dictionary<string, Dot> _written = [];
+    private bool _wasHalfReplaced;
     private bool _isTorn;
 
     public override IEnumerable<string> Keys => [readA[1], readB[1]];
@@ -23,6 +24,7 @@ internal sealed class PairFamily(string name, Func<string, string[][]> write, st
         void note(ReplyText reply) =>
             _written[value] = new Dot(client.Node.Keyspace.Clock.Last, client.Node.Keyspace.Origin);
 
+        _wasHalfReplaced |= Look(client.Node) is not null;
         client.RunTogether([() => Array.ForEach(write(value), command => client.Run(note, command))]);
     }
 
@@ -33,8 +35,8 @@ internal sealed class PairFamily(string name, Func<string, string[][]> write, st
     }
 
     /// <summary>A comparison brings keys one by one. A flush in between deletes the half of a pair that it sees, and
-    /// leaves the other.</summary>
-    public override void ExpectFlush(SimulatedNode node) => _isTorn |= Look(node) is not null;
+    /// leaves the other; so it does when a write in between has replaced that half.</summary>
+    public override void ExpectFlush(SimulatedNode node) => _isTorn |= _wasHalfReplaced || Look(node) is not null;
 
     public override string? Check(SimulatedNode node, Oracle oracle, string key)
     {
