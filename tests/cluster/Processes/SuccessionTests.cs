@@ -11,8 +11,10 @@ namespace Marekvs.Cluster.Tests.Processes;
 public sealed class SuccessionTests
 {
     private const int Counters = 12;
+    private const int OtherWrites = 20;
 
-    /// <summary>Counters stand for all that is handed out once, and never run dry.</summary>
+    /// <summary>Counters stand for all that is handed out once, and never run dry. Other writes keep the node that
+    /// comes back behind the others.</summary>
     [TestMethod]
     [Timeout(240_000)]
     [DataRow(false, DisplayName = "all keep everything")]
@@ -50,8 +52,20 @@ public sealed class SuccessionTests
     private static void Count(NodeProcess node, ConcurrentBag<string> given, CancellationToken end)
     {
         using RespClient client = node.Connect();
+        var others = new CommandBuffer();
+        for (int i = 0; i < OtherWrites; i++)
+        {
+            others.Add("HSET", "other", i.ToString(CultureInfo.InvariantCulture), "value");
+        }
+
         for (int turn = 0; !end.IsCancellationRequested; turn++)
         {
+            client.Send(others.Written);
+            for (int i = 0; i < OtherWrites; i++)
+            {
+                client.Read();
+            }
+
             string key = string.Create(CultureInfo.InvariantCulture, $"counter:{turn % Counters}");
             given.Add(string.Create(CultureInfo.InvariantCulture, $"{key}={client.Call("INCR", key).Integer}"));
         }
