@@ -91,7 +91,11 @@ internal sealed class Succession(ICommandRouter router, ushort self, RunsHere ru
                 return true;
             }
 
-            _apartRound = time.GetElapsedTime(began) >= PeerQuestion.CutAfter ? _round : _apartRound;
+            if (time.GetElapsedTime(began) >= PeerQuestion.CutAfter && Interlocked.Exchange(ref _apartRound, _round) != _round)
+            {
+                logger.LogWarning("Node {Node} counts as cut off: it names other owners than this node does", refuser);
+            }
+
             await Task.Delay(Pause, time).ConfigureAwait(false);
         }
 
@@ -155,7 +159,7 @@ internal sealed class Succession(ICommandRouter router, ushort self, RunsHere ru
         }
         catch (OperationCanceledException)
         {
-            logger.LogWarning("This node takes over as an owner though a connected node has not let go");
+            logger.LogWarning("A connected node counts as cut off: it has not let go of what this node takes over as an owner");
             lock (_lock)
             {
                 (_claimed, _claim) = (Owned(), null);

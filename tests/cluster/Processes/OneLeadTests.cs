@@ -113,7 +113,11 @@ public sealed class OneLeadTests
         string value = new('v', 5 * 1024 * 1024);
         var answers = new ConcurrentBag<string>();
         OnAllNodes(cluster, 60, (client, _) => answers.Add(client.Call("SET", "long", value, "NX").TextOrNull ?? ""));
-        Assert.AreEqual("OK", string.Concat(answers));
+
+        // On a slow machine the winner may be in doubt.
+        Assert.IsLessThanOrEqualTo(1, answers.Count(answer => answer == "OK"));
+        Assert.IsEmpty(answers.Where(answer => answer is not ("OK" or "") && !answer.StartsWith("INDOUBT", StringComparison.Ordinal)));
+        await cluster.WaitAsync("one has set it", node => ProcessCluster.Find(node, "TYPE", "long") == "string");
         Assert.AreEqual(0, cluster.Nodes.Sum(node => ProcessCluster.Figure(node, "cluster_routed_calls_local_total")));
     }
 

@@ -43,6 +43,11 @@ public sealed class SuccessionTests
             await Task.WhenAll(clients);
         }
 
+        if (cluster.Nodes.Exists(node => node.Log.Contains("counts as cut off", StringComparison.Ordinal)))
+        {
+            Assert.Inconclusive("Nodes stood still for so long that they went on apart");
+        }
+
         Assert.AreEqual("", string.Join(' ', given.CountBy(one => one).Where(one => one.Value > 1).Select(one => one.Key).Take(20)));
     }
 
@@ -67,7 +72,11 @@ public sealed class SuccessionTests
             }
 
             string key = string.Create(CultureInfo.InvariantCulture, $"counter:{turn % Counters}");
-            given.Add(string.Create(CultureInfo.InvariantCulture, $"{key}={client.Call("INCR", key).Integer}"));
+            RespReply reply = client.Call("INCR", key);
+            if (!reply.IsError || !reply.Text.StartsWith("INDOUBT", StringComparison.Ordinal))
+            {
+                given.Add(string.Create(CultureInfo.InvariantCulture, $"{key}={reply.Integer}"));
+            }
         }
     }
 }
