@@ -29,11 +29,9 @@ public sealed class LuaState
     private volatile string? _reason;
 
     /// <summary>Creates an interpreter with the libraries of Lua 5.1 that can do no harm.</summary>
-    /// <param name="sibling">One with which it shares what scripts set for later ones; null: with none.</param>
-    public LuaState(LuaState? sibling = null)
+    public LuaState()
     {
         _main = new LuaThread(this);
-        JsonSettings = sibling?.JsonSettings ?? new JsonSettings();
         BaseLibrary.Open(this);
         CoroutineLibrary.Open(this);
         MathLibrary.Open(this);
@@ -56,7 +54,14 @@ public sealed class LuaState
     public Func<double> Clock { get; init; } = static () => 0;
 
     /// <summary>How scripts want JSON to be written and read.</summary>
-    internal JsonSettings JsonSettings { get; }
+    public JsonSettings JsonSettings
+    {
+        get => Json.Value!;
+        set => Json.Value = value;
+    }
+
+    /// <summary>Where <c>cjson</c> has its settings.</summary>
+    internal StrongBox<JsonSettings> Json { get; } = new(JsonSettings.Default);
 
     /// <summary>The metatable of all strings.</summary>
     internal LuaTable StringMetatable { get; } = new();
@@ -95,8 +100,9 @@ public sealed class LuaState
     }
 
     /// <summary>Notes a value that the host keeps: what it holds is no garbage, and counts as memory.</summary>
+    /// <param name="name">Its name; what had the name before is let go.</param>
     /// <param name="value">The value.</param>
-    public void Keep(LuaValue value) => _kept.Set(_kept.Length + 1, value);
+    public void Keep(string name, LuaValue value) => _kept.Set(name, value);
 
     /// <summary>Ends the script that runs, at its next jump or call. Nothing in the script can prevent it.</summary>
     /// <param name="reason">The text of the error.</param>

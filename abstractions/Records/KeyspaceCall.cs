@@ -392,6 +392,13 @@ public abstract class KeyspaceCall
     /// <param name="effect">Neither blocks nor uses the keyspace.</param>
     public abstract void AfterCommit(Action effect);
 
+    /// <summary>Undoes something outside the keyspace if what the call has done so far is taken back. For what cannot wait
+    /// for <see cref="AfterCommit"/>, because the rest of the call has to find it.</summary>
+    /// <param name="undo">Neither blocks nor uses the keyspace.</param>
+    public virtual void OnTakeBack(Action undo)
+    {
+    }
+
     /// <summary>Milliseconds since the key was last used, and how often lately; for OBJECT IDLETIME and FREQ.</summary>
     /// <param name="key">An existing key.</param>
     public abstract long IdleMilliseconds(Key key);

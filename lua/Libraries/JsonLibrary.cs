@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Marekvs.Lua.Libraries;
 
 /// <summary>JSON, under the name <c>cjson</c>.</summary>
@@ -6,29 +8,24 @@ internal static class JsonLibrary
     private static readonly string[] Switch = ["off", "on"];
     private static readonly string[] InvalidNumbers = ["off", "on", "null"];
 
-    public static void Open(LuaState state) => state.Globals.Set("cjson", new LuaValue(Make(state.JsonSettings)));
+    public static void Open(LuaState state) => state.Globals.Set("cjson", new LuaValue(Make(state.Json)));
 
-    private static LuaTable Make(JsonSettings settings)
+    private static LuaTable Make(StrongBox<JsonSettings> settings)
     {
         LuaTable library = LuaState.MakeLibrary(
-            ("new", static call => call.Return(new LuaValue(Make(new JsonSettings())))),
-            ("encode", call => Encode(call, settings)),
-            ("decode", call => Decode(call, settings)),
-            ("encode_sparse_array", call => ConfigureSparse(call, settings)),
-            ("encode_max_depth", call => Configure(
-                call, settings.WriteDepthMax, 1, int.MaxValue, value => settings.WriteDepthMax = value)),
-            ("decode_max_depth", call => Configure(
-                call, settings.ReadDepthMax, 1, int.MaxValue, value => settings.ReadDepthMax = value)),
-            ("encode_number_precision", call => Configure(
-                call, settings.Precision, 1, 14, value => settings.Precision = value)),
-            ("encode_keep_buffer", call => Choose(
-                call, Switch, settings.KeepsBuffer ? 1 : 0, value => settings.KeepsBuffer = value == 1)),
-            ("encode_invalid_numbers", call => Choose(
-                call, InvalidNumbers, settings.InvalidNumbers, value => settings.InvalidNumbers = value)),
-            ("decode_array_with_array_mt", call => Choose(
-                call, Switch, settings.MarksLists ? 1 : 0, value => settings.MarksLists = value == 1)),
-            ("decode_invalid_numbers", call => Choose(
-                call, Switch, settings.ReadsInvalidNumbers ? 1 : 0, value => settings.ReadsInvalidNumbers = value == 1)));
+            ("new", static call => call.Return(new LuaValue(Make(new(JsonSettings.Default))))),
+            ("encode", call => Encode(call, settings.Value!)),
+            ("decode", call => Decode(call, settings.Value!)),
+            ("encode_sparse_array", call => ConfigureSparse(call, ref settings.Value!)),
+            ("encode_max_depth", call => Configure(call, ref settings.Value!, JsonSetting.WriteDepthMax, int.MaxValue)),
+            ("decode_max_depth", call => Configure(call, ref settings.Value!, JsonSetting.ReadDepthMax, int.MaxValue)),
+            ("encode_number_precision", call => Configure(call, ref settings.Value!, JsonSetting.Precision, 14)),
+            ("encode_keep_buffer", call => Choose(call, ref settings.Value!, JsonSetting.KeepsBuffer, Switch)),
+            ("encode_invalid_numbers", call =>
+                Choose(call, ref settings.Value!, JsonSetting.InvalidNumbers, InvalidNumbers)),
+            ("decode_array_with_array_mt", call => Choose(call, ref settings.Value!, JsonSetting.MarksLists, Switch)),
+            ("decode_invalid_numbers", call =>
+                Choose(call, ref settings.Value!, JsonSetting.ReadsInvalidNumbers, Switch)));
         library.Set("null", LuaValue.JsonNull);
         library.Set("_NAME", LuaValue.FromText("cjson"));
         library.Set("_VERSION", LuaValue.FromText("2.1.0"));
@@ -66,31 +63,34 @@ internal static class JsonLibrary
         }
     }
 
-    private static int ConfigureSparse(HostCall call, JsonSettings settings)
+    private static int ConfigureSparse(HostCall call, ref JsonSettings settings)
     {
         Bound(call, 3);
-        settings.ConvertsSparseLists = ReadChoice(call, 1, Switch, settings.ConvertsSparseLists ? 1 : 0) == 1;
-        settings.SparseRatio = ReadNumber(call, 2, settings.SparseRatio, 0, int.MaxValue);
-        settings.SparseLengthMin = ReadNumber(call, 3, settings.SparseLengthMin, 0, int.MaxValue);
-        call.SetResult(0, LuaValue.FromBoolean(settings.ConvertsSparseLists));
-        call.SetResult(1, new LuaValue((double)settings.SparseRatio));
-        call.SetResult(2, new LuaValue((double)settings.SparseLengthMin));
+        int converts = ReadChoice(call, 1, Switch, settings[JsonSetting.ConvertsSparseLists]);
+        settings = settings.With(JsonSetting.ConvertsSparseLists, converts);
+        int ratio = ReadNumber(call, 2, settings[JsonSetting.SparseRatio], 0, int.MaxValue);
+        settings = settings.With(JsonSetting.SparseRatio, ratio);
+        int length = ReadNumber(call, 3, settings[JsonSetting.SparseLengthMin], 0, int.MaxValue);
+        settings = settings.With(JsonSetting.SparseLengthMin, length);
+        call.SetResult(0, LuaValue.FromBoolean(converts == 1));
+        call.SetResult(1, new LuaValue((double)ratio));
+        call.SetResult(2, new LuaValue((double)length));
         return 3;
     }
 
-    private static int Configure(HostCall call, int present, int least, int most, Action<int> set)
+    private static int Configure(HostCall call, ref JsonSettings settings, JsonSetting setting, int most)
     {
         Bound(call, 1);
-        int value = ReadNumber(call, 1, present, least, most);
-        set(value);
+        int value = ReadNumber(call, 1, settings[setting], 1, most);
+        settings = settings.With(setting, value);
         return call.Return((double)value);
     }
 
-    private static int Choose(HostCall call, string[] options, int present, Action<int> set)
+    private static int Choose(HostCall call, ref JsonSettings settings, JsonSetting setting, string[] options)
     {
         Bound(call, 1);
-        int value = ReadChoice(call, 1, options, present);
-        set(value);
+        int value = ReadChoice(call, 1, options, settings[setting]);
+        settings = settings.With(setting, value);
         return call.Return(value < Switch.Length ? LuaValue.FromBoolean(value == 1) : LuaValue.FromText(options[value]));
     }
 

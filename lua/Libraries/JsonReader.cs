@@ -53,14 +53,14 @@ internal sealed class JsonReader(HostCall call, byte[] text, JsonSettings settin
             throw Unexpected("value");
         }
 
-        if (++depth > settings.ReadDepthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (++depth > settings[JsonSetting.ReadDepthMax] || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw call.Error($"Found too many nested data structures ({depth}) at character {_tokenAt + 1}");
         }
 
         var table = new LuaTable();
         bool isObject = _token == Object;
-        if (!isObject && settings.MarksLists)
+        if (!isObject && settings.IsOn(JsonSetting.MarksLists))
         {
             table.Metatable = new LuaTable(0, 1) { IsReadOnly = true };
             table.Metatable.Set(JsonSettings.ListMark, LuaValue.FromBoolean(true));
@@ -180,7 +180,8 @@ internal sealed class JsonReader(HostCall call, byte[] text, JsonSettings settin
         }
 
         ReadOnlySpan<byte> digits = text.AsSpan(_at, end - _at);
-        if (!NumberText.TryRead(digits, out double number) || (!settings.ReadsInvalidNumbers && !IsPlain(digits)))
+        if (!NumberText.TryRead(digits, out double number) ||
+            (!settings.IsOn(JsonSetting.ReadsInvalidNumbers) && !IsPlain(digits)))
         {
             return "invalid token";
         }

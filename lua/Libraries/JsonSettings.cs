@@ -1,33 +1,49 @@
 namespace Marekvs.Lua.Libraries;
 
-/// <summary>How JSON is written and read. Scripts change it, for all later ones.</summary>
-internal sealed class JsonSettings
+/// <summary>How JSON is written and read. A script that changes something makes new settings, and the host decides which
+/// later scripts find them.</summary>
+public sealed class JsonSettings
 {
     /// <summary>The field of a metatable which says that its table is a list, whatever it holds.</summary>
-    public static readonly LuaValue ListMark = LuaValue.FromText("__is_cjson_array");
+    internal static readonly LuaValue ListMark = LuaValue.FromText("__is_cjson_array");
 
-    /// <summary>Whether a list with too many holes becomes an object, and not an error.</summary>
-    public bool ConvertsSparseLists { get; set; }
+    private readonly int[] _values;
 
-    /// <summary>How many times longer than its elements a list may be; 0: any.</summary>
-    public int SparseRatio { get; set; } = 2;
+    private JsonSettings(int[] values) => _values = values;
 
-    /// <summary>Lists up to this length may have any holes.</summary>
-    public int SparseLengthMin { get; set; } = 10;
+    /// <summary>What holds until a script changes it.</summary>
+    public static JsonSettings Default { get; } = new JsonSettings(new int[Enum.GetValues<JsonSetting>().Length])
+        .With(JsonSetting.SparseRatio, 2)
+        .With(JsonSetting.SparseLengthMin, 10)
+        .With(JsonSetting.WriteDepthMax, 1000)
+        .With(JsonSetting.ReadDepthMax, 1000)
+        .With(JsonSetting.Precision, 14)
+        .With(JsonSetting.ReadsInvalidNumbers, 1)
+        .With(JsonSetting.KeepsBuffer, 1);
 
-    public int WriteDepthMax { get; set; } = 1000;
+    internal int this[JsonSetting setting] => _values[(int)setting];
 
-    public int ReadDepthMax { get; set; } = 1000;
+    /// <summary>These settings with the changes that were made to others.</summary>
+    /// <param name="before">The others before the changes.</param>
+    /// <param name="after">The others after them.</param>
+    public JsonSettings Follow(JsonSettings before, JsonSettings after)
+    {
+        ArgumentNullException.ThrowIfNull(before);
+        ArgumentNullException.ThrowIfNull(after);
+        return new([.. _values.Select((own, i) => before._values[i] == after._values[i] ? own : after._values[i])]);
+    }
 
-    public int Precision { get; set; } = 14;
+    internal bool IsOn(JsonSetting setting) => this[setting] != 0;
 
-    /// <summary>Whether numbers that JSON lacks are an error, written as they are, or null.</summary>
-    public int InvalidNumbers { get; set; }
+    internal JsonSettings With(JsonSetting setting, int value)
+    {
+        if (this[setting] == value)
+        {
+            return this;
+        }
 
-    public bool ReadsInvalidNumbers { get; set; } = true;
-
-    /// <summary>Whether lists that are read are marked, so that an empty one is written as a list again.</summary>
-    public bool MarksLists { get; set; }
-
-    public bool KeepsBuffer { get; set; } = true;
+        int[] values = [.. _values];
+        values[(int)setting] = value;
+        return new(values);
+    }
 }

@@ -41,7 +41,7 @@ internal sealed class JsonWriter(HostCall call, JsonSettings settings)
 
     private void WriteTable(LuaTable table, int depth)
     {
-        if (depth > settings.WriteDepthMax || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        if (depth > settings[JsonSetting.WriteDepthMax] || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw call.Error($"Cannot serialise, excessive nesting ({depth})");
         }
@@ -75,13 +75,13 @@ internal sealed class JsonWriter(HostCall call, JsonSettings settings)
             count++;
         }
 
-        if (settings.SparseRatio == 0 || largest <= (double)count * settings.SparseRatio ||
-            largest <= settings.SparseLengthMin)
+        int ratio = settings[JsonSetting.SparseRatio];
+        if (ratio == 0 || largest <= (double)count * ratio || largest <= settings[JsonSetting.SparseLengthMin])
         {
             return (int)largest;
         }
 
-        return settings.ConvertsSparseLists
+        return settings.IsOn(JsonSetting.ConvertsSparseLists)
             ? -1
             : throw call.Error("Cannot serialise table: excessively sparse array");
     }
@@ -145,12 +145,12 @@ internal sealed class JsonWriter(HostCall call, JsonSettings settings)
     {
         if (!double.IsFinite(number))
         {
-            if (settings.InvalidNumbers == 0)
+            if (settings[JsonSetting.InvalidNumbers] == 0)
             {
                 throw call.Error("Cannot serialise number: must not be NaN or Inf");
             }
 
-            if (settings.InvalidNumbers == WriteNull)
+            if (settings[JsonSetting.InvalidNumbers] == WriteNull)
             {
                 _result.Add("null"u8);
                 return;
@@ -158,7 +158,7 @@ internal sealed class JsonWriter(HostCall call, JsonSettings settings)
         }
 
         Span<byte> text = stackalloc byte[NumberText.ShortBytesMax];
-        _result.Add(text[..NumberText.Write(number, 'g', settings.Precision, text)]);
+        _result.Add(text[..NumberText.Write(number, 'g', settings[JsonSetting.Precision], text)]);
     }
 
     private void WriteText(ReadOnlySpan<byte> text)

@@ -91,6 +91,8 @@ internal sealed class EvalCommands(
     {
         public byte[] Name => script.Digest.ToText();
 
+        public LoadedLibrary? Library => null;
+
         public LuaValue Run(Interpreter interpreter) => interpreter.Run(script.Chunk);
     }
 }

@@ -48,13 +48,13 @@ internal sealed class FunctionCalls(
         Interpreter interpreter = interpreters.Take(call.Keyspace.Random);
         try
         {
-            LuaValue callback = CallbackOf(interpreter, function);
+            LoadedLibrary library = Load(interpreter, function.Library);
             var keys = new LuaValue(ScriptRunner.ToTable(call.Args, 3, keyCount));
             var arguments = new LuaValue(
                 ScriptRunner.ToTable(call.Args, 3 + keyCount, call.Args.Count - 3 - keyCount));
             interpreter.Running.Begin(runner.Now, function.Name, Copy(call.Args));
             return runner.Run(
-                call, calls, interpreter, function.History, new Work(function.Name, callback, keys, arguments));
+                call, calls, interpreter, function.History, new Work(function.Name, library, keys, arguments));
         }
         catch (ScriptException error)
         {
@@ -66,17 +66,11 @@ internal sealed class FunctionCalls(
         }
     }
 
-    /// <summary>What a function does in an interpreter, in which its library runs first if it has not yet.</summary>
-    private LuaValue CallbackOf(Interpreter interpreter, LibraryFunction function)
-    {
-        if (!interpreter.Libraries.TryGetValue(function.Library, out Dictionary<string, LuaValue>? callbacks))
-        {
-            callbacks = loader.Load(interpreter, function.Library).Callbacks;
-            interpreter.Libraries.Add(function.Library, callbacks);
-        }
-
-        return callbacks[function.Name];
-    }
+    /// <summary>A library as an interpreter has it. It runs there first if it has not yet.</summary>
+    private LoadedLibrary Load(Interpreter interpreter, FunctionLibrary library) =>
+        interpreter.Libraries.GetValueOrDefault(library) is { IsSpoiled: false } loaded
+            ? loaded
+            : interpreter.Libraries[library] = new LoadedLibrary(loader.Load(interpreter, library).Callbacks);
 
     private static byte[][] Copy(CommandArgs args)
     {
@@ -89,10 +83,12 @@ internal sealed class FunctionCalls(
         return copy;
     }
 
-    private readonly struct Work(string name, LuaValue callback, LuaValue keys, LuaValue arguments) : IScriptWork
+    private readonly struct Work(string name, LoadedLibrary library, LuaValue keys, LuaValue arguments) : IScriptWork
     {
         public byte[] Name => Encoding.Latin1.GetBytes(name);
 
-        public LuaValue Run(Interpreter interpreter) => interpreter.Lua.Invoke(callback, keys, arguments);
+        public LoadedLibrary Library => library;
+
+        public LuaValue Run(Interpreter interpreter) => interpreter.Lua.Invoke(library.Callbacks[name], keys, arguments);
     }
 }

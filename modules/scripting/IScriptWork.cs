@@ -9,6 +9,9 @@ internal interface IScriptWork
     /// <summary>What errors call it.</summary>
     byte[] Name { get; }
 
+    /// <summary>The library that it is a function of; null for a script.</summary>
+    LoadedLibrary? Library { get; }
+
     /// <summary>Runs it.</summary>
     /// <param name="interpreter">The interpreter, which this call alone has.</param>
     /// <returns>What it returns.</returns>

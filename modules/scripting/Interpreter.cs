@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Lua;
+using Marekvs.Lua.Libraries;
 
 namespace Marekvs.Modules.Scripting;
 
@@ -11,6 +12,8 @@ internal sealed class Interpreter
 {
     private readonly CommandArguments _arguments = new();
     private readonly RespWriter _writer = new(256);
+    private readonly CommonSettings _settings;
+    private JsonSettings _jsonFound = JsonSettings.Default;
     private NestedCalls? _calls;
     private KeyspaceCall? _keyspace;
     private InterpreterUse _use;
@@ -19,10 +22,11 @@ internal sealed class Interpreter
     /// <summary>Creates an interpreter.</summary>
     /// <param name="time">The clock.</param>
     /// <param name="seed">Where its random numbers begin.</param>
-    /// <param name="sibling">One that shares with it what scripts set for later ones.</param>
-    public Interpreter(TimeProvider time, int seed, Interpreter? sibling)
+    /// <param name="settings">What scripts set for later ones.</param>
+    public Interpreter(TimeProvider time, int seed, CommonSettings settings)
     {
-        Lua = new LuaState(sibling?.Lua)
+        _settings = settings;
+        Lua = new LuaState
         {
             MemoryMax = Limits.ScriptBytesMax,
             Clock = () => (double)time.GetTimestamp() / time.TimestampFrequency,
@@ -39,8 +43,8 @@ internal sealed class Interpreter
     /// <summary>The arguments of the script that runs, as <see cref="Keys"/>.</summary>
     public LuaTable Arguments { get; } = new();
 
-    /// <summary>The libraries whose functions it has, with what those do.</summary>
-    public Dictionary<FunctionLibrary, Dictionary<string, LuaValue>> Libraries { get; } = [];
+    /// <summary>The libraries whose functions it has.</summary>
+    public Dictionary<FunctionLibrary, LoadedLibrary> Libraries { get; } = [];
 
     /// <summary>What others may know of the script that runs.</summary>
     public RunningScript Running { get; } = new();
@@ -70,11 +74,32 @@ internal sealed class Interpreter
     {
         (_keyspace, _calls) = (keyspace, calls);
         ProtocolVersion = 2;
+        Lua.JsonSettings = _jsonFound = _settings.Json;
     }
 
-    /// <summary>The call has what it wanted.</summary>
-    public void End()
+    /// <summary>The run is over. What it leaves in the interpreter counts if and when its writes do.</summary>
+    /// <param name="isTakenBack">Whether it is known already that they do not.</param>
+    /// <param name="library">The library whose function ran; null for a script.</param>
+    public void End(bool isTakenBack, LoadedLibrary? library)
     {
+        if (isTakenBack)
+        {
+            // At once: another call may have the interpreter before this one is taken back.
+            library?.Spoil();
+        }
+        else
+        {
+            if (library is not null)
+            {
+                _keyspace!.OnTakeBack(library.Spoil);
+            }
+
+            if (Lua.JsonSettings != _jsonFound)
+            {
+                _settings.Adopt(_jsonFound, Lua.JsonSettings, _keyspace!);
+            }
+        }
+
         (_keyspace, _calls) = (null, null);
         _arguments.Release();
         if (_writer.Length > Limits.ScratchBytesKept)

@@ -8,7 +8,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
 {
     private readonly Lock _lock = new();
     private volatile Interpreter[] _all = [];
-    private Interpreter? _eldest;
+    private CommonSettings _settings = new();
     private long _bytesEach;
 
     /// <summary>All interpreters, idle ones too.</summary>
@@ -32,8 +32,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
         int seed = random.Next();
         lock (_lock)
         {
-            var made = new Interpreter(time, seed, _eldest);
-            _eldest ??= made;
+            var made = new Interpreter(time, seed, _settings);
             equip(made);
             _bytesEach = _bytesEach == 0 ? made.Lua.MeasureMemory() : _bytesEach;
             _all = [.. _all, made];
@@ -44,7 +43,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
     /// <summary>Makes an interpreter that does not belong to the pool.</summary>
     public Interpreter MakeOne()
     {
-        var made = new Interpreter(time, seed: 0, sibling: null);
+        var made = new Interpreter(time, seed: 0, new CommonSettings());
         equip(made);
         return made;
     }
@@ -68,7 +67,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
         lock (_lock)
         {
             _all = Array.FindAll(_all, static interpreter => interpreter.Retire() != InterpreterUse.Idle);
-            _eldest = null;
+            _settings = new CommonSettings();
         }
     }
 }

@@ -39,9 +39,9 @@ internal sealed class LibraryLoader(TimeProvider time, ILogger logger, string ve
             globals.Metatable.Set(Index, new LuaValue(lua.Globals));
         }
 
-        foreach (LuaValue callback in registration.Callbacks.Values)
+        foreach ((string name, LuaValue callback) in registration.Callbacks)
         {
-            lua.Keep(callback);
+            lua.Keep(name, callback);
         }
 
         return registration;

@@ -93,6 +93,7 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch, ScriptS
     {
         interpreter.Begin(call.Keyspace, calls);
         watch.Begun();
+        bool isStopped = false;
         try
         {
             LuaValue value = work.Run(interpreter);
@@ -112,7 +113,8 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch, ScriptS
         }
         catch (LuaException error)
         {
-            if (interpreter.Running.IsStopped)
+            isStopped = interpreter.Running.IsStopped;
+            if (isStopped)
             {
                 call.Keyspace.TakeBackAll();
             }
@@ -130,7 +132,7 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch, ScriptS
                 calls.MissedUnnamedKeys(call));
             interpreter.Running.End();
             watch.Ended();
-            interpreter.End();
+            interpreter.End(isStopped || calls.MustRunAgain, work.Library);
         }
     }
 

@@ -65,7 +65,7 @@ public sealed class InterpreterTests
             "user_function")).AsTable()!;
         if (isKept)
         {
-            state.Keep(functions.Get(1));
+            state.Keep("first", functions.Get(1));
         }
 
         Assert.AreEqual(isKept ? 1 : 0, state.Invoke(functions.Get(2)).AsNumber);

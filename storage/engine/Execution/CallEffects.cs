@@ -363,7 +363,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     public CallSavepoint Save()
     {
         _filling = -1;
-        return new CallSavepoint(_undo.Count, Body.Length, Records, Touched.Count, Events: 0, HasFlushed: false);
+        return new CallSavepoint(_undo.Count, Body.Length, Records, Touched.Count);
     }
 
     /// <summary>Takes everything back, newest first.</summary>
@@ -683,4 +683,5 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
 }
 
 /// <summary>A point in a call that it can be taken back to.</summary>
-internal readonly record struct CallSavepoint(int Steps, int Body, int Records, int Touched, int Events, bool HasFlushed);
+internal readonly record struct CallSavepoint(
+    int Steps, int Body, int Records, int Touched, int Events = 0, int Undos = 0, bool HasFlushed = false);

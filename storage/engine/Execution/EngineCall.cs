@@ -54,6 +54,7 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Keys made where the store counts for nothing.</summary>
     private readonly List<KeyEntry> _madeAnew = [];
     private readonly List<CallEvent> _events = [];
+    private readonly List<Action> _undos = [];
     private readonly List<byte[]> _changes = [];
     private readonly byte[] _hintName = new byte[HintBytesMax];
 
@@ -318,6 +319,10 @@ internal sealed class EngineCall : KeyspaceCall
     public void End()
     {
         _elements.End();
+        if (_undos.Count > 0)
+        {
+            _undos.Clear();
+        }
 
         // From here on nothing may fail.
         _effects.Room = null;
@@ -465,6 +470,7 @@ internal sealed class EngineCall : KeyspaceCall
     public void TakeBack()
     {
         _effects.Undo();
+        UndoOutside(kept: 0);
         ForgetFlush();
         _events.Clear();
         if (_stream is not null)
@@ -1066,6 +1072,8 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void AfterCommit(Action effect) => _events.Add(new CallEvent(effect));
 
+    public override void OnTakeBack(Action undo) => _undos.Add(undo);
+
     public override long IdleMilliseconds(Key key) =>
         Find(key) is { } entry ? Math.Max(0, (_now / 1000) - entry.LastUsedSeconds) * 1000 : 0;
 
@@ -1215,11 +1223,22 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Key rows of the store for walks; null when the store counts for nothing.</summary>
     private KeyPageCache? Pages => HasFlushedInPlace ? null : _ticket!.Supplies.KeyPages;
 
-    private CallSavepoint Save() => _effects.Save() with { Events = _events.Count, HasFlushed = IsFlushRequested };
+    private CallSavepoint Save() =>
+        _effects.Save() with { Events = _events.Count, Undos = _undos.Count, HasFlushed = IsFlushRequested };
+
+    private void UndoOutside(int kept)
+    {
+        for (int i = _undos.Count - 1; i >= kept; i--)
+        {
+            _undos[i]();
+            _undos.RemoveAt(i);
+        }
+    }
 
     private void TakeBackTo(CallSavepoint savepoint)
     {
         _effects.UndoTo(savepoint);
+        UndoOutside(savepoint.Undos);
         _events.RemoveRange(savepoint.Events, _events.Count - savepoint.Events);
         IsFlushRequested &= savepoint.HasFlushed;
         if (!savepoint.HasFlushed)

@@ -1,0 +1,85 @@
+using Marekvs.Abstractions.Scripts;
+using Marekvs.Modules.Scripting;
+using Marekvs.Modules.Strings;
+using Marekvs.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Marekvs.Modules.Tests.Scripting;
+
+/// <summary>What a run has set in its interpreter is taken back with its writes.</summary>
+[TestClass]
+public sealed class RepeatedRunTests : IAsyncDisposable
+{
+    /// <summary>Opens keys of all shards that nobody has named, and so has to run again.</summary>
+    private const string Miss = "redis.call('STEPS', 'PAUSE') for i = 1, 32 do redis.call('GET', 'k' .. i) end";
+
+    private const string Pi = "cjson.encode(3.14159)";
+
+    private readonly StepsModule _steps = new();
+    private readonly KeyspaceRunner _runner;
+
+    public RepeatedRunTests()
+    {
+        var nested = new NestedCommandRunner();
+        _runner = new KeyspaceRunner(nested, _steps, new StringsModule(), new ScriptingModule(
+            nested, new ScriptStatus(), new MemorySharedMaps(), new NoPeers(), new FakeTimeProvider(),
+            NullLogger<ScriptingModule>.Instance));
+    }
+
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
+
+    [TestMethod]
+    public void JsonSetting_OfARunThatIsTakenBack_IsNotFoundByTheNext()
+    {
+        string reply = _runner.Run($"EVAL \"local was = {Pi} cjson.encode_number_precision(2) {Miss} return was\" 0");
+
+        Assert.AreEqual(2, _steps.Runs);
+        Assert.AreEqual(Resp.Bulk("3.14159"), reply);
+        Assert.AreEqual(Resp.Bulk("3.1"), _runner.Run($"EVAL \"return {Pi}\" 0"));
+    }
+
+    [TestMethod]
+    public void JsonSetting_InACallThatIsTakenBackLater_IsFoundOnlyByWhatFollowsIt()
+    {
+        string reply = _runner.Run(
+            $"STEPS EVAL \"return {Pi}\" 0 | EVAL \"cjson.encode_number_precision(2) return 1\" 0 | " +
+            $"EVAL \"{Miss} return {Pi}\" 0");
+
+        Assert.IsGreaterThan(2, _steps.Runs);
+        Assert.AreEqual($"*3\r\n{Resp.Bulk("3.14159")}:1\r\n{Resp.Bulk("3.1")}", reply);
+    }
+
+    [TestMethod]
+    public async Task JsonSetting_OfAScriptThatStillRuns_IsNotFoundByOthers()
+    {
+        using var meeting = new Barrier(2);
+        void meet() => Assert.IsTrue(meeting.SignalAndWait(Eventually.Patience));
+        _steps.OnPause = (Action)meet + meet;
+        Task<string> first = Task.Run(() => _runner.Run(
+            $"EVAL \"cjson.encode_number_precision(2) redis.call('STEPS', 'PAUSE') return {Pi}\" 0"));
+        meet();
+
+        string beside = _runner.Connect().Run($"EVAL \"return {Pi}\" 0");
+        meet();
+
+        Assert.AreEqual(Resp.Bulk("3.14159"), beside);
+        Assert.AreEqual(Resp.Bulk("3.1"), await first);
+    }
+
+    [TestMethod]
+    [DataRow("FCALL once 1 n miss")]
+    [DataRow($"STEPS FCALL once 1 n | EVAL \"{Miss}\" 0")]
+    public void LocalOfALibrary_SetByARunThatIsTakenBack_DoesNotSpareTheNextItsWrite(string call)
+    {
+        _runner.Run(
+            "FUNCTION LOAD \"#!lua name=l\\nlocal done redis.register_function('once', function(_, args) " +
+            $"if not done then done = true redis.call('INCR', 'n') end if args[1] then {Miss} end end)\"");
+
+        _runner.Run(call);
+
+        Assert.AreEqual(Resp.Bulk("1"), _runner.Run("GET n"));
+        _runner.Run("FCALL once 1 n");
+        Assert.AreEqual(Resp.Bulk("1"), _runner.Run("GET n"), "a run that counts leaves its locals");
+    }
+}
