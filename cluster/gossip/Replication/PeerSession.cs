@@ -37,6 +37,9 @@ internal sealed class PeerSession(ushort node, IReplica replica, PartitionKeeper
     /// <summary>The last request to sync that the peer was told is done.</summary>
     public ulong SyncDone { get; set; }
 
+    /// <summary>Whether the next report cannot wait for its time.</summary>
+    public bool IsStatusDue { get; set; }
+
     public long HeardAt { get; set; }
 
     /// <summary>Reports of the peer that are stamped in the future: the clocks disagree.</summary>

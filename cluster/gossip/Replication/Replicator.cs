@@ -77,7 +77,7 @@ internal sealed class Replicator(
     public bool IsTakenIn => _ordered.All(session =>
         session.IsConnected ? IsTakenInBy(session) : !keeper.IsPartial || keeper.HasWrites(session.Node, through: Stamp.Latest));
 
-    /// <summary>Whether the others may be told that this node has left: they wait for nothing of such a one.</summary>
+    /// <summary>Whether the others have all that is here, if only in memory.</summary>
     public bool IsDispensable => !keeper.IsPartial || (keeper.IsDispensable && IsTakenIn);
 
     public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Joined;
@@ -170,6 +170,17 @@ internal sealed class Replicator(
         }
     }
 
+    /// <summary>Asks the connected peers to sync what they have by now.</summary>
+    public SyncWait AskToSync()
+    {
+        foreach (PeerSession session in _ordered)
+        {
+            session.IsStatusDue = true;
+        }
+
+        return new SyncWait([.. keeper.Peers.Where(peer => peer.IsConnected)]);
+    }
+
     public void Tick(long now)
     {
         if (now - _activeAt >= options.StatusMilliseconds)
@@ -236,12 +247,12 @@ internal sealed class Replicator(
         bool isIdle = !keeper.IsPartial && end.Position == session.Reported.End;
         SyncRequests syncs = keeper.SyncsWith(session.Node);
         ulong syncDone = syncs.Serve(replica);
-        if (session.Reported.Holding != keeper.Version || session.SyncDone != syncDone ||
+        if (session.Reported.Holding != keeper.Version || session.SyncDone != syncDone || session.IsStatusDue ||
             now - session.Reported.At >= (isIdle ? options.IdleStatusMilliseconds : options.StatusMilliseconds))
         {
             keeper.Refresh();
             session.Reported = (now, end.Position, keeper.Version);
-            session.SyncDone = syncDone;
+            (session.SyncDone, session.IsStatusDue) = (syncDone, false);
 
             // Read before the vector, which then covers whatever has prolonged such a life.
             Stamp expired = replica.ExpiredThrough;

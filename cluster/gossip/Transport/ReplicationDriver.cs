@@ -64,7 +64,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private long _progressAt = ProgressEvery;
     private long _busyAt;
     private long _seenEnd;
-    private TaskCompletionSource? _drained;
+    private Drain? _drain;
     private int _isWoken;
 
     /// <exception cref="ClusterException">The address cannot be bound.</exception>
@@ -136,7 +136,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>Whether this node has what the others had when it met them.</summary>
     public bool IsCaughtUp => _catchUp.IsDone;
 
-    /// <summary>See <see cref="Replicator.IsDispensable"/>; as of the last drain.</summary>
+    /// <summary>See <see cref="Departure.IsDispensable"/>; as of the last drain.</summary>
     public bool IsDispensable => !_keeper.IsPartial || Volatile.Read(ref _isDispensable);
 
     /// <summary>Called once, when that has come about, on the thread of the protocols.</summary>
@@ -190,16 +190,17 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>Whether an origin writes among the active nodes that hold a partition.</summary>
     public bool IsActive(ushort partition, Origin origin) => _replicator.IsActive(partition, origin);
 
-    /// <summary>Completes when every connected peer has acknowledged all of this node's journal, and what it holds has its
+    /// <summary>Completes when every connected peer has all of this node's journal on its disk, and what it holds has its
     /// owners without it.</summary>
     public Task DrainAsync(CancellationToken cancellation)
     {
-        // What was written since an earlier drain has to be taken in too.
-        TaskCompletionSource drained = Volatile.Read(ref _drained) is { Task.IsCompleted: false } running
+        // What was written since an earlier drain began has to be waited for too.
+        TaskCompletionSource done = Volatile.Read(ref _drain)?.Done is { Task.IsCompleted: false } running
             ? running
             : new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Volatile.Write(ref _drained, drained);
-        return drained.Task.WaitAsync(cancellation);
+        Volatile.Write(ref _drain, new Drain(new Departure(_replicator, _keeper), done));
+        Wake();
+        return done.Task.WaitAsync(cancellation);
     }
 
     string? IMeshSink.WhyNot(MeshHello hello) => _members?.View.Find(hello.Node) switch
@@ -466,12 +467,13 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             TellProgress(now);
         }
 
-        if (Volatile.Read(ref _drained) is { Task.IsCompleted: false } drained)
+        if (Volatile.Read(ref _drain) is { Done.Task.IsCompleted: false } drain)
         {
-            Volatile.Write(ref _isDispensable, _replicator.IsDispensable);
-            if (_keeper.MayStop && _replicator.IsTakenIn)
+            bool isOver = drain.Departure.Look();
+            Volatile.Write(ref _isDispensable, drain.Departure.IsDispensable);
+            if (isOver)
             {
-                drained.TrySetResult();
+                drain.Done.TrySetResult();
             }
         }
     }
@@ -590,4 +592,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     /// <summary>Told as one: with an earlier view, a node would take it for settled that it is alone.</summary>
     private sealed record Members(ClusterView View, bool IsSettled, bool ExpectsOthers);
+
+    private sealed record Drain(Departure Departure, TaskCompletionSource Done);
 }

@@ -33,6 +33,22 @@ public sealed class LeaveTests
         CollectionAssert.AreEqual(new[] { "m" }, cluster.Run(nodes[0], "SMEMBERS", key).Texts);
     }
 
+    [TestMethod]
+    public void Leave_WhereAllKeepEverything_WaitsForTheDisksOfTheOthers()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { CheckpointMilliseconds = 600_000 }, replicas: 3);
+        SimulatedNode[] nodes = cluster.Form(3, keepAll: true);
+        nodes[0].StallSyncs();
+        cluster.Run(nodes[2], "SET", "key", "v");
+
+        cluster.Leave(nodes[2]);
+
+        cluster.Run(3000);
+        Assert.IsTrue(nodes[2].IsUp);
+        nodes[0].Sync();
+        cluster.Await(() => !nodes[2].IsUp);
+    }
+
     /// <summary>Who leaves waits until its writes count at the owners, which they do where no stream has a hole.</summary>
     [TestMethod]
     public void Owner_OfAllPartitions_ClosesItsHoles_ThoughAStreamBeganInAnEarlierIncarnation()

@@ -120,7 +120,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     {
         Trace($"{node} stops");
         Of(node).UpAt = Now + backAfter;
-        if (node.Replicator.IsDispensable || options.Ownership.Fault == OwnershipFault.LeaveEarly)
+        if (Of(node).Departure.IsDispensable || options.Ownership.Fault == OwnershipFault.LeaveEarly)
         {
             Of(node).State = MemberState.Left;
         }
@@ -327,11 +327,11 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
             Joined(node);
         }
         else if (member.State == MemberState.Leaving && member.View.Self.State == MemberState.Leaving &&
-            node.Keeper.IsHandedOver && node.Replicator.IsTakenIn)
+            node.Keeper.IsHandedOver && member.Departure.Look())
         {
             bool missesNobody = _members.TrueForAll(other => other == member || other.IsGone ||
                 (member.View.Find(other.Node.Number)?.State == MemberState.Active && Network.Joins(node, other.Node)));
-            if (!node.Replicator.IsDispensable)
+            if (!member.Departure.IsDispensable)
             {
                 // It sees nobody who could take over. A real node then goes without a farewell.
                 Stop(node, member.BackAfter ?? DownAfter);

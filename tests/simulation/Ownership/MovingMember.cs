@@ -18,6 +18,9 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
 
     public CatchUp CatchUp { get; private set; } = null!;
 
+    /// <summary>What it waits for once it leaves.</summary>
+    public Departure Departure { get; private set; } = null!;
+
     public ClusterView View { get; private set; } = null!;
 
     /// <summary>When it starts again; <see cref="long.MaxValue"/> for never.</summary>
@@ -46,6 +49,7 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         node.Keeper.IsSettled = false;
         node.Keeper.ExpectsOthers = true;
         CatchUp = new CatchUp(node.Replica, node.Keeper);
+        Departure = new Departure(node.Replicator, node.Keeper);
     }
 
     public void Wipe()

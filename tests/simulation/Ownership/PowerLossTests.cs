@@ -1,3 +1,4 @@
+using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Storage.Engine.Causality;
 
 namespace Marekvs.Simulation.Tests.Ownership;
@@ -13,10 +14,16 @@ public sealed class PowerLossTests
     public void Partition_ThatOnlyItsLastOwnerHasSynced_Stays() => HandOver(ReplicationFault.None);
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Write_OfANodeThatLeavesForGood_Stays(bool isHeld) => WriteAndLeave(ReplicationFault.None, isHeld);
+
+    [TestMethod]
     public void ClaimSynced_Planted_IsFound()
     {
         Assert.Throws<AssertFailedException>(() => WriteAtACopy(ReplicationFault.ClaimSynced));
         Assert.Throws<AssertFailedException>(() => HandOver(ReplicationFault.ClaimSynced));
+        Assert.Throws<AssertFailedException>(() => WriteAndLeave(ReplicationFault.ClaimSynced, isHeld: true));
     }
 
     private static MovingCluster Create(ReplicationFault fault, int replicas) =>
@@ -43,6 +50,29 @@ public sealed class PowerLossTests
         SimulatedNode newcomer = cluster.Add();
         newcomer.StallSyncs();
         LosePower(cluster, [newcomer], key);
+    }
+
+    private static void WriteAndLeave(ReplicationFault fault, bool isHeld)
+    {
+        using MovingCluster cluster = Create(fault, replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        (SimulatedNode[] others, SimulatedNode leaver) = (nodes[..2], nodes[2]);
+        string key = cluster.KeyOf(nodes[0], isHeld ? leaver : nodes[1]);
+        cluster.Settle();
+
+        // Once they have taken its partitions over and synced them, only the write is not on their disks.
+        cluster.Network.Holds = (from, _, message) => from == leaver.Number && message[0] == (byte)MessageKind.Batch;
+        cluster.Run(leaver, "SET", "first", "v");
+        cluster.Leave(leaver);
+        cluster.Await(() => leaver.Keeper.IsHandedOver && others.All(other => other.Keeper.HasAll));
+        Array.ForEach(others, other => other.StallSyncs());
+        cluster.Run(leaver, "SET", key, "v");
+        cluster.Network.Release(cluster.Now);
+        cluster.Run(3000);
+        Array.ForEach(others, other => cluster.Kill(other, backAfter: 100, losesPower: true));
+
+        cluster.Settle();
+        Assert.AreEqual("v", cluster.Run(nodes[0], "GET", key).Text);
     }
 
     private static void LosePower(MovingCluster cluster, SimulatedNode[] owners, string key)
