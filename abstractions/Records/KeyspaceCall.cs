@@ -67,6 +67,14 @@ public abstract class KeyspaceCall
     /// </summary>
     public abstract object? WaitState { get; set; }
 
+    /// <summary>What the command found outside the keyspace when its transaction ran before, if a later command of that has
+    /// acted on the node since; else null. A command that depends on such things sets it in each run.</summary>
+    public virtual object? Found
+    {
+        get => null;
+        set { }
+    }
+
     /// <summary>How many databases there are.</summary>
     public virtual int Databases => 1;
 

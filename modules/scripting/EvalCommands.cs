@@ -7,6 +7,8 @@ namespace Marekvs.Modules.Scripting;
 internal sealed class EvalCommands(
     ScriptCache cache, InterpreterPool interpreters, ScriptRunner runner, INestedCommands nested)
 {
+    private static readonly object NoScript = new();
+
     /// <summary>Whether a script may open keys that its caller does not name: it did so before.</summary>
     public bool OpensUnnamedKeys(CommandArgs args) => cache.Find(args[1])?.History.OpensUnnamedKeys == true;
 
@@ -35,7 +37,8 @@ internal sealed class EvalCommands(
 
         try
         {
-            return Run(call, calls, cache.Take(call.Args[1], isLoaded: false), keys, isReadOnly);
+            var script = (Script)(call.Keyspace.Found ??= cache.Take(call.Args[1], isLoaded: false));
+            return Run(call, calls, script, keys, isReadOnly);
         }
         catch (ScriptException error)
         {
@@ -52,7 +55,8 @@ internal sealed class EvalCommands(
             return Reply.Error(mistake);
         }
 
-        if (!ScriptDigest.TryParse(call.Args[1], out ScriptDigest digest) || cache.Find(digest) is not { } script)
+        if (!ScriptDigest.TryParse(call.Args[1], out ScriptDigest digest) ||
+            (call.Keyspace.Found ??= cache.Find(digest) ?? NoScript) is not Script script)
         {
             return Reply.Error("NOSCRIPT No matching script. Please use EVAL."u8);
         }

@@ -22,7 +22,8 @@ internal sealed class FunctionCalls(
     private Reply Run(in CommandCall call, bool isReadOnly)
     {
         using NestedCalls calls = nested.Begin(call);
-        if (catalog.Current.Find(call.Args[1]) is not { } function)
+        var functions = (FunctionSet)(call.Keyspace.Found ??= catalog.Current);
+        if (functions.Find(call.Args[1]) is not { } function)
         {
             return Reply.Error("ERR Function not found"u8);
         }

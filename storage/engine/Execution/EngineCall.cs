@@ -155,6 +155,8 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override object? WaitState { get; set; }
 
+    public override object? Found { get; set; }
+
     public override int Databases => _data.Databases.Count;
 
     public override int? Database
@@ -287,6 +289,7 @@ internal sealed class EngineCall : KeyspaceCall
         _readOnly = readOnly;
         _ticket = ticket;
         WaitState = ticket?.WaitState;
+        Found = null;
         AwaitsArrivals = false;
         AwaitedMilliseconds = long.MaxValue;
         _absentUsed = 0;
@@ -332,9 +335,18 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void AwaitTime(long milliseconds) => AwaitedMilliseconds = Math.Min(AwaitedMilliseconds, milliseconds);
 
-    [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool TryRun(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, out Reply reply)
+    {
+        object? found = null;
+        return TryRun(command, args, session, writer, ref found, out reply);
+    }
+
+    /// <summary>The same for a command that keeps what it has <see cref="Found"/>.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public bool TryRun(
+        CommandSpec command, CommandArgs args, ISession session, RespWriter writer, scoped ref object? found,
+        out Reply reply)
     {
         ArgumentNullException.ThrowIfNull(command);
         ArgumentNullException.ThrowIfNull(writer);
@@ -377,7 +389,9 @@ internal sealed class EngineCall : KeyspaceCall
 
         // What would wait does not: in Redis's words, it behaves as if its timeout had passed.
         CallRetry retry = command.Has(CommandFlags.Blocking) ? CallRetry.TimedOut : CallRetry.None;
+        (Found, found) = (found, Found);
         reply = command.Run(new CommandCall(command, args, this, writer, session, retry));
+        (Found, found) = (found, Found);
         Invariant.That(reply.Kind != ReplyKind.Wait, "a command that another runs does not wait");
         EndCommand(command, args);
         if (!Needs.IsEmpty)

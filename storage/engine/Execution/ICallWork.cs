@@ -16,7 +16,7 @@ internal interface ICallWork
     /// <summary>Whether it may write.</summary>
     bool Writes { get; }
 
-    /// <summary>Whether it runs commands by <see cref="EngineCall.TryRun"/>.</summary>
+    /// <summary>Whether it runs commands by <see cref="Abstractions.Records.KeyspaceCall.TryRun"/>.</summary>
     bool RunsCommands { get; }
 
     /// <summary>See <see cref="CommandSpec.OnlyDeletes"/>.</summary>

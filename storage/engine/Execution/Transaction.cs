@@ -13,6 +13,7 @@ public sealed class Transaction
     private readonly List<Step> _steps = [];
     private readonly List<KeyWatch> _watches = [];
     private readonly List<ExpectedKey> _expected = [];
+    private int _lastReplied;
 
     /// <summary>How many commands there are.</summary>
     public int Count => _steps.Count;
@@ -66,7 +67,7 @@ public sealed class Transaction
     public void Clear()
     {
         _steps.Clear();
-        Bytes = 0;
+        (Bytes, _lastReplied) = (0, 0);
         IsAborted = false;
     }
 
@@ -106,7 +107,13 @@ public sealed class Transaction
         SetResult(index, new StepResult(0, error.ToArray()));
     }
 
-    internal void SetReply(int index, ReadOnlySpan<byte> reply) => _steps[index].Reply = reply.ToArray();
+    internal void SetReply(int index, ReadOnlySpan<byte> reply) =>
+        (_steps[index].Reply, _lastReplied) = (reply.ToArray(), Math.Max(_lastReplied, index));
+
+    /// <summary>See <see cref="KeyspaceCall.Found"/>.</summary>
+    internal object? FoundAt(int index) => index < _lastReplied ? _steps[index].Found : null;
+
+    internal void SetFound(int index, object? found) => _steps[index].Found = found;
 
     private sealed class Step(CommandSpec command, KeptArguments args)
     {
@@ -117,6 +124,8 @@ public sealed class Transaction
         public StepResult Result { get; set; }
 
         public byte[]? Reply { get; set; }
+
+        public object? Found { get; set; }
     }
 }
 

@@ -156,11 +156,13 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
         CommandSpec command = transaction.CommandAt(index);
         long started = time.GetTimestamp();
         int mark = writer.Length;
-        if (!call.TryRun(command, transaction.ArgsAt(index), session, writer, out Reply answer))
+        object? found = transaction.FoundAt(index);
+        if (!call.TryRun(command, transaction.ArgsAt(index), session, writer, ref found, out Reply answer))
         {
             return;
         }
 
+        transaction.SetFound(index, found);
         writer.Write(answer);
         ReadOnlySpan<byte> written = writer.Written[mark..];
         byte[]? error = written is [(byte)'-', ..] ? written[1..written.IndexOf((byte)'\r')].ToArray() : null;

@@ -16,6 +16,9 @@ public sealed class RepeatedRunTests : IAsyncDisposable
 
     private const string Pi = "cjson.encode(3.14159)";
 
+    private const string One = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
+    private const string Two = "7f923f79fe76194c868d7e1d0820de36700eb649";
+
     private readonly StepsModule _steps = new();
     private readonly KeyspaceRunner _runner;
 
@@ -81,5 +84,22 @@ public sealed class RepeatedRunTests : IAsyncDisposable
         Assert.AreEqual(Resp.Bulk("1"), _runner.Run("GET n"));
         _runner.Run("FCALL once 1 n");
         Assert.AreEqual(Resp.Bulk("1"), _runner.Run("GET n"), "a run that counts leaves its locals");
+    }
+
+    [TestMethod]
+    [DataRow("FCALL one 1 n", "FUNCTION DELETE l", ":1")]
+    [DataRow("FCALL one 1 n", "FUNCTION FLUSH", ":1")]
+    [DataRow($"EVALSHA {One} 1 n", "SCRIPT FLUSH", ":1")]
+    [DataRow($"EVALSHA {Two} 1 n", "SCRIPT LOAD 'return 2'", "-NOSCRIPT")]
+    public void Transaction_ThatRunsAgain_FindsScriptsAsTheyWereBeforeItsOwnChanges(string run, string change, string reply)
+    {
+        _runner.Run("FUNCTION LOAD \"#!lua name=l\\nredis.register_function('one', function() return 1 end)\"");
+        _runner.Run("SCRIPT LOAD 'return 1'");
+
+        string replies = _runner.Connection.RunTransaction(
+            [CommandLine.Split(run), CommandLine.Split(change), ["EVAL", Miss, "0"]]);
+
+        Assert.AreEqual(2, _steps.Runs);
+        Assert.StartsWith($"*3\r\n{reply}", replies);
     }
 }
