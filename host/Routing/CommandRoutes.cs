@@ -104,7 +104,7 @@ internal sealed class CommandRoutes
         SessionRouting routing = session.Routing;
         if (routing.Partition is { } partition && Succession is not null)
         {
-            routing.Follow(new RefusedCall(refuser, Succession.AgreeAsync(refuser, partition)), partition: null);
+            routing.Follow(new PreparedCall(refuser, Succession.AgreeAsync(refuser, partition)), partition: null);
             return true;
         }
 

@@ -15,7 +15,12 @@ internal sealed class PreparedCall : IRoutedCall
     /// <param name="claim">The claim to lead; where that stays open, the command is refused.</param>
     public PreparedCall(Task<LeadClaim> claim) => Reply = WaitForLeadAsync(claim);
 
-    public ushort Node => 0;
+    /// <param name="refuser">A node that has not run it.</param>
+    /// <param name="agreement">Whether the two have come to one view of its owner; see <see cref="Succession"/>.</param>
+    public PreparedCall(ushort refuser, Task<bool> agreement) => Reply = WaitForAgreementAsync(refuser, agreement);
+
+    /// <summary>The node that the command has to do without; 0 for none.</summary>
+    public ushort Node { get; private set; }
 
     public Task<RoutedReply> Reply { get; }
 
@@ -34,4 +39,10 @@ internal sealed class PreparedCall : IRoutedCall
         await claim.ConfigureAwait(false) == LeadClaim.Open
             ? new RoutedReply(RoutedEnd.Answered, [.. "-"u8, .. CommandErrors.NoLead, .. "\r\n"u8], 0)
             : NotRun;
+
+    private async Task<RoutedReply> WaitForAgreementAsync(ushort refuser, Task<bool> agreement)
+    {
+        Node = await agreement.ConfigureAwait(false) ? (ushort)0 : refuser;
+        return NotRun;
+    }
 }

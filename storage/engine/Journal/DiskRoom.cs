@@ -15,6 +15,9 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <summary>What opening a store takes of the disk, with room to spare.</summary>
     private const long BytesToOpen = 2 * 1024 * 1024;
 
+    /// <summary>So many small segments take the room of a usual one.</summary>
+    private const int SmallPerUsual = 8;
+
     private long _spareBytes;
     private long _deletes;
     private long _reclaimed;
@@ -24,7 +27,7 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     private volatile bool _isJournalsTurn;
 
     /// <summary>Bytes of a segment where there is no room for a usual one.</summary>
-    public long SmallBytes => segmentBytes / 8;
+    public long SmallBytes => segmentBytes / SmallPerUsual;
 
     /// <summary>Calls that have deleted keys since the journal was opened.</summary>
     public long Deletes => Volatile.Read(ref _deletes);

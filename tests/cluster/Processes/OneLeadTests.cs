@@ -121,6 +121,19 @@ public sealed class OneLeadTests
         Assert.AreEqual(0, cluster.Nodes.Sum(node => ProcessCluster.Figure(node, "cluster_routed_calls_local_total")));
     }
 
+    [TestMethod]
+    [Timeout(120_000)]
+    public async Task Script_WithKeysOfDifferentOwners_MakesNoLead_WhenNothingIsRouted()
+    {
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(
+            2, settings: new() { ["MAREKVS_ROUTING_DESTRUCTIVE"] = "local" }, isPatient: true);
+
+        OnAllNodes(cluster, 2, (client, _) => Assert.AreEqual(
+            "OK", client.Call("EVAL", "for i = 1, 20 do redis.call('LPOP', 'jobs:' .. i) end return 'OK'", "0").Text));
+
+        Assert.IsFalse(cluster.Nodes.Exists(node => node.Log.Contains("one node at a time runs", StringComparison.Ordinal)));
+    }
+
     private static async Task FillAsync(ProcessCluster cluster)
     {
         using (RespClient client = cluster.Running.First().Connect())
