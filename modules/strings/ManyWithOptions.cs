@@ -49,8 +49,7 @@ internal static class ManyWithOptions
         for (int i = FirstKey; i < optionsAt; i += 2)
         {
             Key key = call.Open(call.Args[i]);
-            StringRecord.MakeRoom(call, key);
-            key.Put(StringRecord.Kind, default, call.Args[i + 1], put);
+            StringRecord.Replace(call, key, call.Args[i + 1], put);
 
             // Redis tells these in another order than for SET.
             call.Keyspace.Notify(expires ? KeyspaceEvents.Generic : KeyspaceEvents.None, "expire", key.Name);

@@ -46,8 +46,8 @@ internal static class StringRecord
         return isString ? CountedValue.Read(value, scratch) : default;
     }
 
-    /// <summary>Makes room for a string: SET replaces a key of any type.</summary>
-    internal static void MakeRoom(in CommandCall call, Key key)
+    /// <summary>Writes a string in the place of a key of any type.</summary>
+    internal static void Replace(in CommandCall call, Key key, ReadOnlySpan<byte> text, PutOptions options)
     {
         KeyType? type = key.Type;
         if (call.Keyspace.Notifies(KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged))
@@ -57,8 +57,11 @@ internal static class StringRecord
 
         if (type is not null && !ReferenceEquals(type, Type))
         {
+            options = options.KeepDeadline ? new PutOptions(key.Deadline, state: options.State) : options;
             key.Delete();
         }
+
+        key.Put(Kind, default, text, options);
     }
 
     private static string EncodingOf(Key key)

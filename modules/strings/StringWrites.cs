@@ -158,8 +158,7 @@ internal static class StringWrites
     internal static void Store(
         in CommandCall call, Key key, ReadOnlySpan<byte> text, PutOptions options, bool expires = false)
     {
-        StringRecord.MakeRoom(call, key);
-        key.Put(StringRecord.Kind, default, text, options);
+        StringRecord.Replace(call, key, text, options);
         call.Keyspace.Notify(KeyspaceEvents.String, "set", key.Name);
         if (expires)
         {

@@ -128,8 +128,7 @@ internal static class BitCombinations
         Key destination = call.Open(call.Args[2]);
         if (text.Length > 0)
         {
-            StringRecord.MakeRoom(call, destination);
-            destination.Put(StringRecord.Kind, default, text);
+            StringRecord.Replace(call, destination, text, default);
             call.Keyspace.Notify(KeyspaceEvents.String, "set", destination.Name);
         }
         else if (destination.Delete())

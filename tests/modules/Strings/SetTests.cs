@@ -63,6 +63,16 @@ public sealed class SetTests : CommandTests
     }
 
     [TestMethod]
+    [DataRow("SET k b KEEPTTL")]
+    [DataRow("MSETEX 1 k b KEEPTTL")]
+    public void Set_KeepTtl_OverACollection_KeepsItsDeadline(string command)
+    {
+        Given("HSET k f v", "EXPIRE k 100", command);
+        Expect(Resp.Integer(100), "TTL k");
+        Expect(Resp.Bulk("b"), "GET k");
+    }
+
+    [TestMethod]
     public void Set_IfAbsent_LeavesExistingKeyOfAnyType()
     {
         Expect(Resp.Ok, "SET k a NX EX 10");
