@@ -45,6 +45,8 @@ internal static class ModuleSet
 
     /// <summary>A keyspace with all modules, and bags where a test needs a type of no module.</summary>
     /// <param name="start">Where the clock begins, if that matters.</param>
-    internal static KeyspaceRunner Open(DateTimeOffset? start = null) =>
-        new(new RunnerSettings(Start: start), new SortedStore(), [.. Create(), new BagModule(), new FlushModule()]);
+    internal static KeyspaceRunner Open(DateTimeOffset? start = null) => Open(new RunnerSettings(Start: start));
+
+    internal static KeyspaceRunner Open(RunnerSettings settings) =>
+        new(settings, new SortedStore(), [.. Create(), new BagModule(), new FlushModule()]);
 }

@@ -24,6 +24,10 @@ internal sealed class PagedCursor : RecordCursor
     private readonly bool _reverse;
     private byte[] _bound;
     private ElementTree.Position _resident;
+
+    // Where the walk of memory goes on, for when another walk has brought elements in and so moved the others.
+    private (byte[] Suffix, bool IsPassed) _place;
+    private int _residents;
     private ElementPage? _page;
     private int _row;
     private byte[] _suffix = [];
@@ -75,10 +79,15 @@ internal sealed class PagedCursor : RecordCursor
             return false;
         }
 
+        if (_entry.Elements.Tree.Count != _residents)
+        {
+            Seek(_place.IsPassed && !_reverse ? [.. _place.Suffix, 0] : _place.Suffix);
+        }
+
         if (IsWithinReach())
         {
             TakeResident();
-            NoticeEnd();
+            Arrive();
             return true;
         }
 
@@ -111,7 +120,7 @@ internal sealed class PagedCursor : RecordCursor
             _row += _reverse ? -1 : 1;
         }
 
-        NoticeEnd();
+        Arrive();
         return true;
     }
 
@@ -122,8 +131,9 @@ internal sealed class PagedCursor : RecordCursor
         _resident = _reverse ? _resident.Previous() : _resident.Next();
     }
 
-    private void NoticeEnd()
+    private void Arrive()
     {
+        _place = (_suffix, IsPassed: true);
         if (_isLookingForEnd && _state.IsVisible)
         {
             _entry.Elements!.RememberEnd(_suffix, _reverse);
@@ -203,6 +213,7 @@ internal sealed class PagedCursor : RecordCursor
     {
         ElementTree tree = _entry.Elements!.Tree;
         _resident = _reverse ? tree.SeekBefore(bound) : tree.Seek(bound);
+        (_place, _residents) = ((bound, IsPassed: false), tree.Count);
     }
 
     private bool IsAtEnd(ElementPage page) => IsBeyond(_reverse ? page.Low : page.High);
