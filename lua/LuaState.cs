@@ -53,6 +53,13 @@ public sealed class LuaState
     /// <summary>Seconds since some beginning, as <c>os.clock</c> tells them.</summary>
     public Func<double> Clock { get; init; } = static () => 0;
 
+    /// <summary>Gives 31 bits to <c>math.random</c> in scripts that have not called <c>math.randomseed</c>; null: the
+    /// generator goes on where it is.</summary>
+    public Func<int>? Chance { get; init; }
+
+    /// <summary>What <c>math.randomseed</c> sets.</summary>
+    internal ScriptRandom Generator { get; } = new();
+
     /// <summary>How scripts want JSON to be written and read.</summary>
     public JsonSettings JsonSettings
     {
@@ -95,6 +102,7 @@ public sealed class LuaState
     public LuaValue Invoke(LuaValue function, params ReadOnlySpan<LuaValue> arguments)
     {
         _request = Run;
+        Generator.IsSeeded = false;
         _allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
         return _main.Start(function, arguments);
     }

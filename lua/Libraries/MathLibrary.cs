@@ -5,7 +5,6 @@ internal static class MathLibrary
 {
     public static void Open(LuaState state)
     {
-        var random = new ScriptRandom();
         LuaTable library = state.AddLibrary(
             "math",
             ("floor", call => call.Return(Math.Floor(call.Number(1)))),
@@ -35,8 +34,8 @@ internal static class MathLibrary
             ("modf", DivideAtPoint),
             ("max", call => Choose(call, static (left, right) => left > right)),
             ("min", call => Choose(call, static (left, right) => left < right)),
-            ("random", call => Random(call, random)),
-            ("randomseed", call => Seed(call, random)));
+            ("random", Random),
+            ("randomseed", Seed));
         library.Set("pi", new LuaValue(Math.PI));
         library.Set("huge", new LuaValue(double.PositiveInfinity));
         library.IsReadOnly = true;
@@ -75,15 +74,17 @@ internal static class MathLibrary
         return call.Return(best);
     }
 
-    private static int Seed(HostCall call, ScriptRandom random)
+    private static int Seed(HostCall call)
     {
-        random.Seed(call.Integer(1));
+        call.State.Generator.Seed(call.Integer(1));
         return HostCall.ReturnNothing();
     }
 
-    private static int Random(HostCall call, ScriptRandom random)
+    private static int Random(HostCall call)
     {
-        double share = random.Next() % int.MaxValue / (double)int.MaxValue;
+        LuaState state = call.State;
+        int bits = state.Generator.IsSeeded || state.Chance is null ? state.Generator.Next() : state.Chance();
+        double share = bits % int.MaxValue / (double)int.MaxValue;
         if (call.Count == 0)
         {
             return call.Return(share);

@@ -11,7 +11,10 @@ internal sealed class ScriptRandom
 
     private ulong _state = LowBits;
 
-    public void Seed(int seed) => _state = ((ulong)(uint)seed << 16) | LowBits;
+    /// <summary>Whether the script that runs has given a seed.</summary>
+    public bool IsSeeded { get; set; }
+
+    public void Seed(int seed) => (_state, IsSeeded) = (((ulong)(uint)seed << 16) | LowBits, true);
 
     /// <summary>31 bits.</summary>
     public int Next()

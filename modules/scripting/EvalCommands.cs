@@ -77,7 +77,7 @@ internal sealed class EvalCommands(
         }
 
         calls.IsReadOnly = isReadOnly || (script.Flags & ScriptFlags.NoWrites) != 0;
-        Interpreter interpreter = interpreters.Take(call.Keyspace.Random);
+        Interpreter interpreter = interpreters.Take();
         try
         {
             ScriptRunner.Fill(interpreter.Keys, call.Args, 3, keyCount);

@@ -46,7 +46,7 @@ internal sealed class FunctionCalls(
         }
 
         calls.IsReadOnly = isReadOnly || (function.Flags & ScriptFlags.NoWrites) != 0;
-        Interpreter interpreter = interpreters.Take(call.Keyspace.Random);
+        Interpreter interpreter = interpreters.Take();
         try
         {
             LoadedLibrary library = Load(interpreter, function.Library);

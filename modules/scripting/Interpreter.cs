@@ -21,17 +21,16 @@ internal sealed class Interpreter
 
     /// <summary>Creates an interpreter.</summary>
     /// <param name="time">The clock.</param>
-    /// <param name="seed">Where its random numbers begin.</param>
     /// <param name="settings">What scripts set for later ones.</param>
-    public Interpreter(TimeProvider time, int seed, CommonSettings settings)
+    public Interpreter(TimeProvider time, CommonSettings settings)
     {
         _settings = settings;
         Lua = new LuaState
         {
             MemoryMax = Limits.ScriptBytesMax,
             Clock = () => (double)time.GetTimestamp() / time.TimestampFrequency,
+            Chance = () => _keyspace!.Random.Next(),
         };
-        Lua.Invoke(Lua.Globals.Get("math").AsTable()!.Get("randomseed"), new LuaValue((double)seed));
     }
 
     /// <summary>The interpreter of Lua.</summary>

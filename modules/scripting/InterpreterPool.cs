@@ -18,8 +18,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
     public long Bytes => _all.Length * Volatile.Read(ref _bytesEach);
 
     /// <summary>Takes an interpreter that nobody uses, or makes one.</summary>
-    /// <param name="random">Where the random numbers of a new one begin.</param>
-    public Interpreter Take(Random random)
+    public Interpreter Take()
     {
         foreach (Interpreter idle in _all)
         {
@@ -29,10 +28,9 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
             }
         }
 
-        int seed = random.Next();
         lock (_lock)
         {
-            var made = new Interpreter(time, seed, _settings);
+            var made = new Interpreter(time, _settings);
             equip(made);
             _bytesEach = _bytesEach == 0 ? made.Lua.MeasureMemory() : _bytesEach;
             _all = [.. _all, made];
@@ -43,7 +41,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
     /// <summary>Makes an interpreter that does not belong to the pool.</summary>
     public Interpreter MakeOne()
     {
-        var made = new Interpreter(time, seed: 0, new CommonSettings());
+        var made = new Interpreter(time, new CommonSettings());
         equip(made);
         return made;
     }

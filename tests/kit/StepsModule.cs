@@ -5,7 +5,8 @@ namespace Marekvs.Testing;
 
 /// <summary>
 /// STEPS runs other commands within its own call, as a script does: <c>STEPS SET a 1 | GET b</c> answers with all their
-/// replies. The word FAIL ends it with an error, UNDO takes back what came before, PAUSE calls <see cref="OnPause"/>.
+/// replies. The word FAIL ends it with an error, UNDO takes back what came before, PAUSE calls <see cref="OnPause"/>,
+/// TELL adds its argument to <see cref="Told"/> and answers how many that has.
 /// </summary>
 public sealed class StepsModule : IModule
 {
@@ -15,6 +16,9 @@ public sealed class StepsModule : IModule
 
     /// <summary>What PAUSE does.</summary>
     public Action OnPause { get; set; } = static () => { };
+
+    /// <summary>What TELL was given, also in runs that were taken back.</summary>
+    public IList<string> Told { get; } = [];
 
     /// <summary>How often STEPS has begun.</summary>
     public int Runs { get; private set; }
@@ -56,6 +60,10 @@ public sealed class StepsModule : IModule
                 case "PAUSE":
                     OnPause();
                     call.Writer.Write(Reply.Ok);
+                    break;
+                case "TELL":
+                    Told.Add(step[1]);
+                    call.Writer.Integer(Told.Count);
                     break;
                 default:
                     CommandArgs args = CommandLine.ToArgs(CommandLine.ToBytes(step));

@@ -112,6 +112,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// </summary>
     internal ulong Shards { get; set; }
 
+    /// <summary>See <see cref="RepeatedRandom"/>; null until the call draws.</summary>
+    internal ulong? Seed { get; set; }
+
     /// <summary>What the store was asked for so far.</summary>
     internal CallSupplies Supplies { get; private set; } = new();
 
@@ -391,6 +394,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         HasRoom = null;
         TakesLong = false;
         Shards = 0;
+        Seed = null;
         if (_blockedIn is not null)
         {
             _clock?.Dispose();

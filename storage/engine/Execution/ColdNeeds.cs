@@ -39,6 +39,9 @@ internal sealed class ColdNeeds
     /// <summary>Whether other nodes have to be asked.</summary>
     public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null;
 
+    /// <summary>Whether the store has all that is missing.</summary>
+    public bool IsOfStore => Shards == 0 && !IsOfThread && !HasNoData && !IsOfPeers;
+
     /// <summary>Whether no data is missing, so that the call may run again at once.</summary>
     public bool IsAtHand => HasNoData && _unleased.Count == 0;
 
@@ -76,6 +79,7 @@ internal sealed class ColdNeeds
     /// the call's shards are held.</summary>
     public ColdRequest For(CallTicket ticket)
     {
+        ticket.Supplies.Misses++;
         ticket.Supplies.ElementMisses += _elements.Count + _elementPages.Count > 0 ? 1 : 0;
         foreach (ColdElement element in _elements)
         {

@@ -41,6 +41,7 @@ internal sealed class EngineCall : KeyspaceCall
     private readonly List<int> _keyIndexes = [];
     private readonly KeyTypeCatalog _types;
     private readonly Random _random;
+    private readonly RepeatedRandom _repeated;
     private readonly CallEffects _effects;
     private readonly CallDeltas _deltas;
     private readonly ValueVerbs _values;
@@ -102,6 +103,7 @@ internal sealed class EngineCall : KeyspaceCall
         (_data, _context, _presence, _reader) = (data, context, context.Presence, reader);
         Reach = new CallReach(context);
         (_notifications, _refusals, _locks, _random) = (notifications, refusals, locks, random);
+        _repeated = new RepeatedRandom(random);
         _types = data.Types;
         _walk = new KeyspaceWalk(data, _presence);
         _effects = new CallEffects(data, tombstones);
@@ -120,7 +122,7 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Deadlines up to here have passed: unix milliseconds.</summary>
     public long Passed => _moment.Passed;
 
-    public override Random Random => _random;
+    public override Random Random => _runsCommands ? _repeated : _random;
 
     public override IReadOnlyList<KeyType> Types => _types.Types;
 
@@ -278,6 +280,11 @@ internal sealed class EngineCall : KeyspaceCall
         _effects.Room = session is null ? null : _data.Room;
         _noTouch = _sessionNoTouch = noTouch;
         _runsCommands = runsCommands;
+        if (runsCommands)
+        {
+            _repeated.Begin(ticket);
+        }
+
         _depth = 0;
         _began = _kept = default;
         Reads.Clear();
@@ -339,10 +346,25 @@ internal sealed class EngineCall : KeyspaceCall
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, out Reply reply)
     {
         object? found = null;
-        return TryRun(command, args, session, writer, ref found, out reply);
+        bool hasMissed = !Needs.IsEmpty;
+        while (!TryRun(command, args, session, writer, ref found, out reply))
+        {
+            // Each run of a script may want other data, and only the first that is missing shows. So one that was put aside
+            // often enough goes on where it is, while others wait. The flush of a database is only taken back with the call.
+            if (hasMissed || !Needs.IsOfStore || _ticket!.Supplies.Misses < MissesMax || FlushedSpace is not null)
+            {
+                return false;
+            }
+
+            _reader.ReadAtOnce(Needs.For(_ticket));
+            Needs.Clear();
+        }
+
+        return true;
     }
 
-    /// <summary>The same for a command that keeps what it has <see cref="Found"/>.</summary>
+    /// <summary>The same for a command that keeps what it has <see cref="Found"/>. One that has missed something is taken
+    /// back.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public bool TryRun(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, scoped ref object? found,
@@ -386,6 +408,7 @@ internal sealed class EngineCall : KeyspaceCall
         _depth++;
         int resting = _resting.Count;
         int mark = writer.Length;
+        (long step, int hits, int misses) = (_repeated.Step++, Hits, Misses);
 
         // What would wait does not: in Redis's words, it behaves as if its timeout had passed.
         CallRetry retry = command.Has(CommandFlags.Blocking) ? CallRetry.TimedOut : CallRetry.None;
@@ -394,12 +417,15 @@ internal sealed class EngineCall : KeyspaceCall
         (Found, found) = (found, Found);
         Invariant.That(reply.Kind != ReplyKind.Wait, "a command that another runs does not wait");
         EndCommand(command, args);
-        if (!Needs.IsEmpty)
+        bool isDone = Needs.IsEmpty;
+        _repeated.Step = isDone ? _repeated.Step + 1 : step;
+        if (!isDone)
         {
-            return false;
+            TakeBackTo(_began);
+            writer.RollBackTo(mark);
+            (Hits, Misses) = (hits, misses);
         }
-
-        if (reply.IsError)
+        else if (reply.IsError)
         {
             TakeBackTo(_kept);
             writer.RollBackTo(mark);
@@ -409,7 +435,7 @@ internal sealed class EngineCall : KeyspaceCall
             }
         }
 
-        if (command.Has(CommandFlags.RunsCommands) || reply.IsError)
+        if (command.Has(CommandFlags.RunsCommands) || reply.IsError || !isDone)
         {
             // What a script selects is over with it.
             Database = database;
@@ -419,12 +445,12 @@ internal sealed class EngineCall : KeyspaceCall
         _resting.Count = resting;
         (_began, _kept, _readOnly, _noTouch) = (began, Save(), readOnly, noTouch);
         _elements.AreValuesRead = areValuesRead;
-        if (session.TracksReads)
+        if (isDone && session.TracksReads)
         {
             Reads.Add(command, args);
         }
 
-        return true;
+        return isDone;
     }
 
     /// <summary>The handler of a command has returned.</summary>
@@ -841,7 +867,9 @@ internal sealed class EngineCall : KeyspaceCall
         Seen(key) is { Elements: not null } entry ? _elements.ScanAt(entry, kind, index) : NoElements.Cursor;
 
     public override ElementCursor? Draw(Key key, RecordKind kind) =>
-        Seen(key) is { Elements: not null } entry ? _elements.Draw(entry, kind, _random) : null;
+        Seen(key) is { Elements: not null } entry
+            ? _elements.Draw(entry, kind, entry.Elements.IsPaged && kind.Order == ElementOrder.ByHash ? _random : Random)
+            : null;
 
     public override long RankOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
         Seen(key) is { Elements: not null } entry ? _elements.RankOf(entry, kind, element) : 0;
@@ -924,7 +952,7 @@ internal sealed class EngineCall : KeyspaceCall
             return WalkCluster(_space).Draw();
         }
 
-        (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, _random, Pages);
+        (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, Pages);
         Needs.KeyPage ??= needed;
         return name;
     }

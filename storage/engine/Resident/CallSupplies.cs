@@ -16,6 +16,9 @@ internal sealed class CallSupplies
     /// <summary>Whether there is anything to let go.</summary>
     public bool IsInUse { get; private set; }
 
+    /// <summary>How often the store was read for the call.</summary>
+    public int Misses { get; set; }
+
     /// <summary>How often the call was put aside for parts of collections.</summary>
     public int ElementMisses { get; set; }
 

@@ -74,6 +74,23 @@ internal sealed class ColdReader : IDisposable
     /// <summary>Asks for what a call missed; the ticket is parked and is resumed when it is there.</summary>
     public void Ask(ColdRequest request) => Post(() => Serve(request));
 
+    /// <summary>Reads what a call missed on its own thread, between two of its commands. Nothing is evicted for it: what the
+    /// call has changed so far does not count as changed yet.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    /// <exception cref="InsufficientMemoryException">The call has taken what there is.</exception>
+    public void ReadAtOnce(ColdRequest request)
+    {
+        _data.Room.Take(0);
+        try
+        {
+            _data.Room.Retry(() => Fetch(request, mayEvict: false));
+        }
+        catch (Exception e) when (IsFailure(e))
+        {
+            throw OnFailure(e);
+        }
+    }
+
     /// <summary>Asks for a key that no call has missed.</summary>
     /// <param name="key">The key.</param>
     /// <param name="supplies">Keep it in memory.</param>
@@ -158,8 +175,9 @@ internal sealed class ColdReader : IDisposable
     /// <summary>Brings one key in, unless it is there already.</summary>
     /// <param name="key">The key.</param>
     /// <param name="supplies">Those of the call it is for; it stays in memory until that has run.</param>
+    /// <param name="mayEvict">Whether other keys may make room for it.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry Load(in ColdKey key, CallSupplies? supplies = null)
+    public KeyEntry Load(in ColdKey key, CallSupplies? supplies = null, bool mayEvict = true)
     {
         Shard shard = _data.ShardOf(key.Partition);
         while (true)
@@ -192,7 +210,7 @@ internal sealed class ColdReader : IDisposable
                 }
 
                 supplies?.Pin(entry);
-                _data.Resident.Admit(shard, entry);
+                _data.Resident.Admit(shard, entry, mayEvict);
                 return entry;
             }
         }
@@ -542,7 +560,7 @@ internal sealed class ColdReader : IDisposable
     {
         try
         {
-            _data.Room.Retry(() => Fetch(request));
+            _data.Room.Retry(() => Fetch(request, mayEvict: true));
         }
         catch (Exception e) when (IsFailure(e))
         {
@@ -631,11 +649,11 @@ internal sealed class ColdReader : IDisposable
             new StorageException("A stored record is damaged; restore the data directory from a backup.", failure);
     }
 
-    private bool Fetch(ColdRequest request)
+    private bool Fetch(ColdRequest request, bool mayEvict)
     {
         foreach (ColdKey key in request.Keys)
         {
-            Load(key, request.Supplies);
+            Load(key, request.Supplies, mayEvict);
         }
 
         if (request.KeyPage is not null)
@@ -648,7 +666,7 @@ internal sealed class ColdReader : IDisposable
             request.Supplies.Add(page, _elements.Read(page));
         }
 
-        LoadElements(request.Elements);
+        LoadElements(request.Elements, mayEvict);
         return true;
     }
 
@@ -657,7 +675,7 @@ internal sealed class ColdReader : IDisposable
     /// not in memory has not changed since it was missed, because it is kept once it is, and only the collection as a
     /// whole can have gone.
     /// </summary>
-    private void LoadElements(ColdElement[] missed)
+    private void LoadElements(ColdElement[] missed, bool mayEvict)
     {
         for (int next = 0; next < missed.Length;)
         {
@@ -684,7 +702,7 @@ internal sealed class ColdReader : IDisposable
                     }
                 }
 
-                _data.Resident.AdmitElements(shard, entry);
+                _data.Resident.AdmitElements(shard, entry, mayEvict);
             }
         }
     }

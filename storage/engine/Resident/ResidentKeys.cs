@@ -26,7 +26,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     }
 
     /// <summary>Takes a key in that was read from the store.</summary>
-    public void Admit(Shard shard, KeyEntry entry)
+    public void Admit(Shard shard, KeyEntry entry, bool mayEvict = true)
     {
         entry.IsCounted = entry.HasContent;
         entry.HasCountedDeadline = entry.IsCounted && entry.GivenDeadline != Cell.NoDeadline;
@@ -38,7 +38,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         shard.Add(entry);
         shard.QueueDeadline(entry);
         shard.RestLater(entry);
-        data.Memory.EvictExcess(shard);
+        MakeRoom(shard, mayEvict);
     }
 
     /// <summary>A key was taken in that the store has records of and does not count: all of it was hidden when they were
@@ -51,12 +51,12 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     }
 
     /// <summary>Accounts for elements of a key that were read from the store.</summary>
-    public void AdmitElements(Shard shard, KeyEntry entry)
+    public void AdmitElements(Shard shard, KeyEntry entry, bool mayEvict = true)
     {
         if (!entry.IsDropped)
         {
             shard.Account(entry);
-            data.Memory.EvictExcess(shard);
+            MakeRoom(shard, mayEvict);
         }
     }
 
@@ -167,5 +167,13 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     {
         entry.IsUsed = true;
         entry.LastUsedSeconds = (uint)(times.Read().Now / 1000);
+    }
+
+    private void MakeRoom(Shard shard, bool mayEvict)
+    {
+        if (mayEvict)
+        {
+            data.Memory.EvictExcess(shard);
+        }
     }
 }

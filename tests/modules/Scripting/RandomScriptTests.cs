@@ -9,6 +9,7 @@ namespace Marekvs.Modules.Tests.Scripting;
 public sealed class RandomScriptTests
 {
     private const int Scripts = 2_000;
+    private const int LongScripts = 100;
 
     private const string Prepare = """
         local replies, at = {}, 1
@@ -34,7 +35,7 @@ public sealed class RandomScriptTests
         "local last while at <= #ARGV do last = redis.pcall(nextCommand()) end return last",
     ];
 
-    // What has no order, is drawn, or goes by the clock.
+    // What has no order, is drawn, or goes by the clock; so does EXPIRE with a condition.
     private static readonly string[] Varying =
     [
         "KEYS", "SCAN", "SSCAN", "HSCAN", "ZSCAN", "SMEMBERS", "SINTER", "SUNION", "SDIFF", "SPOP", "SRANDMEMBER",
@@ -53,23 +54,49 @@ public sealed class RandomScriptTests
         var commands = new RandomCommands(random);
         for (int i = 0; i < Scripts; i++)
         {
-            List<string> arguments = [];
-            List<string> keys = [];
-            for (int count = random.Next(1, 7); count > 0; count--)
-            {
-                string[] command = Next(commands);
-                arguments.AddRange([$"{command.Length}", .. command]);
-                keys.AddRange(command.Length > 1 && random.Next(2) == 0 ? [command[1]] : []);
-            }
-
-            string[] call =
-                ["EVAL", Prepare + Bodies[random.Next(Bodies.Length)], $"{keys.Count}", .. keys, .. arguments];
-            ours.Time.SetUtcNow(TimeProvider.System.GetUtcNow());
-            string expected = redis.Connection.RunArguments(call);
-            string actual = ours.Connection.RunArguments(call);
-            string script = Readable(string.Join(' ', call[1..]));
-            Assert.AreEqual(Readable(expected), Readable(actual), $"seed {seed}, script {i}: {script}");
+            Compare(redis, ours, NextCall(random, commands, random.Next(1, 7)), $"seed {seed}, script {i}");
         }
+    }
+
+    /// <summary>They miss so much that they read the store between their commands.</summary>
+    [TestMethod]
+    [DataRow(1, 0)]
+    [DataRow(2, 2)]
+    [DataRow(3, 4096)]
+    public async Task LongScripts_OnDataOnDisk_AnswerAsOnRedis(int seed, int residentElementsMax)
+    {
+        using var redis = new RedisServer();
+        await using KeyspaceRunner ours = ModuleSet.Open(new RunnerSettings(
+            MemoryMax: 16 * 1024, Start: TimeProvider.System.GetUtcNow(), ResidentElementsMax: residentElementsMax));
+        var random = new Random(seed);
+        var commands = new RandomCommands(random);
+        for (int i = 0; i < LongScripts; i++)
+        {
+            await (i % 2 == 0 ? ours.ReopenAsync() : ours.CrashAsync());
+            Compare(redis, ours, NextCall(random, commands, count: 150), $"seed {seed}, script {i}");
+        }
+    }
+
+    private static string[] NextCall(Random random, RandomCommands commands, int count)
+    {
+        List<string> arguments = [];
+        List<string> keys = [];
+        for (; count > 0; count--)
+        {
+            string[] command = Next(commands);
+            arguments.AddRange([$"{command.Length}", .. command]);
+            keys.AddRange(command.Length > 1 && random.Next(2) == 0 ? [command[1]] : []);
+        }
+
+        return ["EVAL", Prepare + Bodies[random.Next(Bodies.Length)], $"{keys.Count}", .. keys, .. arguments];
+    }
+
+    private static void Compare(RedisServer redis, KeyspaceRunner ours, string[] call, string place)
+    {
+        ours.Time.SetUtcNow(TimeProvider.System.GetUtcNow());
+        string expected = redis.Connection.RunArguments(call);
+        string actual = ours.Connection.RunArguments(call);
+        Assert.AreEqual(Readable(expected), Readable(actual), $"{place}: {Readable(string.Join(' ', call[1..]))}");
     }
 
     private static string[] Next(RandomCommands commands)
@@ -79,7 +106,7 @@ public sealed class RandomScriptTests
         {
             command = commands.Next();
         }
-        while (Varying.Contains(command[0]));
+        while (Varying.Contains(command[0]) || command is ["EXPIRE", _, _, _, ..]);
 
         return command;
     }
