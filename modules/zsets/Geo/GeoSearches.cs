@@ -54,7 +54,7 @@ internal static class GeoSearches
         var members = new ScoredMembers();
         foreach (Found place in chosen)
         {
-            members.Add(place.Member, query.StoresDistance ? place.Distance / query.Unit : place.Cell.Score);
+            members.Add(place.Member, query.StoresDistance ? place.Distance / query.Unit : place.Score);
         }
 
         string name = form.IsSearch ? "geosearchstore" : "georadiusstore";
@@ -81,7 +81,7 @@ internal static class GeoSearches
                 var cell = GeoCell.Of(walk.Score);
                 if (window.Has(cell.Number) && shape.Has(cell.Center, out double distance))
                 {
-                    found.Add(new Found(walk.Member.ToArray(), cell, distance));
+                    found.Add(new Found(walk.Member.ToArray(), walk.Score, cell, distance));
                 }
             }
         }
@@ -118,5 +118,5 @@ internal static class GeoSearches
         }
     }
 
-    private sealed record Found(byte[] Member, GeoCell Cell, double Distance);
+    private sealed record Found(byte[] Member, double Score, GeoCell Cell, double Distance);
 }

@@ -28,6 +28,13 @@ public sealed class GeoTests : ZsetCommandTests
     }
 
     [TestMethod]
+    public void SearchStore_OfScoresThatAreNoCells_KeepsThem()
+    {
+        Given("ZADD odd 2.5 m", "GEOSEARCHSTORE kept odd FROMMEMBER m BYRADIUS 1 km");
+        Expect(Resp.Bulk("2.5"), "ZSCORE kept m");
+    }
+
+    [TestMethod]
     public void Geoadd_Options_AreThoseOfZadd()
     {
         Given(Sicily);
