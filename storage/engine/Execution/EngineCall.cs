@@ -952,9 +952,19 @@ internal sealed class EngineCall : KeyspaceCall
             return WalkCluster(_space).Draw();
         }
 
-        (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, Pages);
-        Needs.KeyPage ??= needed;
-        return name;
+        while (true)
+        {
+            (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, Pages, isOnly: !_runsCommands);
+            if (needed is null || !_runsCommands || _ticket!.Supplies.Misses < MissesMax)
+            {
+                Needs.KeyPage ??= needed;
+                return name;
+            }
+
+            // Each checkpoint outdates the pages of the draws before, so a transaction of many might never have them all.
+            _ticket.Supplies.Add(_reader.ReadPage(needed));
+            _repeated.Repeat();
+        }
     }
 
     public override void FlushDatabase()

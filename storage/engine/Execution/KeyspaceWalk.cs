@@ -93,7 +93,9 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
         return (bound <= last ? bound.Value : 0, null);
     }
 
-    public (byte[]? Name, KeyPageRequest? Needed) Draw(int space, Moment now, Random random, KeyPageCache? pages)
+    /// <summary>Draws a key. The only draw of a call goes on where it has missed a page; of several, each has to come to
+    /// the same point in every run.</summary>
+    public (byte[]? Name, KeyPageRequest? Needed) Draw(int space, Moment now, Random random, KeyPageCache? pages, bool isOnly)
     {
         if (pages is null || !data.HasColdKeys)
         {
@@ -111,7 +113,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
 
         // From a random point on, the first key there is: about as fair as hashes are even.
         byte[]? name = null;
-        ulong at = pages?.Count > 0 ? pages.Latest : first + (ulong)random.NextInt64((long)(last - first));
+        ulong at = isOnly && pages?.Count > 0 ? pages.Latest : first + (ulong)random.NextInt64((long)(last - first));
         KeyPageRequest? needed = null;
         for (int rounds = at == 0 ? 1 : 2; rounds > 0 && name is null && needed is null; rounds -= at == 0 ? 1 : 0)
         {

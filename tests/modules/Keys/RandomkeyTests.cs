@@ -9,6 +9,17 @@ public sealed class RandomkeyTests : CommandTests
     public void Randomkey_Empty_AnswersNil() => Expect(Resp.Nil, "RANDOMKEY");
 
     [TestMethod]
+    public async Task Randomkey_ManyTimesInATransaction_OfKeysOnDisk_DrawsEachTimeAnew()
+    {
+        Keyspace.Connection.RunArguments(["MSET", .. Enumerable.Range(0, 5000).SelectMany(i => new[] { $"key:{i}", "v" })]);
+        await Keyspace.ReopenAsync();
+
+        string replies = Keyspace.Connection.RunTransaction(Enumerable.Repeat<string[]>(["RANDOMKEY"], 50));
+
+        Assert.IsGreaterThan(40, RespReading.Strings(replies).Distinct().Count());
+    }
+
+    [TestMethod]
     public void Randomkey_SomeKeys_AnswersEachSoonerOrLater()
     {
         Given("MSET a 1 b 2 c 3");
