@@ -14,6 +14,7 @@ using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Marekvs.Modules.Tests;
 
@@ -21,7 +22,8 @@ namespace Marekvs.Modules.Tests;
 internal static class ModuleSet
 {
     /// <summary>Fresh instances of all modules.</summary>
-    internal static IModule[] Create()
+    /// <param name="time">The clock by which scripts are watched.</param>
+    internal static IModule[] Create(TimeProvider? time = null)
     {
         var nested = new NestedCommandRunner();
         return
@@ -38,7 +40,7 @@ internal static class ModuleSet
             new PubSubModule(new MessageHub()),
             nested,
             new ScriptingModule(
-                nested, new ScriptStatus(), new MemorySharedMaps(), new NoPeers(), TimeProvider.System,
+                nested, new ScriptStatus(), new MemorySharedMaps(), new NoPeers(), time ?? TimeProvider.System,
                 NullLogger<ScriptingModule>.Instance),
         ];
     }
@@ -49,4 +51,8 @@ internal static class ModuleSet
 
     internal static KeyspaceRunner Open(RunnerSettings settings) =>
         new(settings, new SortedStore(), [.. Create(), new BagModule(), new FlushModule()]);
+
+    /// <summary>One in which runs of scripts can be counted: no clock makes them begin again.</summary>
+    internal static KeyspaceRunner Open(RunnerSettings settings, StepsModule steps) =>
+        new(settings, new SortedStore(), [.. Create(new FakeTimeProvider()), steps]);
 }

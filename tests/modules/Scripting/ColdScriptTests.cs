@@ -1,11 +1,4 @@
-using Marekvs.Abstractions.Scripts;
-using Marekvs.Modules.Hashes;
-using Marekvs.Modules.Scripting;
-using Marekvs.Modules.Sets;
-using Marekvs.Modules.Strings;
 using Marekvs.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Marekvs.Modules.Tests.Scripting;
 
@@ -19,15 +12,7 @@ public sealed class ColdScriptTests : IAsyncDisposable
     private readonly StepsModule _steps = new();
     private readonly KeyspaceRunner _runner;
 
-    public ColdScriptTests()
-    {
-        var nested = new NestedCommandRunner();
-        _runner = new KeyspaceRunner(
-            new RunnerSettings(MemoryMax: 256 * 1024), new SortedStore(), nested, _steps, new StringsModule(),
-            new SetsModule(), new HashesModule(), new ScriptingModule(
-                nested, new ScriptStatus(), new MemorySharedMaps(), new NoPeers(), new FakeTimeProvider(),
-                NullLogger<ScriptingModule>.Instance));
-    }
+    public ColdScriptTests() => _runner = ModuleSet.Open(new RunnerSettings(MemoryMax: 256 * 1024), _steps);
 
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 

@@ -1,9 +1,4 @@
-using Marekvs.Abstractions.Scripts;
-using Marekvs.Modules.Scripting;
-using Marekvs.Modules.Strings;
 using Marekvs.Testing;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Marekvs.Modules.Tests.Scripting;
 
@@ -22,13 +17,7 @@ public sealed class RepeatedRunTests : IAsyncDisposable
     private readonly StepsModule _steps = new();
     private readonly KeyspaceRunner _runner;
 
-    public RepeatedRunTests()
-    {
-        var nested = new NestedCommandRunner();
-        _runner = new KeyspaceRunner(nested, _steps, new StringsModule(), new ScriptingModule(
-            nested, new ScriptStatus(), new MemorySharedMaps(), new NoPeers(), new FakeTimeProvider(),
-            NullLogger<ScriptingModule>.Instance));
-    }
+    public RepeatedRunTests() => _runner = ModuleSet.Open(new RunnerSettings(), _steps);
 
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
