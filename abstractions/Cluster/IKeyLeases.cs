@@ -30,6 +30,12 @@ public interface IKeyLeases
     /// <param name="name">A key that is not leased.</param>
     bool IsOutOfReach(ReadOnlySpan<byte> name) => false;
 
+    /// <summary>Whether what is here of a key is looked after as a copy, be it leased, asked for or neither: nobody else
+    /// may remove it.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="name">The key; it need not exist.</param>
+    bool KeepsCopy(ushort partition, ReadOnlySpan<byte> name) => IsLeased(partition, name) || IsOutOfReach(name);
+
     /// <summary>Brings keys in. Afterwards they are leased. Where no owner can be reached they are for a moment out of
     /// reach, or leased and answered from what is here.</summary>
     /// <param name="keys">The keys.</param>

@@ -137,7 +137,6 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, peerLock);
         _copies = new KeyCopies(_data, _context, journal, _reader, _tombstones, _changes, _copyStamps, _notifications.Peers, peerLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes);
-        _context.Presence.SweepAwaited = done => _reader.Ask(partitions.SweepAwaited, done);
         _holdings = new PartitionHoldings(
             _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, peerLock);
         _incarnations = new Incarnations(_context, locks, journal, _remembered.Starts, _copyStamps);

@@ -18,8 +18,8 @@ internal sealed class KeyFetch(KeyName key, KeyLease? lease, Queue<ushort> owner
 
     public long PatientUntil { get; private set; } = patientUntil;
 
-    /// <summary>Up to when it is waited for, whatever keeps it: owners that are busy, the disk, a partition that is being
-    /// removed. Only progress puts that off: a new piece of the key, or answers to earlier questions.</summary>
+    /// <summary>Up to when it is waited for, whatever keeps it: owners that are busy, or the disk. Only progress puts
+    /// that off: a new piece of the key, or answers to earlier questions.</summary>
     public long HopefulUntil { get; set; }
 
     /// <summary>When an owner was first not believed, and where this node's journal ended then.</summary>
@@ -49,15 +49,12 @@ internal sealed class KeyFetch(KeyName key, KeyLease? lease, Queue<ushort> owner
 /// <summary>A question to one owner.</summary>
 /// <param name="fetch">What is asked for.</param>
 /// <param name="owner">Whom.</param>
-/// <param name="drops">How often the partition had been dropped here: what was brought before does not count.</param>
 /// <param name="askedAt">When.</param>
-internal sealed class OwnerQuestion(KeyFetch fetch, LeaseSource owner, int drops, long askedAt)
+internal sealed class OwnerQuestion(KeyFetch fetch, LeaseSource owner, long askedAt)
 {
     public KeyFetch Fetch => fetch;
 
     public LeaseSource Owner => owner;
-
-    public int Drops => drops;
 
     public long AskedAt => askedAt;
 

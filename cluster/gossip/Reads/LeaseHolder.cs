@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Ownership;
@@ -24,9 +23,7 @@ internal sealed class LeaseHolder
     private readonly WholeLeases _wholes;
     private readonly CopyKeeper _keeper;
     private readonly CopyUpdates _updates;
-    private readonly int[] _drops = new int[Limits.Partitions];
     private readonly RecordWriter _message = new();
-    private long _dropped;
 
     public LeaseHolder(
         IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, PartitionKeeper partitions,
@@ -121,7 +118,6 @@ internal sealed class LeaseHolder
 
     public void Tick(long now)
     {
-        ForgetDropped();
         while (_table.TryTakeRequest(out BringRequest? request))
         {
             foreach (KeyName key in request!.Keys)
@@ -242,9 +238,9 @@ internal sealed class LeaseHolder
         }
 
         KeyFetch fetch = question.Fetch;
-        if (question.Epoch != source.Epoch || question.Drops != _partitions.DropsOf(fetch.Key.Partition))
+        if (question.Epoch != source.Epoch)
         {
-            // Something it said in between was not heard, or was dropped with the rest of the partition.
+            // Something it said in between was not heard.
             _questions.AskAgain(source, id, now);
             return;
         }
@@ -354,26 +350,6 @@ internal sealed class LeaseHolder
     }
 
     // ---- the end of leases ----------------------------------------------------------------------------------
-
-    /// <summary>Copies of a partition that was dropped as a whole went with it.</summary>
-    private void ForgetDropped()
-    {
-        if (_dropped == _partitions.Dropped)
-        {
-            return;
-        }
-
-        _dropped = _partitions.Dropped;
-        foreach (KeyLease lease in _table.All.Where(lease => _drops[lease.Key.Partition] != _partitions.DropsOf(lease.Key.Partition)))
-        {
-            Lapse(lease, _table.Now);
-        }
-
-        for (ushort partition = 0; partition < _drops.Length; partition++)
-        {
-            _drops[partition] = _partitions.DropsOf(partition);
-        }
-    }
 
     /// <summary>The leases of an owner no longer count: what somebody waits for is leased anew.</summary>
     private void ListenAnew(LeaseSource source, long now)

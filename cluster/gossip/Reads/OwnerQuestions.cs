@@ -170,12 +170,6 @@ internal sealed class OwnerQuestions(
             return;
         }
 
-        if (replica.Holdings.IsDropping(fetch.Key.Partition))
-        {
-            Wait(fetch, now + options.RetryMilliseconds);
-            return;
-        }
-
         if (partitions.AwaitsOwners && partitions.IsOutOfReach(fetch.Key.Partition))
         {
             GiveUp(fetch, now);
@@ -224,7 +218,7 @@ internal sealed class OwnerQuestions(
         FetchScope scope = fetch.Lease is null ? FetchScope.Partition
             : hash == 0 ? FetchScope.Key
             : FetchScope.KeyUnlessSame;
-        _asked.Add(id, new OwnerQuestion(fetch, owner, partitions.DropsOf(fetch.Key.Partition), now));
+        _asked.Add(id, new OwnerQuestion(fetch, owner, now));
         fetch.Asked.Add(id);
 
         // Owners that are slow would get slower if they had to send a large key again and again.

@@ -12,7 +12,6 @@ internal sealed class HeldPartitions
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ushort, Stamp> _dropped = [];
-    private readonly SortedSet<ushort> _awaited = [];
     private readonly HashSet<ushort> _swept = [];
     private readonly HashSet<ushort> _sweptAndWritten = [];
     private volatile PartitionSet _all = PartitionSet.All;
@@ -48,41 +47,15 @@ internal sealed class HeldPartitions
         }
     }
 
-    /// <summary>The first of them, those that calls wait for before all others; null when there is none.</summary>
+    /// <summary>The first of them; null when there is none.</summary>
     public (ushort Partition, Stamp Written)? FirstDropped
     {
         get
         {
             lock (_lock)
             {
-                return _awaited.Count > 0 ? (_awaited.Min, _dropped[_awaited.Min])
-                    : _dropped.Count > 0 && _dropped.First() is var (partition, written) ? (partition, written)
-                    : null;
+                return _dropped.Count > 0 && _dropped.First() is var (partition, written) ? (partition, written) : null;
             }
-        }
-    }
-
-    /// <summary>Whether calls wait for one of them.</summary>
-    public bool IsAnyAwaited
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _awaited.Count > 0;
-            }
-        }
-    }
-
-    /// <summary>Calls wait for keys, which cannot be copied while what is left of their partitions is removed.</summary>
-    /// <returns>Whether some of these have to wait for that.</returns>
-    public bool Await(IReadOnlyList<KeyName> keys)
-    {
-        lock (_lock)
-        {
-            ushort[] dropped = _dropped.Count > 0 ? [.. keys.Select(key => key.Partition).Where(_dropped.ContainsKey)] : [];
-            _awaited.UnionWith(dropped);
-            return dropped.Length > 0;
         }
     }
 
@@ -107,7 +80,6 @@ internal sealed class HeldPartitions
         lock (_lock)
         {
             _dropped.Remove(partition);
-            _awaited.Remove(partition);
             _swept.Add(partition);
         }
     }

@@ -17,9 +17,6 @@ namespace Marekvs.Storage.Engine.Causality;
 internal sealed class Presence(
     ClusterKnowledge cluster, HeldPartitions held, AppliedTable applied, CopyStamps copies, ushort node)
 {
-    /// <summary>Removes what is left of dropped partitions that calls wait for, on another thread, and then calls back.</summary>
-    public Action<Action> SweepAwaited { get; set; } = static done => done();
-
     /// <summary>Whether all of a partition is here.</summary>
     public bool IsHere(ushort partition) => cluster.Leases is null || held.Contains(partition);
 
@@ -48,17 +45,7 @@ internal sealed class Presence(
     /// <summary>Brings copies of keys here.</summary>
     /// <param name="keys">The keys.</param>
     /// <param name="done">Called when they are here, or no owner can be reached.</param>
-    public void Bring(IReadOnlyList<KeyName> keys, Action done)
-    {
-        if (held.Await(keys))
-        {
-            SweepAwaited(() => cluster.Leases!.Bring(keys, done));
-        }
-        else
-        {
-            cluster.Leases!.Bring(keys, done);
-        }
-    }
+    public void Bring(IReadOnlyList<KeyName> keys, Action done) => cluster.Leases!.Bring(keys, done);
 
     /// <summary>Brings those of some keys together that cannot be answered from here.</summary>
     public Task WhenAllHere(IEnumerable<byte[]> names)

@@ -8,8 +8,10 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>
 /// Removes the keys of partitions that this node does not keep, a few at a time, as if they had never been: nothing is
 /// journaled, no tombstone is left, and nobody else hears of it. What was written here and may not have reached the owners
-/// stays, and so does what is leased or was used a moment ago.
+/// stays, and so does what was used a moment ago.
 /// </summary>
+/// <remarks>Keys that the cluster keeps as copies stay too, from before it asks an owner for them. So no call waits for a sweep,
+/// which takes as long as its partition is large.</remarks>
 internal sealed class PartitionSweeper(
     KeyspaceData data, CausalContext context, HeldPartitions held, ColdReader reader, Tombstones tombstones,
     ChangeCommit changes)
@@ -18,8 +20,6 @@ internal sealed class PartitionSweeper(
 
     private readonly CallEffects _effects = new(data, tombstones);
 
-    // Taken before that of a shard.
-    private readonly Lock _lock = new();
     private Queue<ColdKey> _keys = new();
     private ushort? _partition;
     private Stamp _written;
@@ -29,11 +29,14 @@ internal sealed class PartitionSweeper(
 
     /// <summary>One round.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public void Sweep() => SweepWhile(static () => true);
-
-    /// <summary>A round for calls that wait, on any thread: the timer's next may be a tenth of a second away.</summary>
-    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
-    public void SweepAwaited() => SweepWhile(() => held.IsAnyAwaited);
+    public void Sweep()
+    {
+        int left = KeysPerTick;
+        while (left > 0 && TryStep())
+        {
+            left--;
+        }
+    }
 
     /// <summary>Removes all of a partition; for the replay of the journal.</summary>
     public void SweepNow(ushort partition, Stamp written)
@@ -45,37 +48,25 @@ internal sealed class PartitionSweeper(
         }
     }
 
-    private void SweepWhile(Func<bool> isDue)
-    {
-        int left = KeysPerTick;
-        while (left > 0 && isDue() && TryStep())
-        {
-            left--;
-        }
-    }
-
     /// <returns>False when nothing is left to do.</returns>
     private bool TryStep()
     {
-        lock (_lock)
+        if (_partition is not { } partition)
         {
-            if (_partition is not { } partition)
-            {
-                return Next();
-            }
-
-            if (!_keys.TryDequeue(out ColdKey key) || held.Contains(partition))
-            {
-                held.RemoveDropped(partition);
-                _partition = null;
-            }
-            else
-            {
-                Sweep(key);
-            }
-
-            return true;
+            return Next();
         }
+
+        if (!_keys.TryDequeue(out ColdKey key) || held.Contains(partition))
+        {
+            held.RemoveDropped(partition);
+            _partition = null;
+        }
+        else
+        {
+            Sweep(key);
+        }
+
+        return true;
     }
 
     private bool Next()
@@ -144,9 +135,7 @@ internal sealed class PartitionSweeper(
     }
 
     private bool IsKept(KeyEntry entry) =>
-        (context.Cluster.Leases is { } leases &&
-            (leases.IsLeased(entry.Partition, entry.Name) || leases.IsOutOfReach(entry.Name))) ||
-        IsNew(entry, entry.Value) ||
+        context.Cluster.Leases?.KeepsCopy(entry.Partition, entry.Name) == true || IsNew(entry, entry.Value) ||
         (entry.Elements is { } elements &&
             (IsNew(entry, elements.Register) || reader.ElementsOf(entry).Any(element => IsNew(entry, element.State))));
 

@@ -1,8 +1,6 @@
-using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Testing;
@@ -105,29 +103,46 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
-    public async Task Read_InAPartitionThatIsNeverSwept_Ends()
+    public async Task Read_InAPartitionThatIsYetToBeSwept_DoesNotWaitForThat()
     {
-        await using var sites = new Sites(new ReadOptions { AnswerMilliseconds = 500 }, awaitsOwners: true);
+        await using var sites = new Sites(awaitsOwners: true);
+        ushort partition = KeyAddress.PartitionOf("k"u8);
+        sites.First.Runner.Run("SET k v");
         sites.HasUpkeep = false;
-        ((SortedStore)sites.Copier.Runner.Store).AfterScanOpened = static () => throw new StorageException("the disk has failed");
-        sites.Copier.Holdings.Drop([KeyAddress.PartitionOf("k"u8)], Stamp.Zero);
-        Assert.StartsWith("-CLUSTERDOWN", sites.Run("GET k"));
+        sites.Copier.Holdings.Drop([partition], Stamp.Zero);
+        Assert.AreEqual("$1\r\nv\r\n", sites.Run("GET k"));
+        Assert.IsTrue(sites.Copier.Holdings.IsDropping(partition));
     }
 
     [TestMethod]
-    public async Task Read_InAPartitionThatWaitsToBeSwept_HasItSweptAtOnce()
+    public async Task Sweep_SparesAKeyThatIsAskedFor()
     {
-        await using var sites = new Sites(awaitsOwners: true);
+        await using var sites = new Sites(new ReadOptions { DropAfterMilliseconds = 1000 });
+        ushort partition = KeyAddress.PartitionOf("s"u8);
+        sites.First.Runner.Run("SADD s a");
         sites.HasUpkeep = false;
-        string key = Enumerable.Range(0, 100).Select(i => $"k{i}").MaxBy(PartitionOf)!;
-        sites.Copier.Holdings.Drop([.. PartitionSet.All.Members], Stamp.Zero);
-        Task<string> reply = sites.Copier.Runner.Connection.Start($"GET {key}");
-        sites.WaitFor(reply);
-        Assert.AreEqual("$-1\r\n", await reply);
-        Assert.IsFalse(sites.Copier.Holdings.IsDropping(PartitionOf(key)));
-        Assert.IsTrue(sites.Copier.Holdings.IsDropping((ushort)(PartitionOf(key) - 1)));
+        sites.Copier.Holdings.Drop([partition], Stamp.Zero);
 
-        static ushort PartitionOf(string key) => KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(key));
+        // EXISTS keeps the copy, and does not count as a use of the key.
+        for (int i = 0; i < 10; i++)
+        {
+            Assert.AreEqual(":1\r\n", sites.Run("EXISTS s"));
+            sites.Advance(300);
+        }
+
+        sites.Copier.Reads.Table.Find("s"u8)!.Grant = null;
+        sites.Loses = (_, message) =>
+        {
+            // The owner is about to say that the copy is as it should be.
+            if (message.Bytes[0] == (byte)MessageKind.Fresh)
+            {
+                sites.Copier.Keyspace.TickAsync().GetAwaiter().GetResult();
+            }
+
+            return false;
+        };
+        Assert.AreEqual(":1\r\n", sites.Run("EXISTS s"));
+        Assert.IsFalse(sites.Copier.Holdings.IsDropping(partition));
     }
 
     [TestMethod]

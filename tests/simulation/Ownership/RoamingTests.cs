@@ -1,4 +1,5 @@
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Storage.Engine.Causality;
 
@@ -60,6 +61,18 @@ public sealed class RoamingTests
 
     [TestMethod]
     public void Key_ThatOutlivedItsPartition_SurvivesACrashAfterThatCameBack() => RetakeAndCrash(OwnershipFault.None);
+
+    [TestMethod]
+    public void KeyInUse_IsFetchedOnce_WhileItsPartitionGoes()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { Reads = new ReadOptions() }, replicas: 2);
+        SimulatedNode user = cluster.Form(2)[0];
+        string key = cluster.Keys("key").First(key => !Placements.Of([1, 2, 3], 2).Owns(MovingCluster.PartitionOf(key), 1));
+        cluster.Run(user, "SADD", key, "a");
+        cluster.Add();
+        cluster.Await(() => cluster.Run(user, "SCARD", key).Number == 1 && user.Keeper.HasCopies(MovingCluster.PartitionOf(key)));
+        Assert.AreEqual((1L, 1L), (cluster.Run(user, "SCARD", key).Number, user.Reads!.Holder.Asked));
+    }
 
     [TestMethod]
     public void RetakeAtOnce_Planted_IsFound() =>
