@@ -62,11 +62,6 @@ public interface IPartitionStore
     /// <param name="buckets">256 bits, the lowest of the first byte first.</param>
     IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets);
 
-    /// <summary>Their names alone, for which no key is brought into memory; in some nothing may be live.</summary>
-    /// <param name="partition">0 to 4095.</param>
-    /// <param name="buckets">As for <see cref="ListKeys"/>.</param>
-    IEnumerable<byte[]> ListNames(ushort partition, ReadOnlySpan<byte> buckets) => ListKeys(partition, buckets).Select(key => key.Name);
-
     /// <summary>Writes records of a key, dead tombstones included, in the form <see cref="Join"/> takes; its name comes first.
     /// </summary>
     /// <param name="partition">0 to 4095.</param>
@@ -76,6 +71,30 @@ public interface IPartitionStore
     /// <param name="chunk">Receives the records.</param>
     /// <returns>Where to go on, or null when that were all.</returns>
     byte[]? ReadChunk(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, int bytesMax, RecordWriter chunk);
+
+    /// <summary>The chunks that make a peer's keys like these: of each key of some buckets that it does not have as it is
+    /// here, and of each that only it has. They are read as they are asked for, by one thread at a time.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="buckets">As for <see cref="ListKeys"/>.</param>
+    /// <param name="theirs">What that gave there.</param>
+    /// <param name="bytesMax">About how long a chunk is at most.</param>
+    IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
+    {
+        foreach (KeyDigest key in ListKeys(partition, buckets).Concat(theirs))
+        {
+            for (byte[]? from = []; from is not null;)
+            {
+                var chunk = new RecordWriter();
+                from = ReadChunk(partition, key.Name, from, bytesMax, chunk);
+                yield return chunk.ToArray();
+            }
+        }
+    }
+
+    /// <summary>Lets a thread read that may wait for the disk.</summary>
+    /// <param name="read">What reads; a failure of the store ends it, and is logged.</param>
+    /// <param name="ended">Called by any thread when it has ended.</param>
+    Task ReadAsync(Action read, Action ended) => Task.Run(read).ContinueWith(_ => ended(), TaskScheduler.Default);
 
     /// <summary>A comparison with a peer's partition begins: nothing here was looked at yet.</summary>
     /// <param name="partition">0 to 4095.</param>

@@ -133,9 +133,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0);
         _applier = new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, peerLock);
+        var chunks = new ChunkReader(_data, _reader, store);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, _tombstones, _changes, watches, peerLock);
-        _copies = new KeyCopies(_data, _context, journal, _reader, _tombstones, _changes, _copyStamps, _notifications.Peers, peerLock);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, peerLock);
+        _copies = new KeyCopies(
+            _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, peerLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes);
         _holdings = new PartitionHoldings(
             _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, peerLock);

@@ -76,6 +76,8 @@ internal sealed class SimulatedNode : IDisposable
 
     public Replicator Replicator { get; private set; } = null!;
 
+    public LateReader Reader { get; private set; } = new();
+
     /// <summary>Reads what this node does not hold; null when clients ask holders only.</summary>
     public ReadThrough? Reads { get; private set; }
 
@@ -133,8 +135,11 @@ internal sealed class SimulatedNode : IDisposable
         Replicator.TakeSafeIncarnation(_keyspace, _random);
         var outbox = new Queue<Outgoing>();
         Keeper = new PartitionKeeper(_keyspace, _options.Ownership with { Keeps = Keeps ?? _options.Ownership.Keeps }, outbox);
-        Replicator = new Replicator(
-            _keyspace, Keeper, _options.Replication with { Fault = _options.ExchangeFault }, _random, outbox);
+        Reader = new LateReader();
+        Replicator = new Replicator(_keyspace, Keeper, _options.Replication with { Fault = _options.ExchangeFault }, _random, outbox)
+        {
+            Background = Reader.Read,
+        };
         Reads = _options.Reads is { } reads
             ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, wake: static () => { })
             : null;
@@ -173,6 +178,7 @@ internal sealed class SimulatedNode : IDisposable
             Sync();
         }
 
+        Reader.CatchUp(now);
         Conversations.Tick(now);
         if (now >= _tickAt)
         {

@@ -15,7 +15,7 @@ namespace Marekvs.Cluster.Gossip.AntiEntropy;
 /// while this node lacks what no stream brings.
 /// </para>
 /// </summary>
-internal sealed class PartitionComparison(IReplica replica, PeerPartitions shared, ReplicationOptions options)
+internal sealed class PartitionComparison(IReplica replica, PeerPartitions shared, ReplicationOptions options, BackgroundReader background)
 {
     private const int UrgentMilliseconds = 100;
 
@@ -27,8 +27,11 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private readonly Dictionary<ushort, OpenPartition> _open = [];
     private readonly Dictionary<ushort, VersionVector> _targets = [];
     private readonly AskedPartitions _asked = new();
+    private readonly Queue<BucketsMessage> _unopened = new();
     private readonly List<RootRow> _rows = [];
     private PartitionSet _here = PartitionSet.None;
+    private Task? _listing;
+    private KeysMessage? _listed;
     private uint _round;
     private (uint Round, long SilentSince)? _overdue;
     private long _begunAt;
@@ -98,7 +101,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
     /// <summary>Whether it is time for a round.</summary>
     public bool IsDue(long now) =>
-        _isUnderWay ? now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt;
+        _isUnderWay ? _listing is null && now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt;
 
     /// <summary>Begins a round when it is time.</summary>
     /// <param name="now">Milliseconds.</param>
@@ -184,6 +187,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _round++;
+        _unopened.Clear();
         _isUnderWay = true;
         _progressAt = _begunAt = now;
         _joinedBefore = Joined;
@@ -262,53 +266,39 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         CloseRound(now);
     }
 
-    /// <summary>Looks into a partition that differs.</summary>
-    /// <returns>The next question, or null when nothing differs any more.</returns>
-    public byte[]? Take(BucketsMessage buckets, long now)
+    /// <summary>A partition differs; it waits for its turn in <see cref="NextKeys"/>.</summary>
+    public void Take(BucketsMessage buckets, long now)
     {
-        if (!IsAwaited(buckets.Round, now) || _closer < 0 || _open.ContainsKey(buckets.Partition))
+        if (IsAwaited(buckets.Round, now) && _closer >= 0 && _unopened.Count < Limits.Partitions)
+        {
+            _progressAt = now;
+            _unopened.Enqueue(buckets);
+        }
+    }
+
+    /// <summary>The next question about keys, once they are listed. One that the store fails to give is like one that is lost.
+    /// </summary>
+    public byte[]? NextKeys(long now)
+    {
+        while (_listing is null && _unopened.TryDequeue(out BucketsMessage? buckets))
+        {
+            Open(buckets, now);
+        }
+
+        if (_listing is not { IsCompleted: true })
         {
             return null;
+        }
+
+        (KeysMessage? keys, _listed, _listing) = (_listed, null, null);
+        if (keys is null || !_isUnderWay || keys.Round != _round)
+        {
+            return NextKeys(now);
         }
 
         _progressAt = now;
-        if (!IsStill(buckets.Partition) || IsLeftToStreams(buckets))
-        {
-            _closer--;
-            CloseRound(now);
-            return null;
-        }
-
-        IPartitionWatch watch = _partitions.Watch(buckets.Partition, buckets.Applied);
-        replica.ReadDigest(buckets.Partition, _sums);
-        byte[] differing = new byte[Limits.DigestBuckets / 8];
-        for (int i = 0; i < _sums.Length; i++)
-        {
-            if (_sums[i] != buckets.Sums[i])
-            {
-                differing[i / 8] |= (byte)(1 << (i % 8));
-            }
-        }
-
-        // A peer that gives the partition up waits for an answer, even if it finds nothing to tell. So does one
-        // that holds it by now and still offers what it wrote at copies.
-        bool wantsRemovals = shared.IsGivenUp(buckets.Partition) ||
-            (buckets.HasRemovals && (shared.MayOffer || _partitions.IsBehind(buckets.Partition, buckets.Applied)));
-        var open = new OpenPartition(buckets.Applied, watch);
-        if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && !wantsRemovals)
-        {
-            Finish(buckets.Partition, open, now);
-            return null;
-        }
-
-        _open[buckets.Partition] = open;
-        if (options.Fault == ExchangeFault.AdoptEarly)
-        {
-            _partitions.Adopt([buckets.Partition], buckets.Applied);
-        }
-
         _message.Clear();
-        new KeysMessage(_round, buckets.Partition, differing, _partitions.ListKeys(buckets.Partition, differing)).Write(_message);
+        keys.Write(_message);
         return _message.ToArray();
     }
 
@@ -359,6 +349,54 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         return _isUnderWay && round == _round;
+    }
+
+    /// <summary>Looks into a partition that differs, and has its keys listed where that is needed.</summary>
+    private void Open(BucketsMessage buckets, long now)
+    {
+        if (!_isUnderWay || _open.ContainsKey(buckets.Partition))
+        {
+            return;
+        }
+
+        _progressAt = now;
+        if (!IsStill(buckets.Partition) || IsLeftToStreams(buckets))
+        {
+            _closer--;
+            CloseRound(now);
+            return;
+        }
+
+        IPartitionWatch watch = _partitions.Watch(buckets.Partition, buckets.Applied);
+        replica.ReadDigest(buckets.Partition, _sums);
+        byte[] differing = new byte[Limits.DigestBuckets / 8];
+        for (int i = 0; i < _sums.Length; i++)
+        {
+            if (_sums[i] != buckets.Sums[i])
+            {
+                differing[i / 8] |= (byte)(1 << (i % 8));
+            }
+        }
+
+        // A peer that gives the partition up waits for an answer, even if it finds nothing to tell. So does one
+        // that holds it by now and still offers what it wrote at copies.
+        bool wantsRemovals = shared.IsGivenUp(buckets.Partition) ||
+            (buckets.HasRemovals && (shared.MayOffer || _partitions.IsBehind(buckets.Partition, buckets.Applied)));
+        var open = new OpenPartition(buckets.Applied, watch);
+        if (differing.AsSpan().IndexOfAnyExcept((byte)0) < 0 && !wantsRemovals)
+        {
+            Finish(buckets.Partition, open, now);
+            return;
+        }
+
+        _open[buckets.Partition] = open;
+        if (options.Fault == ExchangeFault.AdoptEarly)
+        {
+            _partitions.Adopt([buckets.Partition], buckets.Applied);
+        }
+
+        _listing = background(() =>
+            _listed = new KeysMessage(buckets.Round, buckets.Partition, differing, _partitions.ListKeys(buckets.Partition, differing)));
     }
 
     /// <summary>A partition that is written all the time differs by what is on its way. Where it has no hole, streams get
@@ -434,6 +472,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _open.Clear();
+        _unopened.Clear();
     }
 
     /// <summary>Whether a partition has been here ever since it was asked for: what was joined into it before it was dropped

@@ -11,21 +11,20 @@ namespace Marekvs.Cluster.Gossip.AntiEntropy;
 /// </summary>
 /// <remarks>A comparison with copies ends when one of them goes: the owner would take the key for deleted, and delete
 /// what was written there.</remarks>
-internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, ReplicationOptions options)
+internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, ReplicationOptions options, BackgroundReader background)
 {
     private readonly IPartitionStore _partitions = replica.Partitions;
     private readonly Queue<ServedPartition> _served = new();
     private readonly Dictionary<ushort, ReadPartition> _read = [];
     private readonly RecordWriter _message = new();
-    private readonly RecordWriter _chunk = new();
     private readonly RecordWriter _chunks = new();
     private readonly ulong[] _sums = new ulong[Limits.DigestBuckets];
     private uint _round;
     private readonly Queue<int> _inFlight = new();
     private long _inFlightBytes;
 
-    /// <summary>Chunks of records sent since the start.</summary>
-    public long Sent { get; private set; }
+    // One piece is read at a time, also when nobody wants it any more.
+    private Task _reading = Task.CompletedTask;
 
     /// <summary>Compares roots.</summary>
     /// <param name="roots">The peer's.</param>
@@ -136,7 +135,8 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     {
         PartitionContext context = _partitions.Read(partition, _sums);
         var read = new ReadPartition(
-            version, written, context.Applied, options.Fault == ExchangeFault.WithholdRemovals ? [] : context.Removals);
+            version, written, shared.DropsOf(partition), context.Applied,
+            options.Fault == ExchangeFault.WithholdRemovals ? [] : context.Removals);
         _read[partition] = read;
 
         // A peer that has nothing to ask for says nothing, and what is owed to it would never be confirmed.
@@ -149,7 +149,8 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     /// <summary>Whether a partition may go on being told of. What was let go of since the peer was told what is applied
     /// here would look like deletes.</summary>
     private bool IsStill(ushort partition) => shared.Serves(partition) &&
-        _read.TryGetValue(partition, out ReadPartition? read) && !_partitions.IsBehind(partition, read.Applied);
+        _read.TryGetValue(partition, out ReadPartition? read) && read.Drops == shared.DropsOf(partition) &&
+        !_partitions.IsBehind(partition, read.Applied);
 
     /// <summary>The peer names its keys in the buckets that differ.</summary>
     public void Take(KeysMessage keys)
@@ -160,31 +161,9 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return;
         }
 
-        IEnumerable<byte[]> names = keys.Keys.Count == 0 ? _partitions.ListNames(keys.Partition, keys.Buckets) : FindDiffering(keys);
-        _served.Enqueue(new ServedPartition(
-            keys.Partition, new Queue<byte[]>(_read[keys.Partition].Removals), new Queue<byte[]>(names)));
-    }
-
-    private List<byte[]> FindDiffering(KeysMessage keys)
-    {
-        var theirs = new Dictionary<string, ulong>(StringComparer.Ordinal);
-        var names = new List<byte[]>();
-        foreach (KeyDigest key in keys.Keys)
-        {
-            theirs[Convert.ToBase64String(key.Name)] = key.Hash;
-        }
-
-        foreach (KeyDigest key in _partitions.ListKeys(keys.Partition, keys.Buckets))
-        {
-            if (!theirs.Remove(Convert.ToBase64String(key.Name), out ulong hash) || hash != key.Hash)
-            {
-                names.Add(key.Name);
-            }
-        }
-
-        // What only the peer has: it learns that this node has nothing of it.
-        names.AddRange(theirs.Keys.Select(Convert.FromBase64String));
-        return names;
+        IEnumerable<byte[]> chunks = _read[keys.Partition].Removals
+            .Concat(_partitions.ReadDiffering(keys.Partition, keys.Buckets, keys.Keys, options.ChunkBytes));
+        _served.Enqueue(new ServedPartition(keys.Partition, chunks.GetEnumerator()));
     }
 
     public void Take(JoinedMessage joined)
@@ -199,68 +178,65 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         }
     }
 
-    /// <summary>The next piece for the peer, if it can take one.</summary>
+    /// <summary>The next piece for the peer, if it can take one and that has been read.</summary>
     public byte[]? Next()
     {
-        while (_served.TryPeek(out ServedPartition? given) && !IsStill(given.Partition))
+        while (_reading.IsCompleted && _inFlightBytes < options.BulkWindowBytes && _served.TryPeek(out ServedPartition? served))
         {
-            // The peer hears nothing more of it, rather than that there is nothing.
-            _served.Dequeue();
+            if (!IsStill(served.Partition) || served.State == PieceState.Reading)
+            {
+                // It has gone, or the store has failed: the peer hears nothing more of it, rather than that there is nothing.
+                _served.Dequeue();
+            }
+            else if (served.State == PieceState.Unread)
+            {
+                served.State = PieceState.Reading;
+                _reading = background(() => Fill(served));
+            }
+            else
+            {
+                return TakePiece(served);
+            }
         }
 
-        if (_inFlightBytes >= options.BulkWindowBytes || !_served.TryPeek(out ServedPartition? served) || !IsHere(served))
+        return null;
+    }
+
+    /// <summary>Small keys share a piece, a large one takes several.</summary>
+    private void Fill(ServedPartition served)
+    {
+        _chunks.Clear();
+        bool hasMore = true;
+        while (_chunks.Length < options.ChunkBytes && (hasMore = served.Chunks.MoveNext()))
         {
-            return null;
+            RecordsMessage.Add(_chunks, served.Chunks.Current);
         }
 
-        ReadChunks(served);
-        _inFlight.Enqueue(_chunks.Length);
-        _inFlightBytes += _chunks.Length;
-        bool isLast = served.Names.Count == 0 && served.Removals.Count == 0;
+        served.State = hasMore ? PieceState.Read : PieceState.Last;
+    }
+
+    private byte[] TakePiece(ServedPartition served)
+    {
+        bool isLast = served.State == PieceState.Last;
         if (isLast)
         {
             _served.Dequeue();
         }
 
+        served.State = PieceState.Unread;
+        _inFlight.Enqueue(_chunks.Length);
+        _inFlightBytes += _chunks.Length;
         _message.Clear();
         new RecordsMessage(_round, served.Partition, served.Sent++, isLast).Write(_message, _chunks.Written);
         return _message.ToArray();
     }
 
-    /// <summary>Whether a key that takes several messages can go on without waiting for a disk.</summary>
-    private bool IsHere(ServedPartition served)
+    private enum PieceState
     {
-        if (served.From is { } from)
-        {
-            served.Ahead ??= replica.Copies.ReadAhead(
-                served.Partition, served.Names.Peek(), from, options.ChunkBytes, arrived: static () => { });
-        }
-
-        return served.Ahead is not { IsCompleted: false };
-    }
-
-    /// <summary>Fills a message, removals first: small keys share one, a large one takes several.</summary>
-    private void ReadChunks(ServedPartition served)
-    {
-        served.Ahead = null;
-        _chunks.Clear();
-        while (_chunks.Length < options.ChunkBytes && served.Removals.TryDequeue(out byte[]? removal))
-        {
-            RecordsMessage.Add(_chunks, removal);
-            Sent++;
-        }
-
-        while (_chunks.Length < options.ChunkBytes && served.Names.TryPeek(out byte[]? name))
-        {
-            _chunk.Clear();
-            served.From = _partitions.ReadChunk(served.Partition, name, served.From ?? [], options.ChunkBytes, _chunk);
-            RecordsMessage.Add(_chunks, _chunk.Written);
-            Sent++;
-            if (served.From is null)
-            {
-                served.Names.Dequeue();
-            }
-        }
+        Unread,
+        Reading,
+        Read,
+        Last,
     }
 
     /// <summary>Partitions in which the same is applied.</summary>
@@ -269,28 +245,24 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     /// <summary>A partition as the peer was told of it in this round.</summary>
     /// <param name="Version">The version its digest had.</param>
     /// <param name="Written">Up to when this node's writes were complete.</param>
+    /// <param name="Drops">How often it had been dropped.</param>
     /// <param name="Applied">What was applied there.</param>
     /// <param name="Removals">What neither vector nor digest tell.</param>
     private sealed record ReadPartition(
-        long Version, Stamp Written, VersionVector Applied, IReadOnlyList<byte[]> Removals);
+        long Version, Stamp Written, int Drops, VersionVector Applied, IReadOnlyList<byte[]> Removals);
 
     /// <summary>A partition whose records are on their way.</summary>
-    private sealed class ServedPartition(ushort partition, Queue<byte[]> removals, Queue<byte[]> names)
+    private sealed class ServedPartition(ushort partition, IEnumerator<byte[]> chunks)
     {
         public ushort Partition => partition;
 
-        /// <summary>Of the moment the sums were read; they go first.</summary>
-        public Queue<byte[]> Removals => removals;
-
-        public Queue<byte[]> Names => names;
+        /// <summary>Removals first, which are of the moment the sums were read.</summary>
+        public IEnumerator<byte[]> Chunks => chunks;
 
         /// <summary>Pieces sent.</summary>
         public uint Sent { get; set; }
 
-        /// <summary>Where the first key goes on; null at its beginning.</summary>
-        public byte[]? From { get; set; }
-
-        /// <summary>Reads from there on from disk; null when it was not asked to yet.</summary>
-        public Task? Ahead { get; set; }
+        /// <summary>How far the next one is.</summary>
+        public PieceState State { get; set; }
     }
 }

@@ -6,7 +6,8 @@ using Marekvs.Cluster.Gossip.Wire;
 namespace Marekvs.Cluster.Gossip.Replication;
 
 /// <summary>Everything that goes on with one peer.</summary>
-internal sealed class PeerSession(ushort node, IReplica replica, PartitionKeeper keeper, ReplicationOptions options)
+internal sealed class PeerSession(
+    ushort node, IReplica replica, PartitionKeeper keeper, ReplicationOptions options, BackgroundReader background)
 {
     public ushort Node => node;
 
@@ -14,9 +15,9 @@ internal sealed class PeerSession(ushort node, IReplica replica, PartitionKeeper
 
     public StreamReceiver Receiver { get; } = new(node, replica, keeper.Wants, options);
 
-    public PartitionComparison Comparison { get; } = new(replica, keeper.With(node), options);
+    public PartitionComparison Comparison { get; } = new(replica, keeper.With(node), options, background);
 
-    public PartitionServer Server { get; } = new(replica, keeper.With(node), options);
+    public PartitionServer Server { get; } = new(replica, keeper.With(node), options, background);
 
     public Backlog Backlog { get; } = new(options);
 

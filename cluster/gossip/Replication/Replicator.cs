@@ -37,6 +37,13 @@ internal sealed class Replicator(
     // An incarnation taken in this life of which nobody has heard: whoever knows it knows of another life.
     private Origin _untold = replica.Start == ReplicaStart.Clean ? default : replica.Origin;
 
+    /// <summary>Unless one is given, this thread reads.</summary>
+    public BackgroundReader Background { get; init; } = static read =>
+    {
+        read();
+        return Task.CompletedTask;
+    };
+
     /// <summary>What every active node has applied.</summary>
     public StabilityTracker Stability { get; } = new(replica, options.Fault);
 
@@ -230,7 +237,7 @@ internal sealed class Replicator(
     {
         if (!_sessions.TryGetValue(node, out PeerSession? session))
         {
-            session = new PeerSession(node, replica, keeper, options) { HeardAt = now };
+            session = new PeerSession(node, replica, keeper, options, Background) { HeardAt = now };
             _sessions.Add(node, session);
             _ordered = [.. _sessions.Values.OrderBy(one => one.Node)];
         }
@@ -277,6 +284,11 @@ internal sealed class Replicator(
         {
             _untold = default;
             Send(session, Lane.Prompt, batch);
+        }
+
+        while (session.Comparison.NextKeys(now) is { } keys)
+        {
+            Send(session, Lane.Bulk, keys);
         }
 
         if (session.Comparison.IsDue(now))
@@ -396,7 +408,7 @@ internal sealed class Replicator(
             case MessageKind.Buckets:
                 BucketsMessage buckets = BucketsMessage.Read(ref reader, message);
                 NoticeOwnPast(buckets.Applied);
-                Send(session, Lane.Bulk, session.Comparison.Take(buckets, now));
+                session.Comparison.Take(buckets, now);
                 break;
             case MessageKind.Keys:
                 session.Server.Take(KeysMessage.Read(ref reader));

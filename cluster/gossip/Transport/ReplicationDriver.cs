@@ -91,7 +91,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         };
         _replicator = new Replicator(
             context.Replica, _keeper, new ReplicationOptions { BulkBytesPerSecond = settings.BulkBytesPerSecond },
-            new Random(context.Random.Next()), outbox);
+            new Random(context.Random.Next()), outbox)
+        {
+            Background = read => context.Replica.Partitions.ReadAsync(read, Wake),
+        };
         _publication = new Publication(context.Messages, outbox, Backlog, Wake);
         _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
         _routed.Protocol.Unsent.Backlog = Backlog;

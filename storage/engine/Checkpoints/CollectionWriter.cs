@@ -165,8 +165,7 @@ internal sealed class CollectionWriter(KeyRows rows)
         bool isPurged = elements.TakePurge();
         if (isPurged)
         {
-            // No record has a tag of 0xFF after the name, so this bounds the range from above.
-            rows.RemoveRange(entry, [], [0xFF]);
+            rows.RemoveRange(entry, [], [StorageKeys.BehindAllTags]);
         }
 
         RemovedElements? removed = elements.TakeRemoved();

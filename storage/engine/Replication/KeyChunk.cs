@@ -45,6 +45,16 @@ internal sealed record KeyChunk(byte[] Name, byte[] From, byte[]? To, List<(byte
         }
     }
 
+    /// <summary>The chunk of a key that has one record.</summary>
+    public static byte[] OfOne(RecordWriter scratch, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> record)
+    {
+        scratch.Clear();
+        WriteHead(scratch, name, from: [], to: null, records: 1);
+        WriteBytes(scratch, suffix);
+        WriteBytes(scratch, record);
+        return scratch.ToArray();
+    }
+
     /// <exception cref="RecordFormatException">That is no chunk.</exception>
     public static KeyChunk Read(ReadOnlySpan<byte> bytes)
     {

@@ -10,8 +10,8 @@ namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>What the cluster asks of this node about single keys.</summary>
 internal sealed class KeyCopies(
-    KeyspaceData data, CausalContext context, JournalLog journal, ColdReader reader, Tombstones tombstones, ChangeCommit changes,
-    CopyStamps stamps, PeerEvents events, Lock peerLock)
+    KeyspaceData data, CausalContext context, JournalLog journal, ColdReader reader, ChunkReader chunks, Tombstones tombstones,
+    ChangeCommit changes, CopyStamps stamps, PeerEvents events, Lock peerLock)
     : IKeyCopies
 {
     private readonly CallEffects _effects = new(data, tombstones);
@@ -116,22 +116,7 @@ internal sealed class KeyCopies(
         return frozen;
     }
 
-    public ulong HashOf(ushort partition, ReadOnlySpan<byte> name)
-    {
-        var supplies = new CallSupplies();
-        try
-        {
-            KeyEntry? entry = reader.Bring(partition, name.ToArray(), supplies);
-            lock (data.ShardOf(partition).Lock)
-            {
-                return entry is null ? 0 : _effects.DigestOf(entry);
-            }
-        }
-        finally
-        {
-            supplies.Release();
-        }
-    }
+    public ulong HashOf(ushort partition, ReadOnlySpan<byte> name) => chunks.HashOf(partition, name.ToArray());
 
     public bool IsAwaited(ushort partition, ReadOnlySpan<byte> name)
     {

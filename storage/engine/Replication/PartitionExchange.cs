@@ -14,8 +14,8 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>What anti-entropy asks of this node: digests, keys and records of a partition, and the causal join of what a
 /// peer has.</summary>
 internal sealed class PartitionExchange(
-    KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit commit, PartitionWatches watches, Lock peerLock)
+    KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, ChunkReader chunks,
+    Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, Lock peerLock)
     : IPartitionStore
 {
     private static readonly ulong UntouchedRoot = XxHash3.HashToUInt64(new byte[Limits.DigestBuckets * sizeof(ulong)]);
@@ -81,69 +81,15 @@ internal sealed class PartitionExchange(
 
     public bool HasOwnVector(ushort partition) => context.Applied.HasOwnVector(partition);
 
-    public IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets)
-    {
-        byte[] wanted = buckets.ToArray();
-        var supplies = new CallSupplies();
-        Shard shard = data.ShardOf(partition);
-        var digests = new List<KeyDigest>();
-        try
-        {
-            foreach (ColdKey key in reader.KeysOf(partition))
-            {
-                if (IsWanted(wanted, XxHash3.HashToUInt64(key.Name)))
-                {
-                    reader.Load(key, supplies);
-                }
-            }
+    public IReadOnlyList<KeyDigest> ListKeys(ushort partition, ReadOnlySpan<byte> buckets) => chunks.ListKeys(partition, buckets.ToArray());
 
-            lock (shard.Lock)
-            {
-                foreach (KeyEntry entry in shard.Table.OfPartition(partition))
-                {
-                    if (IsWanted(wanted, (ulong)entry.DigestSeed) && _joins.Effects.DigestOf(entry) is not 0 and ulong hash)
-                    {
-                        digests.Add(new KeyDigest(entry.Name, hash));
-                    }
-                }
-            }
-        }
-        finally
-        {
-            supplies.Release();
-        }
+    public byte[]? ReadChunk(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, int bytesMax, RecordWriter chunk) =>
+        chunks.Read(partition, name.ToArray(), from.ToArray(), bytesMax, chunk);
 
-        return digests;
-    }
+    public IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax) =>
+        chunks.ReadDiffering(partition, buckets, theirs, bytesMax);
 
-    public IEnumerable<byte[]> ListNames(ushort partition, ReadOnlySpan<byte> buckets)
-    {
-        byte[] wanted = buckets.ToArray();
-        return reader.KeysOf(partition).Select(key => key.Name).Where(name => IsWanted(wanted, XxHash3.HashToUInt64(name)));
-    }
-
-    public byte[]? ReadChunk(
-        ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, int bytesMax, RecordWriter chunk)
-    {
-        var supplies = new CallSupplies();
-        try
-        {
-            // A key that takes several chunks is not read anew for each.
-            KeyEntry? entry = (from.IsEmpty ? reader.CopyAsleep(partition, name) : null) ??
-                reader.Bring(partition, name.ToArray(), supplies);
-            lock (data.ShardOf(partition).Lock)
-            {
-                byte[]? next = null;
-                List<StoredElement> records = entry is null ? [] : _ranges.Read(entry, from.ToArray(), bytesMax, out next);
-                KeyChunk.Write(chunk, name, from, next, records);
-                return next;
-            }
-        }
-        finally
-        {
-            supplies.Release();
-        }
-    }
+    public Task ReadAsync(Action read, Action ended) => reader.ReadAsync(read, ended);
 
     public IPartitionWatch Watch(ushort partition, VersionVector theirs)
     {
@@ -257,12 +203,6 @@ internal sealed class PartitionExchange(
         }
 
         return _roots[partition];
-    }
-
-    private static bool IsWanted(byte[] buckets, ulong keyHash)
-    {
-        int bucket = (int)(keyHash % Limits.DigestBuckets);
-        return (buckets[bucket / 8] >> (bucket % 8) & 1) == 1;
     }
 
     /// <summary>Takes a delete in that a peer knows of.</summary>

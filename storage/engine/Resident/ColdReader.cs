@@ -103,11 +103,11 @@ internal sealed class ColdReader : IDisposable
     /// <param name="bytesMax">About how much to read.</param>
     /// <param name="done">Called when that has been done, or has failed.</param>
     public Task ReadAhead(KeyEntry entry, byte[] from, int bytesMax, Action done) =>
-        ReadAhead(() => _elements.ReadAhead(entry, from, bytesMax), done);
+        ReadAsync(() => _elements.ReadAhead(entry, from, bytesMax), done);
 
     /// <summary>Brings in keys that calls will probably miss, as far as the store may have them. Nothing keeps them.</summary>
     /// <returns>Completes on the thread that has read them, whatever came of it.</returns>
-    public Task ReadAhead(IEnumerable<byte[]> names) => ReadAhead(
+    public Task ReadAhead(IEnumerable<byte[]> names) => ReadAsync(
         () =>
         {
             long bytes = 0;
@@ -378,9 +378,7 @@ internal sealed class ColdReader : IDisposable
             return keys;
         }
 
-        byte[] from = [StorageKeys.RecordSpace, (byte)(partition >> 8), (byte)partition];
-        byte[] to = [StorageKeys.RecordSpace, (byte)((partition + 1) >> 8), (byte)(partition + 1)];
-        using IStoreScan scan = _store.Scan(from, to);
+        using IStoreScan scan = _store.Scan(StorageKeys.RecordsOf(partition), StorageKeys.RecordsOf(partition + 1));
         byte[] last = [];
         while (scan.MoveNext())
         {
@@ -590,7 +588,8 @@ internal sealed class ColdReader : IDisposable
         }
     }
 
-    private Task ReadAhead(Action read, Action? done)
+    /// <summary>See <see cref="Ask(Action, Action)"/>; the task has completed when that is said.</summary>
+    public Task ReadAsync(Action read, Action? done)
     {
         var ended = new TaskCompletionSource();
         Ask(read, () =>

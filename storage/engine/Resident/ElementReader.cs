@@ -106,7 +106,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <exception cref="StorageException">The store failed.</exception>
     public void ReadAhead(KeyEntry entry, byte[] suffix, long bytes)
     {
-        using IStoreScan scan = store.Scan(StorageKey(entry, suffix), [.. StorageKey(entry, default), byte.MaxValue]);
+        using IStoreScan scan = store.Scan(StorageKey(entry, suffix), [.. StorageKey(entry, default), StorageKeys.BehindAllTags]);
         while (bytes > 0 && scan.MoveNext())
         {
             bytes -= RowCost + scan.Value.Length;

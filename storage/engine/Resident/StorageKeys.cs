@@ -52,9 +52,15 @@ internal static class StorageKeys
     /// </summary>
     public const byte RunTag = 3;
 
+    /// <summary>No record has it, so it bounds those of a key from above.</summary>
+    public const byte BehindAllTags = 0xFF;
+
     private const int ElementDeadlinePrefix = 1 + 8;
 
     public static ReadOnlySpan<byte> State => [MetaSpace, (byte)'s', (byte)'t', (byte)'a', (byte)'t', (byte)'e'];
+
+    /// <summary>Where the records of a partition begin, and those of the one before end.</summary>
+    public static byte[] RecordsOf(int partition) => [RecordSpace, (byte)(partition >> 8), (byte)partition];
 
     public static void WriteRecordPrefix(RecordWriter writer, ushort partition, ReadOnlySpan<byte> name) =>
         WritePrefix(writer, RecordSpace, partition, name);

@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Reads;
@@ -18,11 +19,14 @@ public sealed class ServedCopyTests
     private static readonly ushort Partition = KeyAddress.PartitionOf("k"u8);
 
     [TestMethod]
-    [DataRow(false, DisplayName = "a copy that stays is told of")]
-    [DataRow(true, DisplayName = "one that went meanwhile was not deleted")]
-    public async Task Copy_OfAKey_WhileAnOwnerCompares(bool goes)
+    [DataRow(Mishap.None, DisplayName = "a copy that stays is told of")]
+    [DataRow(Mishap.GoesBefore, DisplayName = "one that went meanwhile was not deleted")]
+    [DataRow(Mishap.GoesWhileRead, DisplayName = "nor one that went while another thread was to read it")]
+    [DataRow(Mishap.StoreFails, DisplayName = "what could not be read has not ended")]
+    public async Task Copy_OfAKey_WhileAnOwnerCompares(Mishap mishap)
     {
-        await using var node = new KeyspaceRunner(new StringsModule());
+        var store = new SortedStore();
+        await using var node = new KeyspaceRunner(new RunnerSettings(), store, new StringsModule());
         node.Run("SET k v");
         node.Keyspace.Holdings.Detach([Partition]);
         var fences = new FenceTable(node.Keyspace.Copies, wake: static () => { });
@@ -30,17 +34,30 @@ public sealed class ServedCopyTests
         leases.SetSeen(Partition, Stamp.Latest);
         node.Cluster.Leases = leases;
         var keeper = new PartitionKeeper(node.Keyspace, new OwnershipOptions(), new Queue<Outgoing>());
-        var server = new PartitionServer(node.Keyspace, keeper.With(2), new ReplicationOptions());
+        Task? reading = null;
+        var server = new PartitionServer(node.Keyspace, keeper.With(2), new ReplicationOptions(), read => reading = new Task(read));
 
         var roots = new RootsMessage(Round: 1, WantsVectors: false, [new RootRow(Partition, Root: 0, LooksCloser: true)]);
         Assert.HasCount(2, server.Answer(roots, new List<ushort>()), "a verdict, and what is applied here");
-        if (goes)
-        {
-            Assert.IsTrue(node.Keyspace.Copies.TryDrop(Partition, "k"u8));
-        }
+        Assert.IsTrue(mishap != Mishap.GoesBefore || node.Keyspace.Copies.TryDrop(Partition, "k"u8));
 
         byte[] all = [.. Enumerable.Repeat(byte.MaxValue, Limits.DigestBuckets / 8)];
         server.Take(new KeysMessage(1, Partition, all, [new KeyDigest([.. "k"u8], Hash: 1)]));
-        Assert.AreEqual(goes, server.Next() is null);
+        Assert.IsNull(server.Next(), "nothing is read on this thread");
+
+        Assert.IsTrue(mishap != Mishap.GoesWhileRead || node.Keyspace.Copies.TryDrop(Partition, "k"u8));
+        store.AfterScanOpened = mishap == Mishap.StoreFails ? static () => throw new StorageException("the disk has failed") : null;
+        reading?.RunSynchronously(TaskScheduler.Default);
+        store.AfterScanOpened = null;
+        Assert.AreEqual(mishap == Mishap.None, server.Next() is not null);
+        Assert.IsTrue(reading?.IsCompleted ?? true, "it is not read again");
+    }
+
+    public enum Mishap
+    {
+        None,
+        GoesBefore,
+        GoesWhileRead,
+        StoreFails,
     }
 }

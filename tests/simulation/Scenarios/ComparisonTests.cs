@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
@@ -56,5 +57,17 @@ public sealed class ComparisonTests
         cluster.Agree();
         cluster.Expect($"SMEMBERS {Key}", "");
         cluster.Check();
+    }
+
+    [TestMethod]
+    public void Keys_ThatTakeLongerToListThanAPeerIsWaitedFor_AreCompared()
+    {
+        using var cluster = new ScenarioCluster(Delivery.Exchange);
+        cluster.Cut(cluster.B);
+        cluster.Run(cluster.A, "SET k v");
+        cluster.B.Reader.Milliseconds = new ReplicationOptions().CompareTimeoutMilliseconds + 1000;
+        cluster.Meet();
+        cluster.Wait(40_000);
+        cluster.Expect("GET k", "v");
     }
 }

@@ -1,0 +1,186 @@
+using System.IO.Hashing;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>Reads keys for a peer, as digests or as chunks, on any thread.</summary>
+internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore store)
+{
+    /// <summary>So much of a partition is read from the store at once. No scan stays open while a peer takes its time.</summary>
+    private const int PageBytes = 256 * 1024;
+
+    private readonly KeyRange _ranges = new(data, reader);
+    private readonly ElementReader _elements = new(store, data.Room);
+
+    /// <summary>See <see cref="IPartitionStore.ListKeys"/>.</summary>
+    public List<KeyDigest> ListKeys(ushort partition, byte[] buckets)
+    {
+        var supplies = new CallSupplies();
+        try
+        {
+            foreach (ColdKey key in reader.KeysOf(partition).Where(key => IsIn(buckets, key.Name)))
+            {
+                reader.Load(key, supplies);
+            }
+
+            var digests = new RecordDigests(data.Types);
+            Shard shard = data.ShardOf(partition);
+            lock (shard.Lock)
+            {
+                return
+                [
+                    .. shard.Table.OfPartition(partition).Where(entry => IsIn(buckets, entry.Name))
+                        .Select(entry => new KeyDigest(entry.Name, digests.Of(entry))).Where(key => key.Hash != 0),
+                ];
+            }
+        }
+        finally
+        {
+            supplies.Release();
+        }
+    }
+
+    /// <summary>See <see cref="IKeyCopies.HashOf"/>.</summary>
+    public ulong HashOf(ushort partition, byte[] name)
+    {
+        var supplies = new CallSupplies();
+        try
+        {
+            KeyEntry? entry = reader.Bring(partition, name, supplies);
+            lock (data.ShardOf(partition).Lock)
+            {
+                return entry is null ? 0 : new RecordDigests(data.Types).Of(entry);
+            }
+        }
+        finally
+        {
+            supplies.Release();
+        }
+    }
+
+    /// <summary>See <see cref="IPartitionStore.ReadChunk"/>.</summary>
+    public byte[]? Read(ushort partition, byte[] name, byte[] from, int bytesMax, RecordWriter chunk, bool readsAhead = false)
+    {
+        var supplies = new CallSupplies();
+        try
+        {
+            // A key that takes several chunks is not read anew for each.
+            KeyEntry? entry = (from.Length == 0 ? reader.CopyAsleep(partition, name) : null) ?? reader.Bring(partition, name, supplies);
+            if (readsAhead && entry?.Elements is { IsPaged: true })
+            {
+                // Into the cache of the store: clients of the shard are not to wait for the disk.
+                _elements.ReadAhead(entry, from, bytesMax);
+            }
+
+            lock (data.ShardOf(partition).Lock)
+            {
+                byte[]? next = null;
+                List<StoredElement> records = entry is null ? [] : _ranges.Read(entry, from, bytesMax, out next);
+                KeyChunk.Write(chunk, name, from, next, records);
+                return next;
+            }
+        }
+        finally
+        {
+            supplies.Release();
+        }
+    }
+
+    /// <summary>See <see cref="IPartitionStore.ReadDiffering"/>.</summary>
+    /// <remarks>Memory is asked first for the keys that the store may not have as they are. Of all others the store has from
+    /// then on what they were at that moment, or what came later: so a value goes as its row is, and nothing is loaded.</remarks>
+    public IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
+    {
+        var chunk = new RecordWriter();
+        HashSet<byte[]> seen = new(theirs.Select(key => key.Name), SuffixComparer.Instance);
+        List<byte[]> ahead = NamesAhead(partition, name => IsIn(buckets, name) && seen.Add(name));
+        IEnumerable<(byte[] Name, byte[]? Chunk)> keys = theirs
+            .Where(key => HashOf(partition, key.Name) != key.Hash).Select(key => key.Name).Concat(ahead)
+            .Select(name => (name, (byte[]?)null))
+            .Concat(ReadStored(partition, name => IsIn(buckets, name) && !seen.Contains(name)));
+        foreach ((byte[] name, byte[]? whole) in keys)
+        {
+            if (whole is not null)
+            {
+                yield return whole;
+                continue;
+            }
+
+            for (byte[]? from = []; from is not null; chunk.Clear())
+            {
+                from = Read(partition, name, from, bytesMax, chunk, readsAhead: true);
+                yield return chunk.ToArray();
+            }
+        }
+    }
+
+    private static bool IsIn(byte[] buckets, ReadOnlySpan<byte> name)
+    {
+        int bucket = (int)(XxHash3.HashToUInt64(name) % Limits.DigestBuckets);
+        return (buckets[bucket / 8] >> (bucket % 8) & 1) == 1;
+    }
+
+    /// <summary>Offers the names of all keys that are awake or staged.</summary>
+    /// <returns>Those that were taken and may have records.</returns>
+    private List<byte[]> NamesAhead(ushort partition, Func<byte[], bool> take)
+    {
+        Shard shard = data.ShardOf(partition);
+        lock (shard.Lock)
+        {
+            return
+            [
+                .. shard.Table.OfPartition(partition).Where(entry => take(entry.Name) && !entry.IsBlank).Select(entry => entry.Name),
+                .. shard.Staged.NamesOf(partition).Where(take),
+            ];
+        }
+    }
+
+    /// <summary>The keys that the store has records of; with its chunk where a key is a value and nothing else.</summary>
+    private IEnumerable<(byte[] Name, byte[]? Chunk)> ReadStored(ushort partition, Func<byte[], bool> isWanted)
+    {
+        List<(byte[] Name, byte[]? Chunk)> page = [];
+        for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && !data.Purge.IsPending; page.Clear())
+        {
+            from = ReadPage(from, StorageKeys.RecordsOf(partition + 1), isWanted, page);
+            foreach ((byte[] Name, byte[]? Chunk) key in page)
+            {
+                yield return key;
+            }
+        }
+    }
+
+    /// <returns>Where to go on, which is never among the rows of a key: they may be others by then. Null at the end.</returns>
+    private byte[]? ReadPage(byte[] from, byte[] to, Func<byte[], bool> isWanted, List<(byte[] Name, byte[]? Chunk)> page)
+    {
+        var chunk = new RecordWriter();
+        byte[]? last = null;
+        bool isListed = false;
+        using IStoreScan scan = store.Scan(from, to);
+        for (long bytes = 0; scan.MoveNext(); bytes += scan.Key.Length + scan.Value.Length)
+        {
+            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key, out ReadOnlySpan<byte> suffix);
+            bool isNext = last is null || !name.SequenceEqual(last);
+            if (!isNext && isListed)
+            {
+                page[^1] = (last!, null);
+            }
+
+            if (bytes >= PageBytes)
+            {
+                return isNext ? [.. scan.Key[..^suffix.Length]] : [.. scan.Key[..^suffix.Length], StorageKeys.BehindAllTags];
+            }
+
+            if (isNext && (isListed = isWanted(last = name.ToArray())))
+            {
+                bool isValue = suffix is [byte tag] && tag == data.Types.Single?.Kind.Tag;
+                page.Add((last, isValue ? KeyChunk.OfOne(chunk, name, suffix, scan.Value) : null));
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,115 @@
+using System.Text;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Hashes;
+using Marekvs.Modules.Keys;
+using Marekvs.Modules.Strings;
+using Marekvs.Storage.Engine.Replication;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests.Replication;
+
+/// <summary>What a peer is sent of a partition: a key that is left out it would take for deleted.</summary>
+[TestClass]
+public sealed class DifferingKeysTests : IAsyncDisposable
+{
+    private const int ChunkBytes = 64 * 1024;
+
+    private static readonly ushort Partition = KeyAddress.PartitionOf("p"u8);
+    private static readonly byte[] AllBuckets = [.. Enumerable.Repeat(byte.MaxValue, Limits.DigestBuckets / 8)];
+
+    private readonly SortedStore _store = new();
+    private readonly KeyspaceRunner _runner;
+
+    public DifferingKeysTests() =>
+        _runner = new KeyspaceRunner(new RunnerSettings(), _store, new StringsModule(), new HashesModule(), new KeysModule());
+
+    private IPartitionStore Partitions => ((IReplica)_runner.Keyspace).Partitions;
+
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
+
+    [TestMethod]
+    public async Task Keys_InMemoryOrOnManyPagesOfTheStore_ComeAsTheyDoOneByOne()
+    {
+        string value = new('v', 2000);
+        for (int i = 0; i < 600; i++)
+        {
+            _runner.Run(i % 7 == 0 ? $"HSET {{p}}{i} f {i}" : $"SET {{p}}{i} {value} EX {1000 + i}");
+            _runner.Run($"HSET {{p}}300x f{i} {value}");
+        }
+
+        await _runner.Keyspace.ReloadAsync();
+        _runner.Run("MSET {p}1 changed {p}new v");
+        _runner.Run("DEL {p}2");
+        byte[][] chunks = [.. Read()];
+
+        IEnumerable<byte[]> expected = Partitions.ListKeys(Partition, AllBuckets).SelectMany(key => ReadOne(key.Name));
+        CollectionAssert.AreEquivalent(expected.Select(Convert.ToHexString).ToArray(), Array.ConvertAll(chunks, Convert.ToHexString));
+        Assert.HasCount(601, chunks.Select(NameIn).Distinct());
+    }
+
+    [TestMethod]
+    public async Task Values_OnDisk_AreNotBroughtIntoMemory_WhateverThePeerHasBesideThem()
+    {
+        _runner.Run("MSET " + string.Join(' ', Enumerable.Range(0, 500).Select(i => $"{{p}}{i} v")));
+        KeyDigest theirs = Partitions.ListKeys(Partition, AllBuckets)[0];
+        await _runner.Keyspace.ReloadAsync();
+        Assert.HasCount(499, Read(theirs).ToArray());
+        Assert.AreEqual(1, _runner.Keyspace.Statistics.ResidentKeys);
+    }
+
+    [TestMethod]
+    public void Keys_ThatThePeerHas_ComeWhereTheyDifferOrAreNotHere()
+    {
+        _runner.Run("MSET {p}same v {p}other v {p}gone v");
+        KeyDigest[] theirs = [.. Partitions.ListKeys(Partition, AllBuckets)];
+        _runner.Run("SET {p}other w");
+        _runner.Run("DEL {p}gone");
+        Assert.AreEqual("{p}gone {p}other", string.Join(' ', Read(theirs).Select(NameIn).Order(StringComparer.Ordinal)));
+    }
+
+    [TestMethod]
+    public void Key_ThatACheckpointCarriesToTheStoreMeanwhile_Comes()
+    {
+        _runner.Run("SET {p}k v");
+        _store.AfterScanOpened = () =>
+        {
+            _store.AfterScanOpened = null;
+            _runner.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
+        };
+        Assert.AreEqual("{p}k", NameIn(Read().Single()));
+        Assert.IsNull(_store.AfterScanOpened);
+    }
+
+    [TestMethod]
+    public async Task Key_WhoseRowsAreOthersWhenItsPageIsRead_Comes()
+    {
+        _runner.Run($"SET {{p}}a {new string('v', 300_000)}");
+        _runner.Run("SET {p}b v");
+        await _runner.Keyspace.ReloadAsync();
+        using IEnumerator<byte[]> chunks = Read().GetEnumerator();
+        Assert.IsTrue(chunks.MoveNext());
+
+        _runner.Run("DEL {p}b");
+        _runner.Run("HSET {p}b f v");
+        await _runner.Keyspace.CheckpointAsync();
+        Assert.IsTrue(chunks.MoveNext());
+        Assert.AreEqual("{p}b", NameIn(chunks.Current));
+    }
+
+    private static string NameIn(byte[] chunk) => Encoding.ASCII.GetString(KeyChunk.Read(chunk).Name);
+
+    private IEnumerable<byte[]> Read(params KeyDigest[] theirs) => Partitions.ReadDiffering(Partition, AllBuckets, theirs, ChunkBytes);
+
+    private IEnumerable<byte[]> ReadOne(byte[] name)
+    {
+        for (byte[]? from = []; from is not null;)
+        {
+            var chunk = new RecordWriter();
+            from = Partitions.ReadChunk(Partition, name, from, ChunkBytes, chunk);
+            yield return chunk.ToArray();
+        }
+    }
+}
