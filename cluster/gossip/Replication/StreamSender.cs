@@ -28,6 +28,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     private long _synced;
     private long _kept;
     private Stamp _closed;
+    private long _hurriedTo;
     private long _saidAt;
     private long _activeAt;
     private (long From, long Until) _underWay;
@@ -64,11 +65,15 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>The connection is gone.</summary>
     public void Stop() => (_isStreaming, _version) = (false, 0);
 
-    /// <summary>The next message says how far the journal is, even when there is nothing new in it for the peer.</summary>
-    public void Hurry() => _isHurried = true;
+    /// <summary>The peer is told at once how far the journal is now, even when there is nothing new in it for the peer.</summary>
+    public void Hurry() => (_isHurried, _hurriedTo) = (true, replica.Journal.End.Position);
 
     /// <summary>Somebody waits for the peer to acknowledge what there is.</summary>
-    public void Ask() => (_isHurried, _isAwaited) = (true, true);
+    public void Ask()
+    {
+        Hurry();
+        _isAwaited = true;
+    }
 
     /// <summary>The peer says where it is and what it wants.</summary>
     /// <returns>The message that begins the stream; null when what the peer lacks is on its way.</returns>
@@ -137,7 +142,10 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         }
 
         bool isWindowFull = _sent - _acknowledged >= options.WindowBytes;
-        if (!isBeat && (isWindowFull || IsTooSoon(now)))
+
+        // One read may stop short of that: before a write that is under way, or after much that was left out.
+        bool isOwed = _sent < _hurriedTo;
+        if (!isBeat && (isWindowFull || (!isOwed && IsTooSoon(now))))
         {
             return null;
         }
@@ -157,7 +165,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
 
         _activeAt = range.To > range.From ? now : _activeAt;
         _read = range.To;
-        if (_entries.Length == 0 && !isBeat)
+        if (_entries.Length == 0 && !isBeat && !(isOwed && _read > _sent))
         {
             return null;
         }

@@ -42,6 +42,12 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
             return 0;
         }
 
+        if (streams.AcknowledgedBy(node) < command.After)
+        {
+            // It waits there for its client's writes, which may be of partitions that the stream leaves out.
+            streams.Hurry(node);
+        }
+
         var call = new Call(++_lastId, node, caller) { Deadline = now + options.AnswerMilliseconds };
         _calls.Add(call.Id, call);
         Sent++;

@@ -59,6 +59,24 @@ public sealed class StreamPaceTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public void Hurry_LastsUntilAllWasTold_ThoughTheRestIsNotForThePeer()
+    {
+        PartitionSet wanted = PartitionSet.Of([Abstractions.Records.KeyAddress.PartitionOf("a"u8)]);
+        _sender.Resume(new ResumeMessage(_writer.Replica.Journal.End, Version: 9, wanted), _now);
+        _writer.Site.Run("SET a 1");
+        _writer.Site.Run($"SET b {new string('x', Options.BatchBytes)}");
+        _sender.Hurry();
+        JournalRange last = default;
+        while (_sender.Next(_now) is { } message)
+        {
+            var reader = new RecordReader(message.AsSpan(1));
+            BatchMessage.Read(ref reader, out _, out _, out last, out _);
+        }
+
+        Assert.AreEqual(_writer.Replica.Journal.End.Position, last.To);
+    }
+
+    [TestMethod]
     public void ManyBatches_AreAcknowledgedOnce()
     {
         Assert.IsTrue(Exchange("SET a 1"), "the first is at once");

@@ -56,6 +56,17 @@ public sealed class RoutingProtocolTests
         Assert.AreEqual(1, sites[1].Protocol.Calls.Early);
     }
 
+    /// <summary>They may be of partitions that the owner does not keep, and of those a stream says nothing for a while.</summary>
+    [TestMethod]
+    [DataRow(100, 0)]
+    [DataRow(120, 1)]
+    public void Call_HurriesTheStream_WhereTheOwnerLacksItsClientsWrites(int after, int hurried)
+    {
+        Site[] sites = Site.Cluster(1, 2);
+        sites[1].Send(1, Pop with { After = after });
+        Assert.HasCount(hurried, sites[1].Hurried);
+    }
+
     [TestMethod]
     public void Run_WaitsForTheClientsOwnWrites()
     {
