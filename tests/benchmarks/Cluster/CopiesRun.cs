@@ -13,6 +13,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
     private const int Nodes = 4;
     private const int WarmRounds = 3;
     private const int Rereads = 3;
+    private const int Slices = 10;
     private const string CopyScript = "return redis.call('SET', KEYS[2], redis.call('GET', KEYS[1]))";
 
     private static readonly string Value = new('v', 100);
@@ -76,8 +77,9 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         {
             if (calls.ToArray() is [_, ..] all)
             {
-                (double rate, double cost) = Load(node, all, shape.Connections, shape.Pipeline, times, addsKeys);
-                figures.Add(new Figure($"connections: {shape.Connections}, in flight on each: {shape.Pipeline}", what, rate, cost));
+                (TimeSpan took, TimeSpan used) = Load(node, all, shape.Connections, shape.Pipeline, times, addsKeys);
+                figures.Add(new Figure(
+                    $"connections: {shape.Connections}, in flight on each: {shape.Pipeline}", what, all.Length * times, took, used));
             }
         }
 
@@ -93,10 +95,16 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
             Step("SET of new keys", cluster.Nodes[1], names.Select(name => Call(["SET", name, Value])), addsKeys: true);
             Step("SET over them, at another node", cluster.Nodes[2], names.Select(name => Call(["SET", name, Value])));
             await RestAsync();
-            Step("GET, held here, the first time", First, gets[true]);
+
+            // In turn, for the speed of the machine changes within a second.
+            for (int slice = 0; slice < Slices; slice++)
+            {
+                Step("GET, held here, the first time", First, gets[true].Where((_, i) => i % Slices == slice));
+                Step("GET, held elsewhere, the first time", First, gets[false].Where((_, i) => i % Slices == slice));
+            }
+
             Step("GET, held here, again", First, gets[true], Rereads);
-            Step("GET, held elsewhere, the first time", First, gets[false]);
-            Step("the second time, which copies it", First, gets[false]);
+            Step("held elsewhere, the second time, which copies it", First, gets[false]);
             await RestAsync();
             Step("from then on", First, gets[false], Rereads);
         }
@@ -105,7 +113,8 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         Step("MGET of two", First, pairs.Select(p => Call(["MGET", .. p])));
         Step("MULTI of two GETs", First, pairs.Select(p => Call(["MULTI"], ["GET", p[0]], ["GET", p[1]], ["EXEC"])));
         Step("script that copies a key", First, pairs.Select(p => Call(["EVAL", CopyScript, "2", .. p])));
-        return figures;
+        Step("SET and INCR of another key, in turn", First, pairs.Select(p => Call(["SET", p[0], Value], ["INCR", $"{p[1]}:count"])));
+        return [.. figures.GroupBy(figure => (figure.Shape, figure.Step), (_, slices) => slices.Aggregate(Figure.Sum))];
     }
 
     /// <summary>Reads do not pay for the writes before them, and find values that all owners are known to have.</summary>
@@ -125,8 +134,8 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
     }
 
     /// <summary>Sends calls to a node, or to all in turn where none is given.</summary>
-    /// <returns>Calls a second, and microseconds of processor time for each, until other nodes have what they wrote.</returns>
-    private (double Rate, double Cost) Load(NodeProcess? node, string[][][] calls, int connections, int pipeline, int times, bool addsKeys)
+    /// <returns>The time until other nodes have what they wrote, and that of all processors.</returns>
+    private (TimeSpan Took, TimeSpan Used) Load(NodeProcess? node, string[][][] calls, int connections, int pipeline, int times, bool addsKeys)
     {
         (byte[] Bytes, int Replies)[] bursts =
         [
@@ -135,6 +144,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
         ];
         long awaited = addsKeys ? cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) + ((long)copies * calls.Length) : 0;
         RespClient[] clients = [.. Enumerable.Range(0, connections).Select(i => (node ?? cluster.Nodes[i % Nodes]).Connect())];
+        Array.ForEach(clients, client => client.Call("PING"));
         int[] owed = new int[connections];
         (TimeSpan used, long began) = (ProcessorTime, TimeProvider.System.GetTimestamp());
         for (int sent = 0; sent < (bursts.Length * times) + connections; sent++)
@@ -155,11 +165,19 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
             }
         }
 
-        Array.ForEach(clients, client => client.Dispose());
         SpinWait.SpinUntil(() => awaited == 0 || cluster.Nodes.Sum(ProcessCluster.KeysHeldBy) >= awaited, Eventually.Patience);
-        double count = (double)calls.Length * times;
-        return (count / TimeProvider.System.GetElapsedTime(began).TotalSeconds, (ProcessorTime - used).TotalMicroseconds / count);
+        (TimeSpan Took, TimeSpan Used) spent = (TimeProvider.System.GetElapsedTime(began), ProcessorTime - used);
+        Array.ForEach(clients, client => client.Dispose());
+        return spent;
     }
 
-    private readonly record struct Figure(string Shape, string Step, double Rate, double Cost);
+    private readonly record struct Figure(string Shape, string Step, int Calls, TimeSpan Took, TimeSpan Used)
+    {
+        public double Rate => Calls / Took.TotalSeconds;
+
+        public double Cost => Used.TotalMicroseconds / Calls;
+
+        public static Figure Sum(Figure one, Figure other) =>
+            one with { Calls = one.Calls + other.Calls, Took = one.Took + other.Took, Used = one.Used + other.Used };
+    }
 }

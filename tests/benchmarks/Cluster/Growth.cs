@@ -10,6 +10,7 @@ internal static class Growth
 {
     private const int ValueBytes = 500;
     private const int UsedKeys = 100;
+    private const int SweepSeconds = 8;
 
     public static async Task MeasureAsync(ClusterOptions options, NodeNetwork network)
     {
@@ -37,7 +38,7 @@ internal static class Growth
         }
 
         await UseAsync(first, PassAsync(options.Seconds), isReserved);
-        double usual = await UseAsync(first, PassAsync(options.Seconds), isReserved);
+        Delays usual = await UseAsync(first, PassAsync(options.Seconds), isReserved);
         while (cluster.Nodes.Count < 4)
         {
             NodeProcess added = await cluster.AddAsync();
@@ -46,10 +47,18 @@ internal static class Growth
                 Processors.SetAside(added);
             }
 
-            double joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, network, added)), isReserved);
-            double dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)), isReserved);
-            Console.WriteLine($"  p99 of a client: {usual:F2} ms before, {joining:F2} ms meanwhile ({joining / usual:F1} times), " +
-                $"{dropping:F2} ms while the others let go");
+            Delays joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, network, added)), isReserved);
+            if (isReserved)
+            {
+                Processors.LetServe(added);
+            }
+
+            Delays dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)), isReserved);
+            await Quiet.AwaitAsync(cluster);
+            Delays after = await UseAsync(first, PassAsync(options.Seconds), isReserved);
+            Write("SET and GET", usual.Plain, joining.Plain, dropping.Plain, after.Plain);
+            Write("INCR, which runs at an owner", usual.Routed, joining.Routed, dropping.Routed, after.Routed);
+            usual = after;
         }
 
         long[] keys = [.. cluster.Nodes.Select(ProcessCluster.KeysHeldBy)];
@@ -57,6 +66,9 @@ internal static class Growth
         Console.WriteLine($"  four nodes hold {string.Join(", ", keys)} of {all} keys: the cluster has {(double)all / keys.Max():F2} " +
             "times what the fullest holds");
     }
+
+    private static void Write(string what, double before, double joining, double dropping, double after) => Console.WriteLine(
+        $"  p99 of {what}: {before:F2} ms before, {joining:F2} ms meanwhile, {dropping:F2} ms while the others let go, {after:F2} ms after");
 
     /// <summary>Writes values that compress to about half.</summary>
     private static void Fill(NodeProcess node, int keys)
@@ -98,29 +110,29 @@ internal static class Growth
             $"{(used() - before) * 1e6 / keys:F0} µs of all nodes for each");
     }
 
+    /// <summary>Asks seldom: the client would wait for each answer.</summary>
     private static async Task RestAsync(ProcessCluster cluster)
     {
-        await cluster.WaitForMembersAsync(cluster.Nodes.Count);
-        await PassAsync(2);
-        await cluster.WaitAsync("all partitions on their owners", node =>
+        static bool keepsOwn(string info) => ClusterRun.Figure(info, "cluster_partitions_owned") == ClusterRun.Figure(info, "cluster_partitions_kept");
+        do
         {
-            string info = ProcessCluster.Ask(node, "INFO", "cluster");
-            return ClusterRun.Figure(info, "cluster_partitions_owned") == ClusterRun.Figure(info, "cluster_partitions_kept");
-        });
-        await Quiet.AwaitAsync(cluster);
+            await PassAsync(2);
+        }
+        while (!cluster.Nodes.TrueForAll(node => keepsOwn(ProcessCluster.Ask(node, "INFO", "cluster"))));
+
+        await PassAsync(SweepSeconds);
     }
 
-    /// <summary>One client reads and writes, with a millisecond between commands, until something is done.</summary>
-    /// <returns>The 99th percentile, in milliseconds.</returns>
-    private static async Task<double> UseAsync(NodeProcess node, Task until, bool isReserved)
+    /// <summary>One client writes, reads and counts, with a millisecond between commands, until something is done.</summary>
+    private static async Task<Delays> UseAsync(NodeProcess node, Task until, bool isReserved)
     {
-        double percentile = await Task.Factory.StartNew(
+        Delays delays = await Task.Factory.StartNew(
             () => Use(node, until, isReserved), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         await until;
-        return percentile;
+        return delays;
     }
 
-    private static double Use(NodeProcess node, Task until, bool isReserved)
+    private static Delays Use(NodeProcess node, Task until, bool isReserved)
     {
         if (isReserved)
         {
@@ -128,19 +140,23 @@ internal static class Growth
         }
 
         using RespClient client = node.Connect();
-        var milliseconds = new List<double>();
+        (List<double> plain, List<double> routed) = ([], []);
         do
         {
-            string key = $"used:{milliseconds.Count / 2 % UsedKeys}";
+            int sent = plain.Count + routed.Count;
+            string key = $"used:{sent / 3 % UsedKeys}";
+            string[] command = (sent % 3) switch { 0 => ["SET", key, $"{sent}"], 1 => ["GET", key], _ => ["INCR", $"{key}:count"] };
             long began = TimeProvider.System.GetTimestamp();
-            Require(client.Call(milliseconds.Count % 2 == 0 ? ["SET", key, $"{began}"] : new[] { "GET", key }));
-            milliseconds.Add(TimeProvider.System.GetElapsedTime(began).TotalMilliseconds);
+            Require(client.Call(command));
+            (command[0] == "INCR" ? routed : plain).Add(TimeProvider.System.GetElapsedTime(began).TotalMilliseconds);
         }
-        while (!((IAsyncResult)until).AsyncWaitHandle.WaitOne(millisecondsTimeout: 1));
+        while (!((IAsyncResult)until).AsyncWaitHandle.WaitOne(millisecondsTimeout: 1) || routed.Count == 0);
 
-        milliseconds.Sort();
-        return ClusterRun.At(milliseconds, 0.99);
+        return new Delays(ClusterRun.At([.. plain.Order()], 0.99), ClusterRun.At([.. routed.Order()], 0.99));
     }
 
     private static Task PassAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), TimeProvider.System);
+
+    /// <summary>99th percentiles, in milliseconds.</summary>
+    private readonly record struct Delays(double Plain, double Routed);
 }

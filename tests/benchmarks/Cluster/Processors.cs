@@ -29,6 +29,9 @@ internal static class Processors
         Run("chrt", "--idle", "--all-tasks", "--pid", "0", $"{node.Id}");
     }
 
+    /// <summary>A node that was set aside has clients now, and gets its share of the other processors.</summary>
+    public static void LetServe(NodeProcess node) => Run("chrt", "--other", "--all-tasks", "--pid", "0", $"{node.Id}");
+
     private static bool ServesSockets(string thread)
     {
         try
