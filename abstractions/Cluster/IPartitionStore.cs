@@ -91,11 +91,6 @@ public interface IPartitionStore
         }
     }
 
-    /// <summary>Lets a thread read that may wait for the disk.</summary>
-    /// <param name="read">What reads; a failure of the store ends it, and is logged.</param>
-    /// <param name="ended">Called by any thread when it has ended.</param>
-    Task ReadAsync(Action read, Action ended) => Task.Run(read).ContinueWith(_ => ended(), TaskScheduler.Default);
-
     /// <summary>A comparison with a peer's partition begins: nothing here was looked at yet.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="theirs">The peer's applied vector; <see cref="Join"/> knows the comparison by it.</param>

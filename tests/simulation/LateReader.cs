@@ -1,6 +1,6 @@
 namespace Marekvs.Simulation.Tests;
 
-/// <summary>Stands for the threads that read for comparisons: now and then they get to that only after all else of a step.
+/// <summary>Stands for the thread that reads for comparisons: now and then it gets to that only after all else of a step.
 /// </summary>
 internal sealed class LateReader
 {

@@ -51,6 +51,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly OutgoingBatches _batches = new();
     private readonly CatchUp _catchUp;
     private readonly Complaints _complaints;
+    private readonly ComparisonThread _comparisons;
     private readonly long _startedTicks;
     private readonly Thread _thread;
     private IReadOnlyList<ClusterFigure> _figures = [];
@@ -89,11 +90,13 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 "The cluster has more nodes than copies ({Replicas}): from now on this node keeps only what it owns, " +
                 "and its backups have that part", settings.Replicas),
         };
+        _complaints = new Complaints(context.Time, context.Logger);
+        _comparisons = new ComparisonThread(_complaints, Wake);
         _replicator = new Replicator(
             context.Replica, _keeper, new ReplicationOptions { BulkBytesPerSecond = settings.BulkBytesPerSecond },
             new Random(context.Random.Next()), outbox)
         {
-            Background = read => context.Replica.Partitions.ReadAsync(read, Wake),
+            Background = _comparisons.Read,
         };
         _publication = new Publication(context.Messages, outbox, Backlog, Wake);
         _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
@@ -108,7 +111,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks);
         _catchUp = new CatchUp(context.Replica, _keeper);
         _startedTicks = context.Time.GetTimestamp();
-        _complaints = new Complaints(context.Time, context.Logger);
         _mesh = new MeshTransport(
             settings.Mesh, Hello, ClusterSecret.Derive(settings.Secret, settings.ClusterName, "mesh"), this,
             _complaints, context.Time, context.Logger)
@@ -163,6 +165,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     public void Start()
     {
         _mesh.Start();
+        _comparisons.Start();
         _thread.Start();
     }
 
@@ -261,6 +264,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _thread.Join();
         }
 
+        _comparisons.Dispose();
         _context.Replica.Journal.Throttle(long.MaxValue);
         _arrival.Dispose();
         _end.Dispose();

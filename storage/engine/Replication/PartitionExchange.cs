@@ -89,8 +89,6 @@ internal sealed class PartitionExchange(
     public IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax) =>
         chunks.ReadDiffering(partition, buckets, theirs, bytesMax);
 
-    public Task ReadAsync(Action read, Action ended) => reader.ReadAsync(read, ended);
-
     public IPartitionWatch Watch(ushort partition, VersionVector theirs)
     {
         lock (peerLock)

@@ -103,11 +103,11 @@ internal sealed class ColdReader : IDisposable
     /// <param name="bytesMax">About how much to read.</param>
     /// <param name="done">Called when that has been done, or has failed.</param>
     public Task ReadAhead(KeyEntry entry, byte[] from, int bytesMax, Action done) =>
-        ReadAsync(() => _elements.ReadAhead(entry, from, bytesMax), done);
+        ReadAhead(() => _elements.ReadAhead(entry, from, bytesMax), done);
 
     /// <summary>Brings in keys that calls will probably miss, as far as the store may have them. Nothing keeps them.</summary>
     /// <returns>Completes on the thread that has read them, whatever came of it.</returns>
-    public Task ReadAhead(IEnumerable<byte[]> names) => ReadAsync(
+    public Task ReadAhead(IEnumerable<byte[]> names) => ReadAhead(
         () =>
         {
             long bytes = 0;
@@ -588,8 +588,7 @@ internal sealed class ColdReader : IDisposable
         }
     }
 
-    /// <summary>See <see cref="Ask(Action, Action)"/>; the task has completed when that is said.</summary>
-    public Task ReadAsync(Action read, Action? done)
+    private Task ReadAhead(Action read, Action? done)
     {
         var ended = new TaskCompletionSource();
         Ask(read, () =>
