@@ -11,11 +11,12 @@ public sealed class DiskRoomTests
     private readonly DiskRoom _room;
     private long? _free = 100 * Segment;
     private long _unstored;
+    private long _stored = 100 * Segment;
 
     public DiskRoomTests()
     {
         _room = new DiskRoom(() => _free, () => _unstored, Segment);
-        _room.Begin(Spare);
+        _room.Begin(Spare, () => _stored);
     }
 
     [TestMethod]
@@ -54,6 +55,17 @@ public sealed class DiskRoomTests
     }
 
     [TestMethod]
+    public void AfterADelete_ASmallStore_GetsNoMoreRoomThanItsFilesTake()
+    {
+        _room.NoteDelete();
+        (_free, _stored) = ((3 * Segment) + DiskRoom.BytesKept, Segment);
+        Assert.AreEqual(Segment, _room.Grant(1));
+
+        _stored = 2 * Segment;
+        Assert.AreEqual(0, _room.Grant(1));
+    }
+
+    [TestMethod]
     public void DeleteWhileTheStoreReclaims_IsStillOwed()
     {
         long before = _room.Deletes;
@@ -82,7 +94,7 @@ public sealed class DiskRoomTests
     public void OpenedOnAFullDisk_ReclaimsFirst_AndIsNotOpenedAgain()
     {
         _free = 4 * Segment;
-        _room.Begin(Spare);
+        _room.Begin(Spare, () => _stored);
 
         Assert.AreEqual(0, _room.Grant(1));
         Assert.IsTrue(_room.IsReclaimDue);

@@ -108,7 +108,7 @@ internal sealed class CheckpointRounds(
     {
         Volatile.Write(ref _position, position);
         journal.Stored = _flushedTo = (long)store.DurableWatermark;
-        journal.Room.Begin(store.BatchBytes);
+        journal.Room.Begin(store.BatchBytes, () => store.SizeBytes);
     }
 
     /// <summary>Runs one if it is due.</summary>

@@ -18,6 +18,7 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <summary>So many small segments take the room of a usual one.</summary>
     private const int SmallPerUsual = 8;
 
+    private volatile Func<long> _storedBytes = () => 0;
     private long _spareBytes;
     private long _deletes;
     private long _reclaimed;
@@ -56,8 +57,10 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
 
     /// <summary>The store is open. On a disk that is nearly full it may hold what was deleted before.</summary>
     /// <param name="spareBytes">What the store wants beside its files in order to work.</param>
-    public void Begin(long spareBytes)
+    /// <param name="storedBytes">What its files take.</param>
+    public void Begin(long spareBytes, Func<long> storedBytes)
     {
+        _storedBytes = storedBytes;
         Volatile.Write(ref _spareBytes, spareBytes);
         Volatile.Write(ref _reclaimed, Has(segmentBytes, spareBytes) ? 0 : -1);
     }
@@ -67,7 +70,8 @@ internal sealed class DiskRoom(Func<long?> freeBytes, Func<long> unstoredBytes, 
     /// <returns>0 when there may be none.</returns>
     public long Grant(long bytesLeast)
     {
-        long spare = IsReclaimOwed && !_isJournalsTurn ? Volatile.Read(ref _spareBytes) : 0;
+        // To merge its files the store writes no more than they hold.
+        long spare = IsReclaimOwed && !_isJournalsTurn ? Math.Min(Volatile.Read(ref _spareBytes), _storedBytes()) : 0;
         foreach (long bytes in (ReadOnlySpan<long>)[Math.Max(segmentBytes, bytesLeast), Math.Max(SmallBytes, bytesLeast)])
         {
             if (Has(bytes, spare))
