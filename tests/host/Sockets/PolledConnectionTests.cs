@@ -36,6 +36,9 @@ public sealed class PolledConnectionTests : IAsyncDisposable
         await Connection.DisposeAsync();
         _client.Dispose();
         _poller.Dispose();
+
+        // A read goes on where its event came: the tests that follow must not run on the poller's thread.
+        await Task.Yield();
     }
 
     [TestMethod]

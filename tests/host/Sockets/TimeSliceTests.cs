@@ -12,7 +12,7 @@ public sealed class TimeSliceTests
     [TestMethod]
     public async Task Shorten_ConcernsThisThread_AndNoneThatItStarts()
     {
-        if (Environment.OSVersion.Version < new Version(6, 12) || ReadSlice() is not { } usual)
+        if (Environment.OSVersion.Version < new Version(6, 12) || await OnNewThread(ReadSlice) is not { } usual)
         {
             Assert.Inconclusive("This kernel has no slices that a thread may choose, or does not tell of them.");
             return;
