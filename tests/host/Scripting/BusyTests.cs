@@ -21,13 +21,11 @@ public sealed class BusyTests
         using RedisConnection waiter = node.Connect();
         using RedisConnection other = node.Connect();
         script.Send("EVAL \"redis.call('set', KEYS[1], 'new') while true do end\" 1 k");
-        await Eventually.HoldsAsync(
-            "the script runs",
-            () => !other.Run("INFO memory").Contains("used_memory_vm_eval:0", StringComparison.Ordinal));
-        waiter.Send("GET k");
 
-        await IsBusy(other);
-        Assert.AreEqual(Busy, waiter.ReadReply());
+        // Until the script has its key for good, a read comes before it. The first that has to wait is told.
+        string told = "";
+        await Eventually.HoldsAsync("a read meets the script", () => (told = waiter.Run("GET k")) != "$-1\r\n");
+        Assert.AreEqual(Busy, told);
         Assert.AreEqual(Busy, other.Run("GET k"));
 
         Assert.AreEqual("+OK\r\n", other.Run("SCRIPT KILL"));
