@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Marekvs.Abstractions.Storage;
@@ -148,12 +149,17 @@ public sealed class WriteBatch
     }
 
     /// <summary>Reads a byte of rows that lie all over the batch, so that the waits for memory overlap.</summary>
-    private void Touch(ReadOnlySpan<long> places)
+    /// <returns>What was read, which means nothing: the compiler drops a read that has no result, even a volatile one.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private int Touch(ReadOnlySpan<long> places)
     {
+        int read = 0;
         foreach (long place in places)
         {
-            Volatile.Read(ref _blocks[(int)(place >> 32)].Bytes[(int)place]);
+            read |= _blocks[(int)(place >> 32)].Bytes[(int)place];
         }
+
+        return read;
     }
 
     /// <summary>Moves from the end of a block to the next row.</summary>
@@ -224,7 +230,7 @@ public sealed class WriteBatch
 
             if (order is not null && _next % TouchedTogether == 0)
             {
-                _batch.Touch(order.AsSpan((int)_next, Math.Min(TouchedTogether, _batch._ordered - (int)_next)));
+                _ = _batch.Touch(order.AsSpan((int)_next, Math.Min(TouchedTogether, _batch._ordered - (int)_next)));
             }
 
             Current = _batch.RowAt(order?[_next] ?? _next);

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Cluster;
 
 namespace Marekvs.Cluster.Gossip.Reads;
@@ -44,26 +45,28 @@ internal sealed class LeaseIndex(long seed)
 
     /// <summary>See <see cref="IKeyLeases.Fetch"/>. Each step is taken for all keys before the next, so that waits overlap.
     /// </summary>
-    public void Fetch(ReadOnlySpan<int> hashes)
+    /// <returns>What was read, which means nothing: the compiler drops a read that has no result, even a volatile one.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public long Fetch(ReadOnlySpan<int> hashes)
     {
         Slot[] slots = _slots;
+        long read = 0;
         foreach (int hash in hashes)
         {
-            _ = slots[hash & (slots.Length - 1)].Hash;
+            read += slots[hash & (slots.Length - 1)].Hash;
         }
 
         foreach (int hash in hashes)
         {
-            _ = FirstWith(slots, hash)?.UsedAt;
+            read += FirstWith(slots, hash)?.UsedAt ?? 0;
         }
 
         foreach (int hash in hashes)
         {
-            if (FirstWith(slots, hash)?.Key.Name is [_, ..] name)
-            {
-                Volatile.Read(ref name[^1]);
-            }
+            read += FirstWith(slots, hash)?.Key.Name is [.., byte last] ? last : 0;
         }
+
+        return read;
     }
 
     /// <param name="lease">Of a key that has none here.</param>

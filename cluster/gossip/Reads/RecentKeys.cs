@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>A Bloom filter of hashes that is emptied when it is full. It takes one new key in a thousand for known.</summary>
@@ -10,12 +12,17 @@ internal sealed class RecentKeys(int capacity)
     private ulong[] Words => field ??= new ulong[1 + (capacity / KeysPerWord)];
 
     /// <summary>Reads what <see cref="Add"/> will, so that the waits for memory overlap.</summary>
-    public void Fetch(ReadOnlySpan<int> hashes)
+    /// <returns>What was read, which means nothing: the compiler drops a read that has no result, even a volatile one.</returns>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public ulong Fetch(ReadOnlySpan<int> hashes)
     {
+        ulong read = 0;
         foreach (int hash in hashes)
         {
-            Volatile.Read(ref WordOf(hash));
+            read |= WordOf(hash);
         }
+
+        return read;
     }
 
     /// <returns>False when the hash was there.</returns>
