@@ -406,7 +406,7 @@ internal sealed class CallRunner(
         }
 
         ticket.Park();
-        ticket.Glances = new SessionGlances(context, ticket);
+        ticket.Glances = new SessionGlances(data, context, ticket);
         ticket.Glances.AddOwn(call.Needs.Unleased, work.GlanceUse);
         return true;
     }

@@ -19,7 +19,7 @@ internal enum GlanceUse : byte
 /// The glances for a parked call and for the commands that its client has sent behind it, in their order. Each serves one
 /// command, which had come before the owner was asked: so it needs no lease to be recent enough.
 /// </summary>
-internal sealed class SessionGlances(CausalContext context, CallTicket ticket)
+internal sealed class SessionGlances(KeyspaceData data, CausalContext context, CallTicket ticket)
 {
     private const string Strings = "string";
 
@@ -69,6 +69,7 @@ internal sealed class SessionGlances(CausalContext context, CallTicket ticket)
         {
             IsAsked = true;
             context.Cluster.Leases!.Glance(_glances, _mark, Resume);
+            FetchKeys();
         }
     }
 
@@ -107,6 +108,18 @@ internal sealed class SessionGlances(CausalContext context, CallTicket ticket)
     /// <summary>A call has its answer.</summary>
     /// <returns>Whether glances are left for the next.</returns>
     public bool EndCall() => (_from = _to) < _glances.Count;
+
+    /// <summary>Uses the time that the owners take: each command will look whether something of its key is here.</summary>
+    private void FetchKeys()
+    {
+        var keys = new KeysAhead(data);
+        foreach (KeyGlance glance in _glances)
+        {
+            keys.Add(glance.Key.Name);
+        }
+
+        keys.Fetch();
+    }
 
     private KeyGlance? Find(scoped in KeyIdentity key)
     {
