@@ -5,6 +5,7 @@ namespace Marekvs.Modules.Scripting;
 
 /// <summary>What scripts have set for later ones, in whichever interpreter those run. A script works on the settings that
 /// it found when it began, so those that run beside each other do not disturb each other.</summary>
+/// <remarks>They go with the scripts or functions that share them, so a transaction that runs again finds both as they were.</remarks>
 internal sealed class CommonSettings
 {
     private readonly Lock _lock = new();

@@ -97,6 +97,8 @@ internal sealed class EvalCommands(
 
         public LoadedLibrary? Library => null;
 
+        public CommonSettings Settings => script.Settings;
+
         public LuaValue Run(Interpreter interpreter) => interpreter.Run(script.Chunk);
     }
 }

@@ -35,10 +35,11 @@ internal sealed class FunctionCalls(
         mistake = mistake.IsEmpty
             ? runner.FindMistake(function.Flags, isReadOnly, call.Keyspace)
             : mistake;
-        return mistake.IsEmpty ? Run(call, calls, function, keys, isReadOnly) : Reply.Error(mistake);
+        return mistake.IsEmpty ? Run(call, calls, function, functions.Settings, keys, isReadOnly) : Reply.Error(mistake);
     }
 
-    private Reply Run(in CommandCall call, NestedCalls calls, LibraryFunction function, int keyCount, bool isReadOnly)
+    private Reply Run(
+        in CommandCall call, NestedCalls calls, LibraryFunction function, CommonSettings settings, int keyCount, bool isReadOnly)
     {
         if (ScriptRunner.MovesOn(calls, function.History))
         {
@@ -55,7 +56,7 @@ internal sealed class FunctionCalls(
                 ScriptRunner.ToTable(call.Args, 3 + keyCount, call.Args.Count - 3 - keyCount));
             interpreter.Running.Begin(runner.Now, function.Name, Copy(call.Args));
             return runner.Run(
-                call, calls, interpreter, function.History, new Work(function.Name, library, keys, arguments));
+                call, calls, interpreter, function.History, new Work(function.Name, library, settings, keys, arguments));
         }
         catch (ScriptException error)
         {
@@ -84,11 +85,14 @@ internal sealed class FunctionCalls(
         return copy;
     }
 
-    private readonly struct Work(string name, LoadedLibrary library, LuaValue keys, LuaValue arguments) : IScriptWork
+    private readonly struct Work(string name, LoadedLibrary library, CommonSettings settings, LuaValue keys, LuaValue arguments)
+        : IScriptWork
     {
         public byte[] Name => Encoding.Latin1.GetBytes(name);
 
         public LoadedLibrary Library => library;
+
+        public CommonSettings Settings => settings;
 
         public LuaValue Run(Interpreter interpreter) => interpreter.Lua.Invoke(library.Callbacks[name], keys, arguments);
     }

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Marekvs.Modules.Scripting;
 
-/// <summary>All libraries at one moment, with their functions. It never changes.</summary>
+/// <summary>All libraries at one moment, with their functions. Which they are never changes.</summary>
 internal sealed class FunctionSet
 {
     private const int NameBytesMax = 256;
@@ -32,6 +32,9 @@ internal sealed class FunctionSet
 
     /// <summary>The libraries by name.</summary>
     public IReadOnlyCollection<FunctionLibrary> Libraries => _libraries.Values;
+
+    /// <summary>What the functions have set for later ones.</summary>
+    public CommonSettings Settings { get; } = new();
 
     /// <summary>How many functions there are.</summary>
     public int Count => _functions.Count;

@@ -12,6 +12,9 @@ internal interface IScriptWork
     /// <summary>The library that it is a function of; null for a script.</summary>
     LoadedLibrary? Library { get; }
 
+    /// <summary>What it finds set by earlier runs, and sets for later ones.</summary>
+    CommonSettings Settings { get; }
+
     /// <summary>Runs it.</summary>
     /// <param name="interpreter">The interpreter, which this call alone has.</param>
     /// <returns>What it returns.</returns>

@@ -12,8 +12,8 @@ internal sealed class Interpreter
 {
     private readonly CommandArguments _arguments = new();
     private readonly RespWriter _writer = new(256);
-    private readonly CommonSettings _settings;
     private JsonSettings _jsonFound = JsonSettings.Default;
+    private CommonSettings? _settings;
     private NestedCalls? _calls;
     private KeyspaceCall? _keyspace;
     private InterpreterUse _use;
@@ -21,10 +21,8 @@ internal sealed class Interpreter
 
     /// <summary>Creates an interpreter.</summary>
     /// <param name="time">The clock.</param>
-    /// <param name="settings">What scripts set for later ones.</param>
-    public Interpreter(TimeProvider time, CommonSettings settings)
+    public Interpreter(TimeProvider time)
     {
-        _settings = settings;
         Lua = new LuaState
         {
             MemoryMax = Limits.ScriptBytesMax,
@@ -69,11 +67,12 @@ internal sealed class Interpreter
     /// <summary>Gives the interpreter to a call.</summary>
     /// <param name="keyspace">The call.</param>
     /// <param name="calls">What it runs.</param>
-    public void Begin(KeyspaceCall keyspace, NestedCalls calls)
+    /// <param name="settings">What earlier calls have set for it.</param>
+    public void Begin(KeyspaceCall keyspace, NestedCalls calls, CommonSettings settings)
     {
-        (_keyspace, _calls) = (keyspace, calls);
+        (_keyspace, _calls, _settings) = (keyspace, calls, settings);
         ProtocolVersion = 2;
-        Lua.JsonSettings = _jsonFound = _settings.Json;
+        Lua.JsonSettings = _jsonFound = settings.Json;
     }
 
     /// <summary>The run is over. What it leaves in the interpreter counts if and when its writes do.</summary>
@@ -95,7 +94,7 @@ internal sealed class Interpreter
 
             if (Lua.JsonSettings != _jsonFound)
             {
-                _settings.Adopt(_jsonFound, Lua.JsonSettings, _keyspace!);
+                _settings!.Adopt(_jsonFound, Lua.JsonSettings, _keyspace!);
             }
         }
 

@@ -8,7 +8,6 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
 {
     private readonly Lock _lock = new();
     private volatile Interpreter[] _all = [];
-    private CommonSettings _settings = new();
     private long _bytesEach;
 
     /// <summary>All interpreters, idle ones too.</summary>
@@ -30,8 +29,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
 
         lock (_lock)
         {
-            var made = new Interpreter(time, _settings);
-            equip(made);
+            Interpreter made = MakeOne();
             _bytesEach = _bytesEach == 0 ? made.Lua.MeasureMemory() : _bytesEach;
             _all = [.. _all, made];
             return made;
@@ -41,7 +39,7 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
     /// <summary>Makes an interpreter that does not belong to the pool.</summary>
     public Interpreter MakeOne()
     {
-        var made = new Interpreter(time, new CommonSettings());
+        var made = new Interpreter(time);
         equip(made);
         return made;
     }
@@ -58,14 +56,12 @@ internal sealed class InterpreterPool(TimeProvider time, Action<Interpreter> equ
         }
     }
 
-    /// <summary>Forgets all interpreters, and with them what scripts have set for later ones. Those at work go when
-    /// they have ended.</summary>
+    /// <summary>Forgets all interpreters. Those at work go when they have ended.</summary>
     public void Clear()
     {
         lock (_lock)
         {
             _all = Array.FindAll(_all, static interpreter => interpreter.Retire() != InterpreterUse.Idle);
-            _settings = new CommonSettings();
         }
     }
 }

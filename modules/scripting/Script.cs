@@ -34,6 +34,9 @@ internal sealed class Script
         set => _isLoaded = value;
     }
 
+    /// <summary>Shared by all scripts until SCRIPT FLUSH.</summary>
+    public required CommonSettings Settings { get; init; }
+
     public RunHistory History { get; } = new();
 
     /// <summary>Bytes it takes, about.</summary>
@@ -42,8 +45,9 @@ internal sealed class Script
     /// <summary>Compiles a script.</summary>
     /// <param name="source">Its text.</param>
     /// <param name="digest">Its digest.</param>
+    /// <param name="settings">See <see cref="Settings"/>.</param>
     /// <exception cref="ScriptException">It is not written as it has to be.</exception>
-    public static Script Compile(ReadOnlySpan<byte> source, ScriptDigest digest)
+    public static Script Compile(ReadOnlySpan<byte> source, ScriptDigest digest, CommonSettings settings)
     {
         ScriptFlags flags = ScriptFlags.Unsaid;
         int header = 0;
@@ -57,7 +61,7 @@ internal sealed class Script
         try
         {
             // The end of the header line stays, so that errors name the lines as the client counts them.
-            return new Script(source.ToArray(), digest, flags, LuaChunk.Compile(source[header..], "user_script"));
+            return new Script(source.ToArray(), digest, flags, LuaChunk.Compile(source[header..], "user_script")) { Settings = settings };
         }
         catch (LuaException error)
         {

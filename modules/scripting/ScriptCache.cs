@@ -16,6 +16,7 @@ internal sealed class ScriptCache
 
     private readonly Lock _lock = new();
     private ConcurrentDictionary<ScriptDigest, Script> _scripts = new();
+    private volatile CommonSettings _settings = new();
     private long _uses = 1;
     private long _bytes;
     private long _evicted;
@@ -65,7 +66,7 @@ internal sealed class ScriptCache
     /// <exception cref="ScriptException">It cannot be compiled.</exception>
     public Script Take(ReadOnlySpan<byte> source, bool isLoaded)
     {
-        Script script = Find(source) ?? Add(Script.Compile(source, ScriptDigest.Of(source)));
+        Script script = Find(source) ?? Add(Script.Compile(source, ScriptDigest.Of(source), _settings));
         if (isLoaded && !script.IsLoaded)
         {
             lock (_lock)
@@ -78,12 +79,13 @@ internal sealed class ScriptCache
         return _last = script;
     }
 
-    /// <summary>Forgets all scripts.</summary>
+    /// <summary>Forgets all scripts, and what they have set for later ones.</summary>
     public void Clear()
     {
         lock (_lock)
         {
             _scripts = new ConcurrentDictionary<ScriptDigest, Script>();
+            _settings = new CommonSettings();
             (_passing, _bytes) = (0, 0);
         }
     }
@@ -92,6 +94,12 @@ internal sealed class ScriptCache
     {
         lock (_lock)
         {
+            if (script.Settings != _settings)
+            {
+                // A flush has come while it was compiled.
+                return script;
+            }
+
             Script kept = _scripts.GetOrAdd(script.Digest, script);
             if (kept == script)
             {

@@ -91,7 +91,7 @@ internal sealed class ScriptRunner(TimeProvider time, ScriptWatch watch, ScriptS
         in CommandCall call, NestedCalls calls, Interpreter interpreter, RunHistory history, scoped in TWork work)
         where TWork : struct, IScriptWork
     {
-        interpreter.Begin(call.Keyspace, calls);
+        interpreter.Begin(call.Keyspace, calls, work.Settings);
         watch.Begun();
         bool isStopped = false;
         try

@@ -11,6 +11,9 @@ public sealed class RepeatedRunTests : IAsyncDisposable
 
     private const string Pi = "cjson.encode(3.14159)";
 
+    private const string Coarsen = $"local was = {Pi} cjson.encode_number_precision(2) return was";
+    private const string Coarsening = $"#!lua name=l\\nredis.register_function('coarsen', function() {Coarsen} end)";
+
     private const string One = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
     private const string Two = "7f923f79fe76194c868d7e1d0820de36700eb649";
 
@@ -40,6 +43,22 @@ public sealed class RepeatedRunTests : IAsyncDisposable
 
         Assert.IsGreaterThan(2, _steps.Runs);
         Assert.AreEqual($"*3\r\n{Resp.Bulk("3.14159")}:1\r\n{Resp.Bulk("3.1")}", reply);
+    }
+
+    [TestMethod]
+    [DataRow($"EVAL \"{Coarsen}\" 0", "SCRIPT FLUSH")]
+    [DataRow("FCALL coarsen 0", $"FUNCTION LOAD REPLACE \"{Coarsening}\"")]
+    public void JsonSetting_OfATransactionThatRunsAgain_EndsWhereThatHadFlushedIt(string coarsen, string flush)
+    {
+        _runner.Run($"FUNCTION LOAD \"{Coarsening}\"");
+        IReadOnlyList<string> run = CommandLine.Split(coarsen);
+        _runner.Run(coarsen);
+
+        string replies = _runner.Connection.RunTransaction([run, CommandLine.Split(flush), run, ["EVAL", Miss, "0"]]);
+
+        Assert.AreEqual(2, _steps.Runs);
+        Assert.StartsWith($"*4\r\n{Resp.Bulk("3.1")}", replies);
+        Assert.EndsWith($"{Resp.Bulk("3.14159")}$-1\r\n", replies);
     }
 
     [TestMethod]
