@@ -118,7 +118,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         if (_isUnderWay)
         {
             // Something was lost, or the peer needs longer than that.
-            if (_patience >= options.CompareTimeoutMilliseconds && _asked.All.Any(shared.IsUrgent))
+            if (_patience >= options.CompareTimeoutMilliseconds)
             {
                 _overdue ??= (_round, _progressAt);
             }
@@ -328,7 +328,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _open.Remove(records.Partition);
             isEven = Finish(records.Partition, open, now);
         }
-        else
+        else if (!chunks.IsEmpty)
         {
             shared.NoteBrought(now);
         }
@@ -339,7 +339,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     }
 
     /// <summary>Whether an answer is of this round. One that comes after the longest wait shows that nothing was lost: the
-    /// peer needs so long, and a node that joins would ask anew for ever.</summary>
+    /// peer needs so long, and this node would ask anew for ever.</summary>
     private bool IsAwaited(uint round, long now)
     {
         if (_overdue is { } overdue && round >= overdue.Round)

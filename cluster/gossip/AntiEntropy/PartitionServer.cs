@@ -25,6 +25,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
 
     // One piece is read at a time, also when nobody wants it any more.
     private Task _reading = Task.CompletedTask;
+    private long _silentSince;
 
     /// <summary>Compares roots.</summary>
     /// <param name="roots">The peer's.</param>
@@ -178,9 +179,18 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         }
     }
 
-    /// <summary>The next piece for the peer, if it can take one and that has been read.</summary>
-    public byte[]? Next()
+    /// <summary>The next piece for the peer, if it can take one and that has been read. While a read takes long there are empty
+    /// ones: the peer would take silence for a loss, and ask anew for ever.</summary>
+    public byte[]? Next(long now)
     {
+        if (!_reading.IsCompleted)
+        {
+            bool isDue = now - _silentSince >= options.CompareMilliseconds / 2;
+            _silentSince = isDue ? now : _silentSince;
+            return isDue && _served.TryPeek(out ServedPartition? waiting) ? WritePiece(waiting, [], isLast: false) : null;
+        }
+
+        _silentSince = now;
         while (_reading.IsCompleted && _inFlightBytes < options.BulkWindowBytes && _served.TryPeek(out ServedPartition? served))
         {
             if (!IsStill(served.Partition) || served.State == PieceState.Reading)
@@ -224,10 +234,15 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         }
 
         served.State = PieceState.Unread;
-        _inFlight.Enqueue(_chunks.Length);
-        _inFlightBytes += _chunks.Length;
+        return WritePiece(served, _chunks.Written, isLast);
+    }
+
+    private byte[] WritePiece(ServedPartition served, ReadOnlySpan<byte> chunks, bool isLast)
+    {
+        _inFlight.Enqueue(chunks.Length);
+        _inFlightBytes += chunks.Length;
         _message.Clear();
-        new RecordsMessage(_round, served.Partition, served.Sent++, isLast).Write(_message, _chunks.Written);
+        new RecordsMessage(_round, served.Partition, served.Sent++, isLast).Write(_message, chunks);
         return _message.ToArray();
     }
 

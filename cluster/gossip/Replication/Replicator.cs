@@ -296,7 +296,7 @@ internal sealed class Replicator(
             Send(session, Lane.Bulk, session.Comparison.Next(now, WantsVectors(session), IsFlooded(session)));
         }
 
-        while (_budget.HasRoom(now) && session.Server.Next() is { } records)
+        while (_budget.HasRoom(now) && session.Server.Next(now) is { } records)
         {
             _budget.Spend(records.Length);
             Send(session, Lane.Bulk, records);

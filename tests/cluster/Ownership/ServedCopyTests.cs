@@ -43,13 +43,13 @@ public sealed class ServedCopyTests
 
         byte[] all = [.. Enumerable.Repeat(byte.MaxValue, Limits.DigestBuckets / 8)];
         server.Take(new KeysMessage(1, Partition, all, [new KeyDigest([.. "k"u8], Hash: 1)]));
-        Assert.IsNull(server.Next(), "nothing is read on this thread");
+        Assert.IsNull(server.Next(now: 0), "nothing is read on this thread");
 
         Assert.IsTrue(mishap != Mishap.GoesWhileRead || node.Keyspace.Copies.TryDrop(Partition, "k"u8));
         store.AfterScanOpened = mishap == Mishap.StoreFails ? static () => throw new StorageException("the disk has failed") : null;
         reading?.RunSynchronously(TaskScheduler.Default);
         store.AfterScanOpened = null;
-        Assert.AreEqual(mishap == Mishap.None, server.Next() is not null);
+        Assert.AreEqual(mishap == Mishap.None, server.Next(now: 0) is not null);
         Assert.IsTrue(reading?.IsCompleted ?? true, "it is not read again");
     }
 

@@ -70,4 +70,19 @@ public sealed class ComparisonTests
         cluster.Wait(40_000);
         cluster.Expect("GET k", "v");
     }
+
+    [TestMethod]
+    [DataRow(10_000, 0)]
+    [DataRow(0, 6000)]
+    public void Peer_ThatTakesLongerForEachAnswerThanItIsWaitedFor_IsCompared(int diskMilliseconds, int networkMilliseconds)
+    {
+        using var cluster = new ScenarioCluster(Delivery.Exchange);
+        cluster.Cut(cluster.A);
+        cluster.Run(cluster.A, "SET k v");
+        cluster.Meet();
+        cluster.A.Reader.Milliseconds = diskMilliseconds;
+        cluster.Network.Slow(cluster.A.Number, networkMilliseconds);
+        cluster.Wait(150_000);
+        cluster.Expect("GET k", "v");
+    }
 }
