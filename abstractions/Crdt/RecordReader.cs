@@ -67,6 +67,19 @@ public ref struct RecordReader(ReadOnlySpan<byte> source)
     /// <summary>Reads a varint that is a length within the remaining bytes.</summary>
     public int ReadLength()
     {
+        // Nearly all have one byte or two, and numbers of 128 bits are slow.
+        (int small, int width) = _source[Position..] switch
+        {
+            [< 0x80 and byte only, ..] => (only, 1),
+            [byte low, > 0 and < 0x80 and byte high, ..] => ((low & 0x7F) | (high << 7), 2),
+            _ => (0, 0),
+        };
+        if (width > 0 && small <= Remaining - width)
+        {
+            Position += width;
+            return small;
+        }
+
         UInt128 length = ReadVarint();
         if (length > (UInt128)Remaining)
         {

@@ -46,9 +46,11 @@ internal sealed class KnownOrigins
 
         lock (_lock)
         {
-            RecordFormat.Require(
-                _known.Contains(origin) || _known.Count < Limits.OriginsMax,
-                $"{origin} is one life of a node too many: {Limits.OriginsMax} are known");
+            if (!_known.Contains(origin) && _known.Count >= Limits.OriginsMax)
+            {
+                throw new RecordFormatException($"{origin} is one life of a node too many: {Limits.OriginsMax} are known");
+            }
+
             _known.Add(origin);
         }
 
