@@ -32,6 +32,10 @@ public interface IReplica
     /// <returns>Whether it is by now, or this node is set not to sync.</returns>
     bool TrySync(long position) => true;
 
+    /// <summary>Whether what peers sent has outgrown the bound of memory, and a checkpoint has yet to make room. More is taken in,
+    /// but should not be asked for.</summary>
+    bool AwaitsStore => false;
+
     /// <summary>How the node came to its data.</summary>
     ReplicaStart Start { get; }
 

@@ -33,6 +33,21 @@ public sealed class VersionVector
         }
     }
 
+    /// <summary>The greatest stamp, or <see cref="Stamp.Zero"/>.</summary>
+    public Stamp Newest
+    {
+        get
+        {
+            Stamp newest = Stamp.Zero;
+            foreach ((_, Stamp stamp) in Listed)
+            {
+                newest = Stamp.Max(newest, stamp);
+            }
+
+            return newest;
+        }
+    }
+
     /// <summary>Bytes that <see cref="Write"/> needs.</summary>
     public int EncodedLength => 2 + (Count * EntryBytes);
 

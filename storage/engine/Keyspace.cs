@@ -132,10 +132,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _journalReader = new JournalReader(
             _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0);
         _applier = new EntryApplier(
-            _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, peerLock);
+            _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, _waits.Memory, peerLock);
         var chunks = new ChunkReader(_data, _reader, store);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, peerLock);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, _waits.Memory, peerLock);
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, peerLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes);
@@ -198,6 +198,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <inheritdoc/>
     IPartitionStore IReplica.Partitions => _exchange;
+
+    bool IReplica.AwaitsStore => _waits.Memory.HoldsPeers;
 
     /// <inheritdoc/>
     public IKeyCopies Copies => _copies;

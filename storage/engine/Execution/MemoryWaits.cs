@@ -8,6 +8,20 @@ namespace Marekvs.Storage.Engine.Execution;
 internal sealed class MemoryWaits(KeyspaceData data)
 {
     private readonly Queue<CallTicket> _waiting = new();
+    private volatile bool _holdsPeers;
+
+    /// <summary>Whether peers are not to be asked for more records until the next checkpoint has ended.</summary>
+    public bool HoldsPeers => _holdsPeers;
+
+    /// <summary>Records of a peer were joined into a shard, whose lock is held.</summary>
+    public void NoteJoined(Shard shard)
+    {
+        if (!_holdsPeers && data.Memory.IsExceeded(shard))
+        {
+            _holdsPeers = true;
+            data.Checkpoints.AskNow();
+        }
+    }
 
     /// <summary>Holds a write back that comes upon more data than there may be: it waits for a checkpoint, once, and is
     /// then refused where it would take what others need.</summary>
@@ -50,6 +64,7 @@ internal sealed class MemoryWaits(KeyspaceData data)
     /// <summary>Lets the writes that wait go on.</summary>
     public void Resume()
     {
+        _holdsPeers = false;
         lock (_waiting)
         {
             while (_waiting.TryDequeue(out CallTicket? ticket))

@@ -10,9 +10,6 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>Reads keys for a peer, as digests or as chunks, on any thread.</summary>
 internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore store)
 {
-    /// <summary>So much of a partition is read from the store at once. No scan stays open while a peer takes its time.</summary>
-    private const int PageBytes = 256 * 1024;
-
     private readonly KeyRange _ranges = new(data, reader);
     private readonly ElementReader _elements = new(store, data.Room);
 
@@ -92,7 +89,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
 
     /// <summary>See <see cref="IPartitionStore.ReadDiffering"/>.</summary>
     /// <remarks>Memory is asked first for the keys that the store may not have as they are. Of all others the store has from
-    /// then on what they were at that moment, or what came later: so a value goes as its row is, and nothing is loaded.</remarks>
+    /// then on what they were at that moment, or what came later: so a small key goes as its rows are, and nothing is loaded.</remarks>
     public IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
     {
         var chunk = new RecordWriter();
@@ -101,7 +98,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
         IEnumerable<(byte[] Name, byte[]? Chunk)> keys = theirs
             .Where(key => HashOf(partition, key.Name) != key.Hash).Select(key => key.Name).Concat(ahead)
             .Select(name => (name, (byte[]?)null))
-            .Concat(ReadStored(partition, name => IsIn(buckets, name) && !seen.Contains(name)));
+            .Concat(new StoredChunks(data, store).Read(partition, name => IsIn(buckets, name) && !seen.Contains(name)));
         foreach ((byte[] name, byte[]? whole) in keys)
         {
             if (whole is not null)
@@ -137,50 +134,5 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
                 .. shard.Staged.NamesOf(partition).Where(take),
             ];
         }
-    }
-
-    /// <summary>The keys that the store has records of; with its chunk where a key is a value and nothing else.</summary>
-    private IEnumerable<(byte[] Name, byte[]? Chunk)> ReadStored(ushort partition, Func<byte[], bool> isWanted)
-    {
-        List<(byte[] Name, byte[]? Chunk)> page = [];
-        for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && !data.Purge.IsPending; page.Clear())
-        {
-            from = ReadPage(from, StorageKeys.RecordsOf(partition + 1), isWanted, page);
-            foreach ((byte[] Name, byte[]? Chunk) key in page)
-            {
-                yield return key;
-            }
-        }
-    }
-
-    /// <returns>Where to go on, which is never among the rows of a key: they may be others by then. Null at the end.</returns>
-    private byte[]? ReadPage(byte[] from, byte[] to, Func<byte[], bool> isWanted, List<(byte[] Name, byte[]? Chunk)> page)
-    {
-        var chunk = new RecordWriter();
-        byte[]? last = null;
-        bool isListed = false;
-        using IStoreScan scan = store.Scan(from, to);
-        for (long bytes = 0; scan.MoveNext(); bytes += scan.Key.Length + scan.Value.Length)
-        {
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key, out ReadOnlySpan<byte> suffix);
-            bool isNext = last is null || !name.SequenceEqual(last);
-            if (!isNext && isListed)
-            {
-                page[^1] = (last!, null);
-            }
-
-            if (bytes >= PageBytes)
-            {
-                return isNext ? [.. scan.Key[..^suffix.Length]] : [.. scan.Key[..^suffix.Length], StorageKeys.BehindAllTags];
-            }
-
-            if (isNext && (isListed = isWanted(last = name.ToArray())))
-            {
-                bool isValue = suffix is [byte tag] && tag == data.Types.Single?.Kind.Tag;
-                page.Add((last, isValue ? KeyChunk.OfOne(chunk, name, suffix, scan.Value) : null));
-            }
-        }
-
-        return null;
     }
 }

@@ -13,7 +13,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class EntryApplier(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, Lock peerLock)
+    ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, MemoryWaits waits, Lock peerLock)
     : IStreamTarget
 {
     private readonly RecordJoins _joins = new(data, context, reader, tombstones);
@@ -196,6 +196,7 @@ internal sealed class EntryApplier(
 
             Join(entry);
             changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
+            waits.NoteJoined(locks.First(mask));
 
             // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.
             context.Applied.RaiseStream(entry.Origin, entry.Closed);

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -14,72 +15,65 @@ namespace Marekvs.Storage.Engine.Replication;
 /// not, the sender does not have. The suffix 'm' is the register's, the tag of the single-record type that of the value;
 /// suffixes rise.
 /// </summary>
-internal sealed record KeyChunk(byte[] Name, byte[] From, byte[]? To, List<(byte[] Suffix, byte[] Record)> Records)
+internal readonly ref struct KeyChunk
 {
-    [ThreadStatic]
-    private static RecordWriter? _record;
+    private readonly ReadOnlySpan<byte> _records;
+
+    private KeyChunk(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new RecordReader(bytes);
+        Name = ReadBytes(ref reader);
+        From = ReadBytes(ref reader);
+        IsLast = reader.ReadByte() == 1;
+        To = IsLast ? default : ReadBytes(ref reader);
+        Count = reader.ReadLength();
+        _records = reader.ReadRest();
+    }
+
+    public ReadOnlySpan<byte> Name { get; }
+
+    public ReadOnlySpan<byte> From { get; }
+
+    /// <summary>Whether the range has no end.</summary>
+    public bool IsLast { get; }
+
+    public ReadOnlySpan<byte> To { get; }
+
+    public int Count { get; }
+
+    /// <summary>Looks at a chunk in its place.</summary>
+    /// <exception cref="RecordFormatException">That is no chunk.</exception>
+    public static KeyChunk Read(ReadOnlySpan<byte> bytes)
+    {
+        var chunk = new KeyChunk(bytes);
+        var reader = new RecordReader(chunk._records);
+        ReadOnlySpan<byte> before = [];
+        for (int n = chunk.Count; n > 0; n--)
+        {
+            ReadOnlySpan<byte> suffix = ReadBytes(ref reader);
+            RecordFormat.Require(suffix.SequenceCompareTo(before) > 0 && chunk.Covers(suffix), "a record lies outside its chunk");
+            before = suffix;
+            ReadBytes(ref reader);
+        }
+
+        RecordFormat.Require(reader.Remaining == 0, "bytes follow a chunk");
+        return chunk;
+    }
 
     public static void Write(
         RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to, List<StoredElement> records)
     {
         WriteHead(writer, name, from, to, records.Count);
-        RecordWriter record = _record ??= new RecordWriter();
         foreach ((byte[] suffix, RecordState state) in records)
         {
-            record.Clear();
-            state.Write(record);
-            WriteBytes(writer, suffix);
-            WriteBytes(writer, record.Written);
+            int token = BeginRecord(writer, suffix);
+            state.Write(writer);
+            EndRecord(writer, token);
         }
     }
 
-    public static void Write(
-        RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to,
-        List<(byte[] Suffix, byte[] Record)> records)
-    {
-        WriteHead(writer, name, from, to, records.Count);
-        foreach ((byte[] suffix, byte[] record) in records)
-        {
-            WriteBytes(writer, suffix);
-            WriteBytes(writer, record);
-        }
-    }
-
-    /// <summary>The chunk of a key that has one record.</summary>
-    public static byte[] OfOne(RecordWriter scratch, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> record)
-    {
-        scratch.Clear();
-        WriteHead(scratch, name, from: [], to: null, records: 1);
-        WriteBytes(scratch, suffix);
-        WriteBytes(scratch, record);
-        return scratch.ToArray();
-    }
-
-    /// <exception cref="RecordFormatException">That is no chunk.</exception>
-    public static KeyChunk Read(ReadOnlySpan<byte> bytes)
-    {
-        var reader = new RecordReader(bytes);
-        byte[] name = ReadBytes(ref reader);
-        byte[] from = ReadBytes(ref reader);
-        byte[]? to = reader.ReadByte() == 1 ? null : ReadBytes(ref reader);
-        var records = new List<(byte[], byte[])>();
-        byte[] before = [];
-        for (int n = reader.ReadLength(); n > 0; n--)
-        {
-            byte[] suffix = ReadBytes(ref reader);
-            RecordFormat.Require(
-                suffix.AsSpan().SequenceCompareTo(before) > 0 && suffix.AsSpan().SequenceCompareTo(from) >= 0 &&
-                (to is null || suffix.AsSpan().SequenceCompareTo(to) < 0),
-                "a record lies outside its chunk");
-            before = suffix;
-            records.Add((suffix, ReadBytes(ref reader)));
-        }
-
-        RecordFormat.Require(reader.Remaining == 0, "bytes follow a chunk");
-        return new KeyChunk(name, from, to, records);
-    }
-
-    private static void WriteHead(RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to, int records)
+    /// <summary>Writes what comes before the records.</summary>
+    public static void WriteHead(RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to, int records)
     {
         WriteBytes(writer, name);
         WriteBytes(writer, from);
@@ -92,11 +86,54 @@ internal sealed record KeyChunk(byte[] Name, byte[] From, byte[]? To, List<(byte
         writer.WriteLength(records);
     }
 
+    public static void WriteRecord(RecordWriter writer, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> record)
+    {
+        WriteBytes(writer, suffix);
+        WriteBytes(writer, record);
+    }
+
+    /// <summary>Begins a record, whose bytes are written next.</summary>
+    /// <returns>A token for <see cref="EndRecord"/>.</returns>
+    public static int BeginRecord(RecordWriter writer, ReadOnlySpan<byte> suffix)
+    {
+        WriteBytes(writer, suffix);
+        return writer.Length;
+    }
+
+    public static void EndRecord(RecordWriter writer, int token) => JournalEntry.EndRecord(writer, token);
+
+    /// <summary>Whether a suffix is in the range.</summary>
+    public bool Covers(ReadOnlySpan<byte> suffix) => suffix.SequenceCompareTo(From) >= 0 && (IsLast || suffix.SequenceCompareTo(To) < 0);
+
+    public Records Walk() => new(_records);
+
     private static void WriteBytes(RecordWriter writer, ReadOnlySpan<byte> bytes)
     {
         writer.WriteLength(bytes.Length);
         writer.WriteBytes(bytes);
     }
 
-    private static byte[] ReadBytes(ref RecordReader reader) => reader.ReadBytes(reader.ReadLength()).ToArray();
+    private static ReadOnlySpan<byte> ReadBytes(scoped ref RecordReader reader) => reader.ReadBytes(reader.ReadLength());
+
+    /// <summary>Walks the records.</summary>
+    public ref struct Records(ReadOnlySpan<byte> bytes)
+    {
+        private RecordReader _reader = new(bytes);
+
+        public ReadOnlySpan<byte> Suffix { get; private set; }
+
+        public ReadOnlySpan<byte> Record { get; private set; }
+
+        public bool MoveNext()
+        {
+            if (_reader.Remaining == 0)
+            {
+                return false;
+            }
+
+            Suffix = ReadBytes(ref _reader);
+            Record = ReadBytes(ref _reader);
+            return true;
+        }
+    }
 }

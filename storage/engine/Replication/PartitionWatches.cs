@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
@@ -60,9 +61,8 @@ internal sealed class PartitionWatches(Lock peerLock)
     /// <param name="partition">Its partition.</param>
     /// <param name="chunk">What the peer has.</param>
     /// <param name="theirs">The peer's vector.</param>
-    /// <param name="changes">The records that it changed.</param>
-    public void Join(
-        ushort partition, KeyChunk chunk, VersionVector theirs, IEnumerable<(byte[] Suffix, Cell Joined)> changes)
+    /// <param name="changes">The records that it changes.</param>
+    public void Join(ushort partition, in KeyChunk chunk, VersionVector theirs, List<StoredElement> changes)
     {
         foreach (Watch watch in _watches[partition])
         {
@@ -72,11 +72,11 @@ internal sealed class PartitionWatches(Lock peerLock)
                 continue;
             }
 
-            foreach ((byte[] suffix, Cell joined) in changes)
+            foreach ((byte[] suffix, RecordState state) in changes)
             {
-                if (HasSeen(watch.Theirs, joined))
+                if (HasSeen(watch.Theirs, state.ToCell()))
                 {
-                    watch.Note(chunk.Name, suffix);
+                    watch.Note(chunk.Name.ToArray(), suffix);
                 }
             }
         }
@@ -105,9 +105,16 @@ internal sealed class PartitionWatches(Lock peerLock)
             }
         }
 
-        public void Forget(KeyChunk chunk) => _noted.RemoveAll(noted =>
-            noted.Name.AsSpan().SequenceEqual(chunk.Name) && noted.Suffix.AsSpan().SequenceCompareTo(chunk.From) >= 0 &&
-            (chunk.To is null || noted.Suffix.AsSpan().SequenceCompareTo(chunk.To) < 0));
+        public void Forget(in KeyChunk chunk)
+        {
+            for (int i = _noted.Count - 1; i >= 0; i--)
+            {
+                if (chunk.Name.SequenceEqual(_noted[i].Name) && chunk.Covers(_noted[i].Suffix))
+                {
+                    _noted.RemoveAt(i);
+                }
+            }
+        }
 
         public void Dispose()
         {

@@ -21,10 +21,7 @@ internal static class RecordCheck
             return Clear(origins, delta);
         }
 
-        RecordKind? kind = types.KindOf(tag);
-        RecordFormat.Require(
-            tag == StorageKeys.RegisterTag || (kind is not null && !types.IsDerived(tag)),
-            $"no loaded module knows record kind {tag}");
+        RecordKind? kind = tag == StorageKeys.RegisterTag ? null : KindOf(types, tag);
         if (CellCodec.TryReadSimple(delta, out Dot single, out _, out ReadOnlySpan<byte> payload))
         {
             Payload(kind, element, payload);
@@ -56,7 +53,7 @@ internal static class RecordCheck
         VersionVector vector = VersionVector.Read(delta, out int consumed);
         RecordFormat.Require(consumed == delta.Length, "bytes follow a clear vector");
         origins.Admit(vector);
-        return vector.Count == 0 ? Stamp.Zero : vector.Entries.Max(entry => entry.Value);
+        return vector.Newest;
     }
 
     /// <summary>Checks the vectors of a delete of everything.</summary>
@@ -101,17 +98,19 @@ internal static class RecordCheck
             return;
         }
 
-        RecordKind? kind = types.KindOf(suffix[0]);
-        RecordFormat.Require(
-            kind is not null && !types.IsDerived(suffix[0]), $"no loaded module knows record kind {suffix[0]}");
-        RecordFormat.Require(suffix.Length >= ElementSuffix.LeastLength(kind!), "an element's place is cut short");
-        ElementSuffix.Write(scratch, kind!, ElementSuffix.NameIn(kind, suffix));
+        RecordKind kind = KindOf(types, suffix[0]);
+        RecordFormat.Require(suffix.Length >= ElementSuffix.LeastLength(kind), "an element's place is cut short");
+        ElementSuffix.Write(scratch, kind, ElementSuffix.NameIn(kind, suffix));
         RecordFormat.Require(scratch.Written.SequenceEqual(suffix), "an element lies in a place that is not its own");
     }
 
     /// <summary>The name of the element a checked suffix is about.</summary>
     public static ReadOnlySpan<byte> NameIn(KeyTypeCatalog types, ReadOnlySpan<byte> suffix) =>
         suffix.Length == 1 ? default : ElementSuffix.NameIn(types.KindOf(suffix[0])!, suffix);
+
+    private static RecordKind KindOf(KeyTypeCatalog types, byte tag) => types.KindOf(tag) is { } kind && !types.IsDerived(tag)
+        ? kind
+        : throw new RecordFormatException($"no loaded module knows record kind {tag}");
 
     private static void Payload(RecordKind? kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
     {

@@ -50,19 +50,20 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
     /// <summary>Reads a delete out of a chunk.</summary>
     /// <returns>It, or null when the chunk tells of records.</returns>
     /// <exception cref="RecordFormatException">It does not decode.</exception>
-    public static PendingClear? ClearIn(ushort partition, KeyChunk chunk)
+    public static PendingClear? ClearIn(ushort partition, in KeyChunk chunk)
     {
-        if (chunk.Records is not [(byte[] suffix, byte[] content)] || suffix is not [JournalEntry.ClearTag, ..])
+        KeyChunk.Records only = chunk.Walk();
+        if (chunk.Count != 1 || !only.MoveNext() || only.Suffix is not [JournalEntry.ClearTag, ..])
         {
             return null;
         }
 
-        bool isOfEverything = suffix is [_, 1];
-        RecordFormat.Require(isOfEverything ? chunk.Name.Length == 0 : suffix is [_, 0], "a delete is of no key");
-        var reader = new RecordReader(content);
+        bool isOfEverything = only.Suffix is [_, 1];
+        RecordFormat.Require(isOfEverything ? chunk.Name.IsEmpty : only.Suffix is [_, 0], "a delete is of no key");
+        var reader = new RecordReader(only.Record);
         var stamp = new Stamp(reader.ReadUInt64());
-        ClearVector vector = ClearVector.Read(content.AsSpan(reader.Position));
-        return new PendingClear(isOfEverything ? JournalEntry.EveryPartition : partition, chunk.Name, vector, stamp);
+        ClearVector vector = ClearVector.Read(reader.ReadRest());
+        return new PendingClear(isOfEverything ? JournalEntry.EveryPartition : partition, chunk.Name.ToArray(), vector, stamp);
     }
 
     /// <summary>Deletes of everything.</summary>
@@ -72,12 +73,12 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
 
     private static byte[] Write(PendingClear clear)
     {
-        var content = new RecordWriter();
-        content.WriteUInt64(clear.Stamp.Value);
-        clear.Vector.Write(content);
-        byte[] suffix = [JournalEntry.ClearTag, clear.IsOfEverything ? (byte)1 : (byte)0];
         var writer = new RecordWriter();
-        KeyChunk.Write(writer, clear.Name, [], to: null, [(suffix, content.ToArray())]);
+        KeyChunk.WriteHead(writer, clear.Name, from: [], to: null, records: 1);
+        int token = KeyChunk.BeginRecord(writer, [JournalEntry.ClearTag, clear.IsOfEverything ? (byte)1 : (byte)0]);
+        writer.WriteUInt64(clear.Stamp.Value);
+        clear.Vector.Write(writer);
+        KeyChunk.EndRecord(writer, token);
         return writer.ToArray();
     }
 }

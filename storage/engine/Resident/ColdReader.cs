@@ -21,6 +21,9 @@ internal sealed class ColdReader : IDisposable
     /// </summary>
     private const int ReadAheadShare = 256;
 
+    /// <summary>Who lists keys steps over so many rows of one, which costs about as much as a new scan behind it.</summary>
+    private const int RowsPassedMax = 256;
+
     private readonly KeyspaceData _data;
     private readonly IStore _store;
     private readonly ILogger _logger;
@@ -373,31 +376,41 @@ internal sealed class ColdReader : IDisposable
     private List<ColdKey> StoredKeysOf(ushort partition, ISet<byte[]>? loneValues)
     {
         var keys = new List<ColdKey>();
-        if (_data.Purge.IsPending)
+        for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && !_data.Purge.IsPending;)
         {
-            return keys;
-        }
-
-        using IStoreScan scan = _store.Scan(StorageKeys.RecordsOf(partition), StorageKeys.RecordsOf(partition + 1));
-        byte[] last = [];
-        while (scan.MoveNext())
-        {
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key, out ReadOnlySpan<byte> suffix);
-            if (keys.Count > 0 && name.SequenceEqual(last))
-            {
-                loneValues?.Remove(last);
-                continue;
-            }
-
-            last = name.ToArray();
-            keys.Add(new ColdKey(_data.HashOf(last), partition, last));
-            if (suffix is [byte tag] && tag == _data.Types.Single?.Kind.Tag)
-            {
-                loneValues?.Add(last);
-            }
+            from = AddStoredKeys(partition, from, keys, loneValues);
         }
 
         return keys;
+    }
+
+    /// <returns>Where to go on behind a key with many rows; null at the end.</returns>
+    private byte[]? AddStoredKeys(ushort partition, byte[] from, List<ColdKey> keys, ISet<byte[]>? loneValues)
+    {
+        using IStoreScan scan = _store.Scan(from, StorageKeys.RecordsOf(partition + 1));
+        for (int rows = 0; scan.MoveNext(); rows++)
+        {
+            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key, out ReadOnlySpan<byte> suffix);
+            if (rows > 0 && name.SequenceEqual(keys[^1].Name))
+            {
+                loneValues?.Remove(keys[^1].Name);
+                if (rows >= RowsPassedMax)
+                {
+                    return [.. scan.Key[..^suffix.Length], StorageKeys.BehindAllTags];
+                }
+
+                continue;
+            }
+
+            rows = 0;
+            keys.Add(new ColdKey(_data.HashOf(name), partition, name.ToArray()));
+            if (suffix is [byte tag] && tag == _data.Types.Single?.Kind.Tag)
+            {
+                loneValues?.Add(keys[^1].Name);
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Reads key rows in hash order.</summary>

@@ -6,6 +6,7 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.Zsets;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Testing;
 
@@ -24,7 +25,8 @@ public sealed class DifferingKeysTests : IAsyncDisposable
     private readonly KeyspaceRunner _runner;
 
     public DifferingKeysTests() =>
-        _runner = new KeyspaceRunner(new RunnerSettings(), _store, new StringsModule(), new HashesModule(), new KeysModule());
+        _runner = new KeyspaceRunner(
+            new RunnerSettings(), _store, new StringsModule(), new HashesModule(), new KeysModule(), new ZsetsModule());
 
     private IPartitionStore Partitions => ((IReplica)_runner.Keyspace).Partitions;
 
@@ -48,6 +50,33 @@ public sealed class DifferingKeysTests : IAsyncDisposable
         IEnumerable<byte[]> expected = Partitions.ListKeys(Partition, AllBuckets).SelectMany(key => ReadOne(key.Name));
         CollectionAssert.AreEquivalent(expected.Select(Convert.ToHexString).ToArray(), Array.ConvertAll(chunks, Convert.ToHexString));
         Assert.HasCount(601, chunks.Select(NameIn).Distinct());
+    }
+
+    [TestMethod]
+    [DataRow("HSET {p}k a 1 b 2")]
+    [DataRow("HINCRBY {p}k n 7", "HSET {p}k f v", "EXPIRE {p}k 1000")]
+    [DataRow("ZADD {p}k 2 a 1 b")]
+    [DataRow("ZADD {p}k 2 a 1 b", "EXPIRE {p}k 1000")]
+    public async Task SmallCollection_OnDisk_ComesAsItDoesAlone_AndIsReadOnce(params string[] lines)
+    {
+        Array.ForEach(lines, line => _runner.Run(line));
+        byte[] expected = ReadOne("{p}k"u8.ToArray()).Single();
+        await _runner.Keyspace.ReloadAsync();
+        int scans = 0;
+        _store.AfterScanOpened = () => scans++;
+        CollectionAssert.AreEqual(expected, Read().Single());
+        Assert.AreEqual(1, scans);
+    }
+
+    [TestMethod]
+    public async Task Keys_BesideALargeCollection_AreListedWithoutReadingIt()
+    {
+        _runner.Run("MSET {p}a v {p}z v");
+        _runner.Run("HSET {p}m " + string.Join(' ', Enumerable.Range(0, 20_000).Select(i => $"f{i} v")));
+        await _runner.Keyspace.ReloadAsync();
+        long before = _store.RowsRead;
+        Assert.HasCount(3, Partitions.ListKeys(Partition, AllBuckets));
+        Assert.IsLessThan(2000, _store.RowsRead - before);
     }
 
     [TestMethod]

@@ -1,0 +1,298 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>Joins causally what a peer has of a key with what is here. What comes of it is journaled as one entry of nobody.
+/// Who calls holds the lock of replication.</summary>
+internal sealed class ChunkJoins(
+    KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
+    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits)
+{
+    private static readonly List<StoredElement> Nothing = [];
+
+    private readonly RecordJoins _joins = new(data, context, reader, tombstones);
+    private readonly KeyRange _ranges = new(data, reader);
+    private readonly RecordWriter _scratch = new();
+
+    // The entry to be, its newest stamp, and the records as they become.
+    private readonly RecordWriter _body = new();
+    private readonly List<StoredElement> _changes = [];
+    private Stamp _newest;
+
+    private bool HasContext => !context.Faults.HasFlag(ReplicationFault.JoinWithoutContext);
+
+    /// <summary>See <see cref="IPartitionStore.Join"/>.</summary>
+    public ApplyOutcome Join(ushort partition, in KeyChunk chunk, VersionVector theirs)
+    {
+        RecordFormat.Require(KeyspaceData.PartitionOf(chunk.Name) == partition, "a key is in a partition that is not its own");
+        if (Stamp.Max(theirs.Newest, Check(chunk)) > context.LatestAcceptable)
+        {
+            return ApplyOutcome.TooEarly;
+        }
+
+        Shard shard = data.ShardOf(partition);
+        ulong hash = data.HashOf(chunk.Name);
+        CallSupplies? supplies = null;
+        try
+        {
+            while (true)
+            {
+                lock (shard.Lock)
+                {
+                    data.Resident.Stage(1UL << shard.Index, context.Times.Read().Now);
+                    KeyEntry? entry = shard.Find(hash, chunk.Name);
+                    if (entry is not null || !shard.MayHaveCold(hash))
+                    {
+                        return TryJoin(partition, chunk, entry, theirs) ? ApplyOutcome.Applied : ApplyOutcome.NoRoom;
+                    }
+                }
+
+                reader.Load(new ColdKey(hash, partition, chunk.Name.ToArray()), supplies ??= new CallSupplies());
+            }
+        }
+        finally
+        {
+            supplies?.Release();
+            _body.Clear();
+            _changes.Clear();
+            _newest = Stamp.Zero;
+        }
+    }
+
+    /// <summary>Takes a delete in that a peer knows of.</summary>
+    public ApplyOutcome Join(PendingClear clear)
+    {
+        RecordFormat.Require(
+            clear.IsOfEverything || KeyspaceData.PartitionOf(clear.Name) == clear.Partition,
+            "a key is in a partition that is not its own");
+        if (Stamp.Max(clear.Vector.Newest, clear.Stamp) > context.LatestAcceptable)
+        {
+            return ApplyOutcome.TooEarly;
+        }
+
+        if (context.Clears.Has(clear) ||
+            clear.SaysNothing(
+                context.IsApplied, context.StableIn(clear.Partition), context.IsActive))
+        {
+            return ApplyOutcome.Applied;
+        }
+
+        context.Origins.Admit(clear.Vector.Largest);
+        int token = JournalEntry.BeginRecord(_body, clear.Partition, clear.Name, JournalEntry.ClearTag, default);
+        if (clear.IsOfEverything)
+        {
+            clear.Vector.Write(_body);
+        }
+        else
+        {
+            clear.Vector.Common.Write(_body.Reserve(clear.Vector.Common.EncodedLength));
+        }
+
+        JournalEntry.EndRecord(_body, token);
+        var supplies = new CallSupplies();
+        ulong mask = clear.IsOfEverything ? locks.All : locks.Of(clear.Name);
+        try
+        {
+            if (!clear.IsOfEverything)
+            {
+                reader.Bring(clear.Partition, clear.Name, supplies);
+            }
+
+            locks.Enter(mask);
+            try
+            {
+                if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default) < 0)
+                {
+                    return ApplyOutcome.NoRoom;
+                }
+
+                context.Clock.Observe(clear.Stamp);
+                _joins.Clear(clear);
+                commit.Conclude(_joins.Effects, ChangeCause.Peer);
+                return ApplyOutcome.Applied;
+            }
+            finally
+            {
+                locks.Leave(mask);
+            }
+        }
+        finally
+        {
+            supplies.Release();
+            _body.Clear();
+        }
+    }
+
+    /// <summary>Decodes everything before anything is done.</summary>
+    /// <returns>The newest stamp in it.</returns>
+    private Stamp Check(in KeyChunk chunk)
+    {
+        Stamp newest = Stamp.Zero;
+        for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
+        {
+            RecordCheck.Suffix(data.Types, records.Suffix, _scratch);
+            ReadOnlySpan<byte> element = RecordCheck.NameIn(data.Types, records.Suffix);
+            newest = Stamp.Max(newest, RecordCheck.Delta(data.Types, context.Origins, records.Suffix[0], element, records.Record));
+        }
+
+        return newest;
+    }
+
+    /// <summary>The lock of the key is held and the key, if there is one, is in memory.</summary>
+    /// <returns>False when the journal cannot take it.</returns>
+    private bool TryJoin(ushort partition, in KeyChunk chunk, KeyEntry? entry, VersionVector theirs)
+    {
+        byte[]? to = chunk.IsLast ? null : chunk.To.ToArray();
+        FindChanges(partition, chunk, entry is null ? Nothing : _ranges.Read(entry, chunk.From.ToArray(), to), theirs);
+        if (_changes.Count > 0 && journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default) < 0)
+        {
+            return false;
+        }
+
+        watches.Join(partition, chunk, theirs, _changes);
+        if (_changes.Count == 0)
+        {
+            return true;
+        }
+
+        context.Clock.Observe(_newest);
+        entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
+        foreach ((byte[] suffix, RecordState state) in _changes)
+        {
+            if (entry.Elements?.Knows(suffix) == false)
+            {
+                reader.LoadElement(entry, suffix);
+            }
+
+            _joins.Put(entry, suffix, state);
+        }
+
+        _joins.ConcludeLate(entry);
+        commit.Conclude(_joins.Effects, ChangeCause.Peer);
+        waits.NoteJoined(data.ShardOf(partition));
+        return true;
+    }
+
+    /// <summary>Walks the records of both sides in the order of their suffixes.</summary>
+    private void FindChanges(ushort partition, in KeyChunk chunk, List<StoredElement> mine, VersionVector theirs)
+    {
+        KeyChunk.Records records = chunk.Walk();
+        bool hasMore = records.MoveNext();
+        for (int at = 0; at < mine.Count || hasMore;)
+        {
+            int order = at == mine.Count ? 1 : !hasMore ? -1 : mine[at].Suffix.AsSpan().SequenceCompareTo(records.Suffix);
+            StoredElement left = order <= 0 ? mine[at++] : new StoredElement(records.Suffix.ToArray(), default);
+            if (order < 0)
+            {
+                JoinRecord(partition, chunk.Name, left, right: null, theirs);
+                continue;
+            }
+
+            if (order == 0 ? !IsSame(left.State, records.Record) : !TryTakeAsItIs(partition, chunk.Name, left.Suffix, records.Record))
+            {
+                JoinRecord(partition, chunk.Name, left, CellCodec.Read(records.Record), theirs);
+            }
+
+            hasMore = records.MoveNext();
+        }
+    }
+
+    /// <summary>Nearly all that a new node is sent are records of one origin, without a removal, of which nothing is known here.
+    /// </summary>
+    /// <returns>False when the record is not so.</returns>
+    private bool TryTakeAsItIs(ushort partition, ReadOnlySpan<byte> name, byte[] suffix, ReadOnlySpan<byte> record)
+    {
+        RecordState state = RecordState.Read(record);
+        var first = new Dot(state.IsCounter ? state.Generation : state.Stamp, state.Origin);
+        if (state.Deadline != Cell.NoDeadline && (state.IsDeadline || state.DeadlineStamp < first.Stamp))
+        {
+            first = new Dot(state.DeadlineStamp, state.Origin);
+        }
+
+        if (state.Cell is not null || state.IsEmpty || !context.Clears.Spares(first) || IsMine(partition, first))
+        {
+            return false;
+        }
+
+        int token = BeginRecord(partition, name, suffix);
+        _body.WriteBytes(record);
+        JournalEntry.EndRecord(_body, token);
+        _changes.Add(new StoredElement(suffix, state));
+        Stamp last = Stamp.Max(state.Stamp, state.DeadlineStamp);
+        _newest = Stamp.Max(_newest, last);
+        context.Mention(partition, new Dot(last, state.Origin));
+        return true;
+    }
+
+    private void JoinRecord(ushort partition, ReadOnlySpan<byte> name, in StoredElement left, Cell? right, VersionVector theirs)
+    {
+        Cell joined = CausalJoin.Of(
+            left.State.ToCell(), right, dot => IsMine(partition, dot), dot => HasContext && theirs.Covers(dot), context.Clock.Tick());
+        context.Clears.Filter(partition, name, joined);
+        RecordState state = StateOf(left.Suffix, left.State, right, joined, partition);
+        if (IsSame(state, left.State))
+        {
+            return;
+        }
+
+        int token = BeginRecord(partition, name, left.Suffix);
+        joined.Write(_body);
+        JournalEntry.EndRecord(_body, token);
+        _changes.Add(new StoredElement(left.Suffix, state));
+        _newest = Stamp.Max(_newest, RecordCheck.NewestOf(joined));
+        context.Mention(partition, joined, except: default);
+    }
+
+    private int BeginRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix) =>
+        JournalEntry.BeginRecord(_body, partition, name, suffix[0], RecordCheck.NameIn(data.Types, suffix));
+
+    private bool IsMine(ushort partition, Dot dot) => HasContext && context.IsApplied(partition, dot);
+
+    private RecordState StateOf(byte[] suffix, in RecordState left, Cell? right, Cell joined, ushort partition)
+    {
+        Cell pruned = joined.Clone();
+        context.Prune(pruned, partition);
+        RecordState state = RecordState.From(pruned);
+        if (data.Types.KindOf(suffix[0]) is { Merge: not null } kind && left.Payload is not null &&
+            state.Payload is not null && right?.TryGetVisible(out CellDot theirs) == true)
+        {
+            state = state.Amended(CallDeltas.Merge(kind, left.Visible, theirs.Payload.Span));
+            joined.AmendVisible(state.Visible.ToArray());
+        }
+
+        return state;
+    }
+
+    private bool IsSame(in RecordState left, in RecordState right)
+    {
+        if (left.IsEmpty || right.IsEmpty)
+        {
+            return left.IsEmpty == right.IsEmpty;
+        }
+
+        _scratch.Clear();
+        left.Write(_scratch);
+        int length = _scratch.Length;
+        right.Write(_scratch);
+        return _scratch.Written[..length].SequenceEqual(_scratch.Written[length..]);
+    }
+
+    /// <summary>Whether both sides have the same record without a removal, as nearly all of a collection that differs in a few.
+    /// </summary>
+    private bool IsSame(in RecordState left, ReadOnlySpan<byte> right)
+    {
+        if (left.Cell is not null || !context.Clears.IsEmpty)
+        {
+            return false;
+        }
+
+        _scratch.Clear();
+        left.Write(_scratch);
+        return _scratch.Written.SequenceEqual(right);
+    }
+}
