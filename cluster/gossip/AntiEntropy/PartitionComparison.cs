@@ -28,6 +28,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private readonly Dictionary<ushort, VersionVector> _targets = [];
     private readonly AskedPartitions _asked = new();
     private readonly Queue<BucketsMessage> _unopened = new();
+    private readonly Queue<JoinedMessage> _unsaid = new();
     private readonly List<RootRow> _rows = [];
     private PartitionSet _here = PartitionSet.None;
     private Task? _listing;
@@ -71,6 +72,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         Stop();
         (_round, _overdue, _slowness) = (firstRound, null, 0);
         _targets.Clear();
+        _unsaid.Clear();
         Array.Fill(_agreed, -1);
         _beginAt = now + options.CompareMilliseconds;
         _settledAt = now + (options.CompareMilliseconds / 4);
@@ -100,8 +102,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     }
 
     /// <summary>Whether it is time for a round.</summary>
-    public bool IsDue(long now) =>
-        _isUnderWay ? _listing is null && now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt;
+    public bool IsDue(long now) => _unsaid.Count == 0 &&
+        (_isUnderWay ? _listing is null && now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt);
 
     /// <summary>Begins a round when it is time.</summary>
     /// <param name="now">Milliseconds.</param>
@@ -302,14 +304,13 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         return _message.ToArray();
     }
 
-    /// <summary>Joins records of the peer.</summary>
-    /// <returns>The answer, or null when the round is over.</returns>
-    public byte[]? Take(RecordsMessage records, ReadOnlySpan<byte> chunks, long now)
+    /// <summary>Joins records of the peer; <see cref="NextAnswer"/> says so.</summary>
+    public void Take(RecordsMessage records, ReadOnlySpan<byte> chunks, long now)
     {
         if (!IsAwaited(records.Round, now) || !_open.TryGetValue(records.Partition, out OpenPartition? open) ||
             records.Number < open.Joined)
         {
-            return null;
+            return;
         }
 
         _progressAt = now;
@@ -318,7 +319,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         {
             // A piece is missing, or it cannot be joined now, or not any more.
             GiveUp(now);
-            return null;
+            return;
         }
 
         open.Joined++;
@@ -333,8 +334,26 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             shared.NoteBrought(now);
         }
 
+        _unsaid.Enqueue(new JoinedMessage(_round, records.Partition, isEven));
+    }
+
+    /// <summary>Says that the next piece was joined. That waits while the store is behind, and so does the peer.</summary>
+    public byte[]? NextAnswer(long now)
+    {
+        if (_unsaid.Count == 0)
+        {
+            return null;
+        }
+
+        _progressAt = now;
+        if (replica.AwaitsStore)
+        {
+            shared.NoteBrought(now);
+            return null;
+        }
+
         _message.Clear();
-        new JoinedMessage(_round, records.Partition, isEven).Write(_message);
+        _unsaid.Dequeue().Write(_message);
         return _message.ToArray();
     }
 
@@ -495,7 +514,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _slowness = Math.Min(_slowness, 2 * (now - _begunAt));
             _settledAt = now + (options.CompareMilliseconds / 2);
             bool isUrgent = _asked.All.Any(shared.IsUrgent);
-            _beginAt = now + (isUrgent ? (_hasMore && Joined > _joinedBefore ? 0 : UrgentMilliseconds)
+            _beginAt = now + ((isUrgent || _wantedVectors) && _hasMore && Joined > _joinedBefore ? 0
+                : isUrgent ? UrgentMilliseconds
                 : _candidates.Count > 0 ? options.CompareMilliseconds / 2
                 : options.CompareMilliseconds);
         }

@@ -30,6 +30,7 @@ internal sealed class Replicator(
     private HashSet<ushort> _members = [];
     private ushort[] _left = [];
     private ushort[] _serving = [];
+    private ushort[] _joining = [];
     private uint _rounds;
     private long _activeAt;
     private long? _throttledAt;
@@ -98,6 +99,7 @@ internal sealed class Replicator(
         _members = [.. others[false], .. unmet];
         _left = [.. others[true]];
         _serving = [.. view.Members.Where(m => m.State == MemberState.Active).Select(m => m.Origin.Node)];
+        _joining = [.. view.Members.Where(m => m.State == MemberState.Joining).Select(m => m.Origin.Node)];
         foreach (ushort node in _members)
         {
             // A node that is new counts as heard of, and has its time to answer.
@@ -286,6 +288,7 @@ internal sealed class Replicator(
             Send(session, Lane.Prompt, batch);
         }
 
+        SendAnswers(session, now);
         while (session.Comparison.NextKeys(now) is { } keys)
         {
             Send(session, Lane.Bulk, keys);
@@ -300,6 +303,14 @@ internal sealed class Replicator(
         {
             _budget.Spend(records.Length);
             Send(session, Lane.Bulk, records);
+        }
+    }
+
+    private void SendAnswers(PeerSession session, long now)
+    {
+        while (session.Comparison.NextAnswer(now) is { } answer)
+        {
+            Send(session, Lane.Bulk, answer);
         }
     }
 
@@ -325,9 +336,9 @@ internal sealed class Replicator(
         return beyond.Count > 0 && keeper.IsBehind(session.Node, beyond);
     }
 
-    /// <summary>Whether more than a window of some journal is on its way to this node, or of this node's to a peer: under
-    /// such a load a closer look at what differs would find only what comes anyway.</summary>
-    private bool IsFlooded(PeerSession session) => session.Sender.Lag > options.WindowBytes ||
+    /// <summary>Whether more than a window of some journal is on its way to this node, or of this node's to a peer, or the peer
+    /// is still catching up: a closer look at what differs would find only what comes anyway.</summary>
+    private bool IsFlooded(PeerSession session) => session.Sender.Lag > options.WindowBytes || _joining.Contains(session.Node) ||
         _ordered.Any(writer => writer.IsConnected && writer.Status is { } status &&
             status.End.Position - replica.Streams.CursorOf(writer.Node).Position > options.WindowBytes);
 
@@ -415,7 +426,8 @@ internal sealed class Replicator(
                 break;
             case MessageKind.Records:
                 RecordsMessage records = RecordsMessage.Read(ref reader, out ReadOnlySpan<byte> chunks);
-                Send(session, Lane.Bulk, session.Comparison.Take(records, chunks, now));
+                session.Comparison.Take(records, chunks, now);
+                SendAnswers(session, now);
                 break;
             case MessageKind.Joined:
                 session.Server.Take(JoinedMessage.Read(ref reader));

@@ -21,6 +21,9 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     private bool _owesAcknowledgement;
     private bool _isAwaited;
 
+    // Where the stream was when the store fell behind.
+    private long _heldAt = long.MaxValue;
+
     // What was taken in up to the one position is on disk once this node's journal is up to the other.
     private long _takenIn;
     private long _takenInUntil = -1;
@@ -127,7 +130,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
         JournalCursor cursor = replica.Streams.CursorOf(node);
         _owesAcknowledgement |= SeesMoreOnDisk(cursor.Position);
         _owesAcknowledgement |= SeesMoreKept(cursor);
-        if (!_owesAcknowledgement || !IsTimeToAcknowledge(cursor.Position, now))
+        if (IsHeldBack(cursor.Position) || !_owesAcknowledgement || !IsTimeToAcknowledge(cursor.Position, now))
         {
             return null;
         }
@@ -136,6 +139,14 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
         (_acknowledged, _acknowledgedAt) = (cursor.Position, now);
         new AcknowledgeMessage(cursor, _synced, _kept).Write(_message);
         return _message.ToArray();
+    }
+
+    /// <summary>While the store is behind, one more window is acknowledged: commands that wait for that are not held up by a
+    /// checkpoint, only a flood is.</summary>
+    private bool IsHeldBack(long position)
+    {
+        _heldAt = replica.AwaitsStore ? Math.Min(_heldAt, position) : long.MaxValue;
+        return position - _heldAt > options.WindowBytes;
     }
 
     /// <summary>One acknowledgement stands for all before it: while much comes, few are enough.</summary>
