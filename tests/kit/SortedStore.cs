@@ -19,6 +19,7 @@ public sealed class SortedStore : IStore
     private ulong _watermarkBefore;
     private Row[] _metaBefore = [];
     private long _read;
+    private long _lookups;
 
     /// <inheritdoc/>
     public ulong Watermark { get; private set; }
@@ -43,6 +44,9 @@ public sealed class SortedStore : IStore
 
     /// <summary>Rows read so far.</summary>
     public long RowsRead => Interlocked.Read(ref _read);
+
+    /// <summary>Those of them that were asked for by their keys.</summary>
+    public long Lookups => Interlocked.Read(ref _lookups);
 
     /// <summary>How often it was told to empty its cache.</summary>
     public int CacheClears { get; private set; }
@@ -108,6 +112,7 @@ public sealed class SortedStore : IStore
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         Interlocked.Increment(ref _read);
+        Interlocked.Increment(ref _lookups);
         if (ReadFailure is { } failure)
         {
             throw failure;

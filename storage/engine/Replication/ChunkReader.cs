@@ -88,28 +88,27 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
     }
 
     /// <summary>See <see cref="IPartitionStore.ReadDiffering"/>.</summary>
-    /// <remarks>Memory is asked first for the keys that the store may not have as they are. Of all others the store has from
-    /// then on what they were at that moment, or what came later: so a small key goes as its rows are, and nothing is loaded.</remarks>
     public IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
     {
         var chunk = new RecordWriter();
-        HashSet<byte[]> seen = new(theirs.Select(key => key.Name), SuffixComparer.Instance);
-        List<byte[]> ahead = NamesAhead(partition, name => IsIn(buckets, name) && seen.Add(name));
-        IEnumerable<(byte[] Name, byte[]? Chunk)> keys = theirs
-            .Where(key => HashOf(partition, key.Name) != key.Hash).Select(key => key.Name).Concat(ahead)
-            .Select(name => (name, (byte[]?)null))
-            .Concat(new StoredChunks(data, store).Read(partition, name => IsIn(buckets, name) && !seen.Contains(name)));
-        foreach ((byte[] name, byte[]? whole) in keys)
+        HashSet<byte[]> named = new(theirs.Select(key => key.Name), SuffixComparer.Instance);
+        IEnumerable<PassedKey> keys = theirs
+            .Where(key => HashOf(partition, key.Name) != key.Hash).Select(key => new PassedKey(key.Name))
+            .Concat(new PartitionPass(data, store, partition).Read(name => IsIn(buckets, name) && !named.Contains(name)));
+        foreach (PassedKey key in keys)
         {
-            if (whole is not null)
-            {
-                yield return whole;
-                continue;
-            }
-
             for (byte[]? from = []; from is not null; chunk.Clear())
             {
-                from = Read(partition, name, from, bytesMax, chunk, readsAhead: true);
+                if (key.HasRows)
+                {
+                    StoredChunks.Write(chunk, key, data.Types);
+                    from = null;
+                }
+                else
+                {
+                    from = Read(partition, key.Name, from, bytesMax, chunk, readsAhead: true);
+                }
+
                 yield return chunk.ToArray();
             }
         }
@@ -119,20 +118,5 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
     {
         int bucket = (int)(XxHash3.HashToUInt64(name) % Limits.DigestBuckets);
         return (buckets[bucket / 8] >> (bucket % 8) & 1) == 1;
-    }
-
-    /// <summary>Offers the names of all keys that are awake or staged.</summary>
-    /// <returns>Those that were taken and may have records.</returns>
-    private List<byte[]> NamesAhead(ushort partition, Func<byte[], bool> take)
-    {
-        Shard shard = data.ShardOf(partition);
-        lock (shard.Lock)
-        {
-            return
-            [
-                .. shard.Table.OfPartition(partition).Where(entry => take(entry.Name) && !entry.IsBlank).Select(entry => entry.Name),
-                .. shard.Staged.NamesOf(partition).Where(take),
-            ];
-        }
     }
 }

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
@@ -13,36 +14,45 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <remarks>Keys that the cluster keeps as copies stay too, from before it asks an owner for them. So no call waits for a sweep,
 /// which takes as long as its partition is large.</remarks>
 internal sealed class PartitionSweeper(
-    KeyspaceData data, CausalContext context, HeldPartitions held, ColdReader reader, Tombstones tombstones,
+    KeyspaceData data, CausalContext context, HeldPartitions held, IStore store, ColdReader reader, Tombstones tombstones,
     ChangeCommit changes)
 {
     private const int KeysPerTick = 4096;
 
     private readonly CallEffects _effects = new(data, tombstones);
+    private readonly RecordDigests _digests = new(data.Types);
 
-    private Queue<ColdKey> _keys = new();
-    private ushort? _partition;
+    private IEnumerator<PassedKey>? _keys;
+    private ushort _partition;
     private Stamp _written;
 
     /// <summary>Keys removed since the start.</summary>
     public long Removed { get; private set; }
 
     /// <summary>One round.</summary>
-    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    /// <exception cref="StorageException">The store failed; the next round begins the partition again.</exception>
     public void Sweep()
     {
-        int left = KeysPerTick;
-        while (left > 0 && TryStep())
+        try
         {
-            left--;
+            int left = KeysPerTick;
+            while (left > 0 && TryStep())
+            {
+                left--;
+            }
+        }
+        catch
+        {
+            _keys = null;
+            throw;
         }
     }
 
     /// <summary>Removes all of a partition; for the replay of the journal.</summary>
     public void SweepNow(ushort partition, Stamp written)
     {
-        _written = written;
-        foreach (ColdKey key in reader.KeysOf(partition))
+        (_partition, _written) = (partition, written);
+        foreach (PassedKey key in Pass())
         {
             Sweep(key);
         }
@@ -51,19 +61,19 @@ internal sealed class PartitionSweeper(
     /// <returns>False when nothing is left to do.</returns>
     private bool TryStep()
     {
-        if (_partition is not { } partition)
+        if (_keys is null)
         {
             return Next();
         }
 
-        if (!_keys.TryDequeue(out ColdKey key) || held.Contains(partition))
+        if (held.Contains(_partition) || !_keys.MoveNext())
         {
-            held.RemoveDropped(partition);
-            _partition = null;
+            held.RemoveDropped(_partition);
+            _keys = null;
         }
         else
         {
-            Sweep(key);
+            Sweep(_keys.Current);
         }
 
         return true;
@@ -77,14 +87,17 @@ internal sealed class PartitionSweeper(
         }
 
         (_partition, _written) = (partition, written);
-        _keys = new Queue<ColdKey>(reader.KeysOf(partition));
+        _keys = Pass().GetEnumerator();
         return true;
     }
 
-    private void Sweep(in ColdKey key)
+    private IEnumerable<PassedKey> Pass() => new PartitionPass(data, store, _partition).Read(static _ => true);
+
+    private void Sweep(in PassedKey passed)
     {
         // Before it is loaded, which counts as use.
-        if (IsInUse(key))
+        var key = new ColdKey(data.HashOf(passed.Name), _partition, passed.Name);
+        if (IsInUse(key) || TrySweepCold(key, passed))
         {
             return;
         }
@@ -106,6 +119,50 @@ internal sealed class PartitionSweeper(
         {
             supplies.Release();
         }
+    }
+
+    /// <summary>Sees to a small key that only the store has by its rows: to load it would cost twice as much as all the rest, and
+    /// for a collection a read somewhere else on the disk.</summary>
+    /// <returns>False when it is not such a one, or may have changed since they were read.</returns>
+    private bool TrySweepCold(in ColdKey key, in PassedKey passed)
+    {
+        Shard shard = data.ShardOf(key.Partition);
+        lock (shard.Lock)
+        {
+            if (shard.StoreVersion != passed.StoreVersion || shard.Has(key.Hash, key.Name) || EntryOf(key, passed) is not { } entry)
+            {
+                return false;
+            }
+
+            if (!IsKept(entry))
+            {
+                data.Resident.Admit(shard, entry, mayEvict: false);
+                Remove(shard, entry);
+            }
+
+            return true;
+        }
+    }
+
+    /// <returns>Null unless it shows all that it has; only then do its rows say that the store counts it.</returns>
+    private KeyEntry? EntryOf(in ColdKey key, in PassedKey passed)
+    {
+        var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { IsStored = true, IsValueStored = !passed.Value.IsEmpty };
+        if (entry.IsValueStored)
+        {
+            entry.Value = RecordState.Read(passed.Value.Span);
+        }
+        else if (passed.HasRows)
+        {
+            // Whether it has counters is in the row of the key, and matters to none that goes without a trace.
+            ElementBundle.Check(passed.Bundle.Span);
+            RecordState register = passed.Register.IsEmpty ? default : RecordState.Read(passed.Register.Span);
+            entry.Elements = Collection.Packed(passed.Bundle.ToArray(), register, hasCounters: true, isBundled: true);
+            entry.Elements.DigestSum = _digests.SumOf(entry);
+        }
+
+        entry.StoredAttention = entry.Attention;
+        return entry is { HasContent: true, Value.Cell: null, Elements: null or { IsSimple: true } } ? entry : null;
     }
 
     private void Remove(Shard shard, KeyEntry entry)

@@ -396,7 +396,7 @@ internal sealed class ColdReader : IDisposable
                 loneValues?.Remove(keys[^1].Name);
                 if (rows >= RowsPassedMax)
                 {
-                    return [.. scan.Key[..^suffix.Length], StorageKeys.BehindAllTags];
+                    return StorageKeys.BehindKeyOf(scan.Key);
                 }
 
                 continue;

@@ -100,6 +100,16 @@ internal static class StorageKeys
         return name;
     }
 
+    /// <summary>What lies before all records of the key that a row belongs to, and behind those of others.</summary>
+    public static byte[] BeforeKeyOf(ReadOnlySpan<byte> row)
+    {
+        NameIn(row, out ReadOnlySpan<byte> suffix);
+        return [.. row[..^suffix.Length]];
+    }
+
+    /// <summary>What lies behind them.</summary>
+    public static byte[] BehindKeyOf(ReadOnlySpan<byte> row) => [.. BeforeKeyOf(row), BehindAllTags];
+
     public static void WriteKey(RecordWriter writer, ulong hash, ReadOnlySpan<byte> name)
     {
         writer.Clear();
