@@ -444,7 +444,7 @@ internal sealed class Replicator(
             throw new RecordFormatException("a status comes that is another node's");
         }
 
-        if (status.Applied.Entries.Any(entry => entry.Value > replica.LatestAcceptable))
+        if (status.Applied.Newest > replica.LatestAcceptable)
         {
             // What it says could never be reached, and everybody would wait for it.
             session.Untimely++;

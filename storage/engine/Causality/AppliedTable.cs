@@ -55,11 +55,10 @@ internal sealed class AppliedTable
             {
                 IEnumerable<Stamp> detached = _detached.All
                     .SelectMany(p => _detached.OriginsOf(p).Select(origin => _detached.Of(p, origin)));
-                return _base.Entries.Select(entry => entry.Value)
-                    .Concat(_gaps.Values.Select(gap => gap.Through))
-                    .Concat(_ahead.All.Concat(_above.All).SelectMany(of => of.Vector.Entries).Select(entry => entry.Value))
+                return _gaps.Values.Select(gap => gap.Through)
+                    .Concat(_ahead.All.Concat(_above.All).Select(of => of.Vector.Newest))
                     .Concat(detached)
-                    .DefaultIfEmpty().Max();
+                    .Append(_base.Newest).Max();
             }
         }
     }

@@ -49,7 +49,7 @@ internal sealed class ClearVector(VersionVector common)
     }
 
     /// <summary>The newest stamp in it.</summary>
-    public Stamp Newest => All.SelectMany(of => of.Vector.Entries).Select(entry => entry.Value).DefaultIfEmpty().Max();
+    public Stamp Newest => All.Max(of => of.Vector.Newest);
 
     public bool Reaches(ReadOnlySpan<byte> stored) => Space is null || Space == StoredName.SpaceOf(stored);
 
