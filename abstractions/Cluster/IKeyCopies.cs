@@ -118,7 +118,7 @@ public interface IKeyCopies
     {
     }
 
-    /// <summary>The keys there are copies of.</summary>
+    /// <summary>The keys there are copies of; any thread may ask.</summary>
     /// <param name="partition">A partition that is not held.</param>
     IReadOnlyList<byte[]> ListCopies(ushort partition);
 

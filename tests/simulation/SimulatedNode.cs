@@ -141,7 +141,7 @@ internal sealed class SimulatedNode : IDisposable
             Background = Reader.Read,
         };
         Reads = _options.Reads is { } reads
-            ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, wake: static () => { })
+            ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, Reader.Read, wake: static () => { })
             : null;
         cluster.Leases = Keeper.IsPartial ? Reads?.Table : null;
         Clients = new RoutedClients(this, Replicator, outbox);

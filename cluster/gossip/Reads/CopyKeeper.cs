@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Ownership;
 
@@ -7,11 +6,9 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// <summary>Looks after copies: leases of keys in use are renewed, copies that nobody used for a while are dropped.
 /// </summary>
 internal sealed class CopyKeeper(
-    IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, Action wake)
+    IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, StrayCopies strays, Action wake)
 {
     private readonly PriorityQueue<KeyLease, long> _due = new();
-    private long _sweepAt;
-    private ushort _sweptTo;
 
     /// <summary>Sets when a key is looked at.</summary>
     public void LookAt(KeyLease lease, long at)
@@ -30,7 +27,8 @@ internal sealed class CopyKeeper(
             Adopt(written, now);
         }
 
-        while (_due.TryPeek(out KeyLease? lease, out long at) && at <= now)
+        int left = options.CopiesPerTurn;
+        for (; left > 0 && _due.TryPeek(out KeyLease? lease, out long at) && at <= now; left--)
         {
             _due.Dequeue();
             if (lease.LookAt == at && table.Find(lease.Key.Name) == lease)
@@ -39,10 +37,14 @@ internal sealed class CopyKeeper(
             }
         }
 
-        if (now >= _sweepAt)
+        for (; left > 0 && strays.TryTake(now, out KeyName stray); left--)
         {
-            _sweepAt = now + options.SweepMilliseconds;
-            Sweep(now);
+            Adopt(stray, now);
+        }
+
+        if (left == 0)
+        {
+            wake();
         }
     }
 
@@ -95,28 +97,6 @@ internal sealed class CopyKeeper(
             {
                 LookAt(lease, now + options.RenewBeforeMilliseconds);
             }
-        }
-    }
-
-    /// <summary>Takes copies over that nobody remembers.</summary>
-    private void Sweep(long now)
-    {
-        for (int i = 0; i < options.SweepPartitions; i++)
-        {
-            ushort partition = _sweptTo;
-            _sweptTo = (ushort)((_sweptTo + 1) % Limits.Partitions);
-            if (replica.Holdings.KeysIn(partition) > 0 && partitions.HasCopies(partition))
-            {
-                Adopt(partition, now);
-            }
-        }
-    }
-
-    private void Adopt(ushort partition, long now)
-    {
-        foreach (byte[] name in replica.Copies.ListCopies(partition))
-        {
-            Adopt(new KeyName(partition, name), now);
         }
     }
 

@@ -27,14 +27,14 @@ internal sealed class LeaseHolder
 
     public LeaseHolder(
         IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, PartitionKeeper partitions,
-        PeerJournals journals, Action wake)
+        PeerJournals journals, StrayCopies strays, Action wake)
     {
         (_replica, _options, _outbox, _table, _partitions) = (replica, options, outbox, table, partitions);
         _journals = journals;
         _sources = new LeaseSources(replica, options, table, partitions);
         _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, wake) { GiveUp = GoOnAlone };
         _wholes = new WholeLeases(replica, options, table, _questions);
-        _keeper = new CopyKeeper(replica, options, table, partitions, wake);
+        _keeper = new CopyKeeper(replica, options, table, partitions, strays, wake);
         _updates = new CopyUpdates(table.Marks, options, outbox);
     }
 

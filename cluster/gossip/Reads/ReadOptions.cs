@@ -80,7 +80,10 @@ internal sealed record ReadOptions
     /// <summary>Journal bytes looked through for changes at once.</summary>
     public long ChangesBytes { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Time between looks for copies that nobody remembers, which a restart leaves behind.</summary>
+    /// <summary>Copies that are renewed, dropped or taken over in one turn: many are due at one time after a hand-over.</summary>
+    public int CopiesPerTurn { get; init; } = 128;
+
+    /// <summary>Time between looks for copies that nobody remembers.</summary>
     public long SweepMilliseconds { get; init; } = 1000;
 
     /// <summary>Partitions looked through at once.</summary>

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Wire;
@@ -29,10 +30,11 @@ internal sealed class ReadThrough : IPeerProtocol
     /// <param name="seed">Of hashes of names.</param>
     /// <param name="partitions">Who has which partition.</param>
     /// <param name="streams">The streams, whose protocol comes first.</param>
+    /// <param name="background">Reads what passes over a partition.</param>
     /// <param name="wake">Lets the thread of the protocol look again at once.</param>
     public ReadThrough(
         IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, PartitionKeeper partitions,
-        IStreamProgress streams, Action wake)
+        IStreamProgress streams, BackgroundReader background, Action wake)
     {
         (_options, _partitions, _outbox, _self, _wake) = (options, partitions, outbox, replica.Origin.Node, wake);
         (_copies, _isPartial) = (replica.Copies, partitions.IsPartial);
@@ -40,7 +42,8 @@ internal sealed class ReadThrough : IPeerProtocol
         var fences = new FenceTable(replica.Copies, wake);
         Table = new LeaseTable(options, seed, fences, wake);
         Fences = new FenceKeeper(replica, options, outbox, fences, Table.Marks, _journals);
-        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, _journals, wake);
+        var strays = new StrayCopies(replica, options, partitions, background);
+        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, _journals, strays, wake);
         Giver = new LeaseGiver(replica, options, outbox, seed, _journals, wake);
         _surveyor = new Surveyor(replica, options, Table, partitions, Send);
         _surveyServer = new SurveyServer(replica, options, partitions, _journals, Send, wake);

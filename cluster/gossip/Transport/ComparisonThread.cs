@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 
 namespace Marekvs.Cluster.Gossip.Transport;
 
-/// <summary>Reads for the comparisons with all peers, in turn. The readers of the store are left to clients: many peers would
-/// take them all, each for as long as a partition is large.</summary>
+/// <summary>Reads for the comparisons with all peers, and lists copies, in turn. The readers of the store are left to clients:
+/// many peers would take them all, each for as long as a partition is large.</summary>
 internal sealed class ComparisonThread : IDisposable
 {
     private readonly BlockingCollection<Task> _reads = [];
@@ -43,7 +43,7 @@ internal sealed class ComparisonThread : IDisposable
             read.RunSynchronously(TaskScheduler.Default);
             if (read.Exception?.InnerException is { } failure)
             {
-                complaints.Tell("A comparison waits: this node's data could not be read", failure.Message);
+                complaints.Tell("A pass over a partition waits: this node's data could not be read", failure.Message);
             }
 
             wake();

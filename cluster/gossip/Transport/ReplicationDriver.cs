@@ -103,7 +103,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _routed.Protocol.Unsent.Backlog = Backlog;
         _acknowledgements = new JournalAcknowledgements(() => _members?.View, Wake);
         _reads = new ReadThrough(
-            context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, Wake);
+            context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
         _reads.Teller.Backlog = Backlog;
         _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now);

@@ -37,7 +37,8 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
         var replicator = new Replicator(Site.Keyspace, keeper, new ReplicationOptions(), new Random(number), outbox);
         Conversations = new Conversations(
             outbox, keeper, replicator,
-            new ReadThrough(Site.Keyspace, new ReadOptions(), outbox, seed: number, keeper, replicator, wake: static () => { }),
+            new ReadThrough(
+                Site.Keyspace, new ReadOptions(), outbox, seed: number, keeper, replicator, replicator.Background, wake: static () => { }),
             new Publication(new MessageHub(), outbox, static _ => 0, static () => { }),
             new RoutingProtocol(number, new RoutingOptions(), this, replicator, outbox),
             new ClockWatch(() => Site.Now, outbox));

@@ -47,7 +47,7 @@ internal sealed class Site : IAsyncDisposable
             IsSettled = true,
         };
         var replicator = new Replicator(Keyspace, Keeper, new ReplicationOptions(), new Random(number), outbox);
-        Reads = new ReadThrough(Keyspace, options, outbox, seed: number, Keeper, replicator, wake: static () => { });
+        Reads = new ReadThrough(Keyspace, options, outbox, seed: number, Keeper, replicator, Read, wake: static () => { });
         Conversations = new Conversations(outbox, Keeper, replicator, Reads);
         Runner.Cluster.Leases = Reads.Table;
         Runner.Cluster.StableThrough = replicator.StableThrough;
@@ -71,6 +71,9 @@ internal sealed class Site : IAsyncDisposable
 
     public Conversations Conversations { get; }
 
+    /// <summary>Where the listings of copies wait until the test runs them; null when they run at once.</summary>
+    public Queue<Task>? Listings { get; set; }
+
     /// <summary>Waits for what was asked of the store so far: its one thread serves in order.</summary>
     public void AwaitStore() => Keyspace.ReadAheadAsync(0, []).GetAwaiter().GetResult();
 
@@ -88,4 +91,16 @@ internal sealed class Site : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => Runner.DisposeAsync();
+
+    private Task Read(Action read)
+    {
+        var task = new Task(read);
+        if (Listings is null)
+        {
+            task.RunSynchronously(TaskScheduler.Default);
+        }
+
+        Listings?.Enqueue(task);
+        return task;
+    }
 }

@@ -93,7 +93,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
             _outbox);
         Replicator = new Replicator(_keyspace, Keeper, new ReplicationOptions(), random, _outbox);
         Reads = new ReadThrough(
-            _keyspace, options, _outbox, random.Next(), Keeper, Replicator, wake: static () => { });
+            _keyspace, options, _outbox, random.Next(), Keeper, Replicator, Replicator.Background, wake: static () => { });
         Conversations = new Conversations(_outbox, Keeper, Replicator, Reads);
         Conversations.Follow(FirstView(others), now);
         cluster.Leases = Reads.Table;

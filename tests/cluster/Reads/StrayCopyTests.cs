@@ -1,0 +1,39 @@
+using Marekvs.Abstractions;
+using Marekvs.Cluster.Gossip.Reads;
+
+namespace Marekvs.Cluster.Tests.Reads;
+
+/// <summary>What a hand-over leaves of keys in use goes later, and holds nobody up meanwhile.</summary>
+[TestClass]
+public sealed class StrayCopyTests
+{
+    private const int Keys = 1000;
+
+    private static readonly ReadOptions Options = new() { SweepPartitions = Limits.Partitions, DropAfterMilliseconds = 10_000 };
+
+    [TestMethod]
+    public async Task Copies_AreListedByAnotherThread_AndTakenOverAndDroppedAFewAtATime()
+    {
+        await using var sites = new Sites(Options);
+        sites.Follow(1, 3);
+        sites.Advance(1500);
+        sites.Run("MSET " + string.Join(' ', Enumerable.Range(0, Keys).Select(i => $"{{p}}{i} v")));
+        Queue<Task> listings = sites.Copier.Listings = new();
+        sites.Follow(1, 2);
+        sites.Advance(4000);
+        Assert.AreEqual(Keys, sites.Copier.Copies);
+        Assert.AreEqual(0, sites.Copier.Reads.Table.Count);
+
+        Assert.ContainsSingle(listings).RunSynchronously(TaskScheduler.Default);
+        sites.Copier.Listings = null;
+        sites.Copier.Reads.Tick(sites.Now);
+        Assert.AreEqual(Options.CopiesPerTurn, sites.Copier.Reads.Table.Count);
+        sites.Advance(1000);
+        Assert.AreEqual(Keys, sites.Copier.Reads.Table.Count);
+
+        sites.Copier.Reads.Tick(sites.Now + Options.DropAfterMilliseconds);
+        Assert.AreEqual(Keys - Options.CopiesPerTurn, sites.Copier.Copies);
+        sites.Advance(11_000);
+        Assert.AreEqual(0, sites.Copier.Copies);
+    }
+}
