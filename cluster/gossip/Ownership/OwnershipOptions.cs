@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 
 namespace Marekvs.Cluster.Gossip.Ownership;
@@ -5,6 +6,9 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 /// <summary>How partitions change hands.</summary>
 internal sealed record OwnershipOptions
 {
+    /// <summary>Each step has the streams begin anew, so partitions do not go one by one.</summary>
+    public const int DropSteps = 16;
+
     /// <summary>How much of the data a node is to keep.</summary>
     public Keeping Keeps { get; init; }
 
@@ -62,4 +66,9 @@ internal sealed record OwnershipOptions
 
     /// <summary>A mistake that a test plants.</summary>
     public OwnershipFault Fault { get; init; }
+
+    /// <summary>How long a partition stays: up to half longer than it must. If all went at one moment, so would the keys in use,
+    /// and nearly every client would wait for a new owner.</summary>
+    public long StayOf(ushort partition) =>
+        DropMilliseconds + (partition * DropSteps / Limits.Partitions * DropMilliseconds / (2 * DropSteps));
 }

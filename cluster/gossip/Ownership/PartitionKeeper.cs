@@ -592,7 +592,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// nothing is known here that may still come, unless nobody seems to be able to bring it.</summary>
     private bool MayGo(ushort partition, long now)
     {
-        long overdue = now - _changedAt[partition] - _options.DropMilliseconds;
+        long overdue = now - _changedAt[partition] - _options.StayOf(partition);
         return overdue >= 0 && _view!.Owners.Width > 0 &&
             (overdue >= _options.UntidyMilliseconds || _replica.Partitions.IsTidy(partition));
     }

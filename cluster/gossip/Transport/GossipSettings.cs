@@ -65,7 +65,7 @@ internal sealed record GossipSettings
             Variable = "MAREKVS_OUT_OF_REACH",
             Form = new("refuse or answer", text => text is "refuse" or "answer"),
         },
-        new("dropSeconds", SettingKind.Number, "60", "How long a partition stays after it has gone to other owners.")
+        new("dropSeconds", SettingKind.Number, "60", "How long a partition stays at least after it has gone to other owners.")
         {
             Variable = "MAREKVS_DROP_SECONDS",
             Form = new("a whole number from 1 to 86400", text => IsBetween(text, 1, 86_400)),

@@ -10,7 +10,8 @@ internal static class Growth
 {
     private const int ValueBytes = 500;
     private const int UsedKeys = 100;
-    private const int SweepSeconds = 8;
+    private const int SweepSeconds = 2;
+    private const int DropSeconds = 60;
 
     public static async Task MeasureAsync(ClusterOptions options, NodeNetwork network)
     {
@@ -27,7 +28,8 @@ internal static class Growth
 
     private static async Task MeasureAsync(ClusterOptions options, NodeNetwork network, bool isReserved)
     {
-        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, secret: "hush", ProcessCluster.Partial, network, showsLogs: false);
+        var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_DROP_SECONDS"] = $"{DropSeconds}" };
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, secret: "hush", settings, network, showsLogs: false);
         NodeProcess first = cluster.Nodes[0];
         Fill(first, options.Keys);
         await Quiet.AwaitAsync(cluster);
@@ -53,11 +55,12 @@ internal static class Growth
                 Processors.LetServe(added);
             }
 
+            Delays serving = await UseAsync(first, PassAsync(DropSeconds - 1), isReserved);
             Delays dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)), isReserved);
             await Quiet.AwaitAsync(cluster);
             Delays after = await UseAsync(first, PassAsync(options.Seconds), isReserved);
-            Write("SET and GET", usual.Plain, joining.Plain, dropping.Plain, after.Plain);
-            Write("INCR, which runs at an owner", usual.Routed, joining.Routed, dropping.Routed, after.Routed);
+            Write("SET and GET", usual.Plain, joining.Plain, serving.Plain, dropping.Plain, after.Plain);
+            Write("INCR, which runs at an owner", usual.Routed, joining.Routed, serving.Routed, dropping.Routed, after.Routed);
             usual = after;
         }
 
@@ -67,8 +70,9 @@ internal static class Growth
             "times what the fullest holds");
     }
 
-    private static void Write(string what, double before, double joining, double dropping, double after) => Console.WriteLine(
-        $"  p99 of {what}: {before:F2} ms before, {joining:F2} ms meanwhile, {dropping:F2} ms while the others let go, {after:F2} ms after");
+    private static void Write(string what, double before, double joining, double serving, double dropping, double after) =>
+        Console.WriteLine($"  p99 of {what}: {before:F2} ms before, {joining:F2} ms meanwhile, {serving:F2} ms in its first minute, " +
+            $"{dropping:F2} ms while the others let go, {after:F2} ms after");
 
     /// <summary>Writes values that compress to about half.</summary>
     private static void Fill(NodeProcess node, int keys)

@@ -56,6 +56,25 @@ public sealed class OwnershipTests
     }
 
     [TestMethod]
+    public void Partitions_ThatHaveNewOwners_GoAFewAtATime_AndNoneEarly()
+    {
+        const long Stay = 8000;
+        SimulationOptions options = MovingOptions.AllPartitions;
+        using var cluster = new MovingCluster(options with { Ownership = options.Ownership with { DropMilliseconds = Stay } }, replicas: 2);
+        SimulatedNode first = cluster.Form(2)[0];
+        SimulatedNode third = cluster.Add();
+        cluster.Await(() => cluster.Active.Contains(third));
+        cluster.Run(Stay - 100);
+        Assert.IsTrue(first.Replica.Holdings.Held.IsAll);
+
+        List<int> held = [Limits.Partitions];
+        cluster.Stepped = () => held.Add(first.Replica.Holdings.Held.Count);
+        cluster.Run((Stay / 2) + 500);
+        Assert.AreEqual(first.Keeper.Wanted, first.Replica.Holdings.Held);
+        Assert.IsLessThanOrEqualTo(Limits.Partitions / OwnershipOptions.DropSteps, held.Zip(held.Skip(1), (was, now) => was - now).Max());
+    }
+
+    [TestMethod]
     public void Leave_OfANode_HandsEverythingOver_BeforeItGoes()
     {
         using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
