@@ -17,7 +17,7 @@ internal sealed class Recovery(
     KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones, ChangeCommit changes,
     PartitionHoldings holdings, IncarnationStarts starts)
 {
-    private readonly RecordJoins _joins = new(data, context, reader, tombstones);
+    private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
 
     /// <summary>Entries taken in.</summary>
     public long Entries { get; private set; }

@@ -77,6 +77,9 @@ public sealed class SortedStore : IStore
     /// <summary>Called when a scan has its snapshot.</summary>
     public Action? AfterScanOpened { get; set; }
 
+    /// <summary>Called when a batch has been taken.</summary>
+    public Action? AfterCommit { get; set; }
+
     /// <summary>Whether a commit has begun and waits.</summary>
     public bool IsHoldingCommit { get; private set; }
 
@@ -173,6 +176,8 @@ public sealed class SortedStore : IStore
             Volatile.Write(ref _rows, rows.ToImmutable());
             Watermark = batch.Watermark ?? Watermark;
         }
+
+        AfterCommit?.Invoke();
     }
 
     /// <inheritdoc/>

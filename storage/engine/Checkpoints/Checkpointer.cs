@@ -34,6 +34,9 @@ internal sealed class Checkpointer
     private readonly List<Taken> _taken = [];
     private readonly List<KeyEntry> _large = [];
     private readonly byte[] _row = new byte[PartitionTable.RowBytes];
+
+    // The partitions that the batch still lacks to go with its purge.
+    private SortedSet<ushort> _refilled = [];
     private long _firstDeadline = Cell.NoDeadline;
 
     public Checkpointer(KeyspaceData data, JournalLog journal, IStore store)
@@ -105,7 +108,7 @@ internal sealed class Checkpointer
 
         lock (_data.Shards[0].Lock)
         {
-            _data.Purge.Begin(_batch);
+            BeginPurge();
         }
     }
 
@@ -128,7 +131,7 @@ internal sealed class Checkpointer
             if (shard.DirtyPartitions.TryPeek(out ushort partition))
             {
                 // Staged rows are older than what is written of their keys from here on.
-                _data.Purge.Begin(_batch);
+                BeginPurge();
                 shard.Staged.Take(partition, _staged);
                 FindLarge(_data.Partitions.DirtyKeys[partition]);
             }
@@ -139,7 +142,7 @@ internal sealed class Checkpointer
             StagedRows.Move(_staged, _batch);
             foreach (KeyEntry entry in _large)
             {
-                _collections.WriteAhead(shard, entry, entered: () => _data.Purge.Begin(_batch));
+                _collections.WriteAhead(shard, entry, entered: BeginPurge);
             }
         }
         finally
@@ -169,34 +172,61 @@ internal sealed class Checkpointer
                 return false;
             }
 
-            _data.Purge.Begin(_batch);
-            shard.Staged.Take(partition, _staged);
-            StagedRows.Move(_staged, _batch);
-            PartitionTable partitions = _data.Partitions;
-            partitions.IsQueued[partition] = false;
-            KeyEntry? entry = partitions.DirtyKeys[partition];
-            partitions.DirtyKeys[partition] = null;
-            while (entry is not null)
-            {
-                KeyEntry? next = entry.NextDirty;
-                entry.NextDirty = null;
-                entry.IsDirty = false;
-                shard.DirtyKeys--;
-                if (!entry.IsDropped)
-                {
-                    entry.IsFlushing = true;
-                    entry.IsUnwritten = false;
-                    Take(shard, entry);
-                }
+            BeginPurge();
+            _data.Partitions.IsQueued[partition] = false;
+            TakePartition(shard, partition);
+            return true;
+        }
+    }
 
-                entry = next;
+    private void TakePartition(Shard shard, ushort partition)
+    {
+        _refilled.Remove(partition);
+        shard.Staged.Take(partition, _staged);
+        StagedRows.Move(_staged, _batch);
+        PartitionTable partitions = _data.Partitions;
+        KeyEntry? entry = partitions.DirtyKeys[partition];
+        partitions.DirtyKeys[partition] = null;
+        while (entry is not null)
+        {
+            KeyEntry? next = entry.NextDirty;
+            entry.NextDirty = null;
+            entry.IsDirty = false;
+            shard.DirtyKeys--;
+            if (!entry.IsDropped)
+            {
+                entry.IsFlushing = true;
+                entry.IsUnwritten = false;
+                Take(shard, entry);
             }
 
-            partitions.WriteRow(partition, _row);
-            _batch.Put(
-                StorageKeys.Partition(partition),
-                _data.Databases.HasSeveral ? _data.Databases.WriteRow(partition, _row) : _row);
-            return true;
+            entry = next;
+        }
+
+        partitions.WriteRow(partition, _row);
+        _batch.Put(StorageKeys.Partition(partition), _data.Databases.HasSeveral ? _data.Databases.WriteRow(partition, _row) : _row);
+    }
+
+    private void BeginPurge()
+    {
+        if (_data.Purge.Begin(_batch) is { } refilled)
+        {
+            _refilled = [.. refilled];
+        }
+    }
+
+    /// <summary>Takes out of their turn the partitions that go with a purge; they stay queued for what changes later.</summary>
+    private void TakeRefilled()
+    {
+        while (_refilled.Count > 0)
+        {
+            ushort partition = _refilled.Min;
+            Shard shard = _data.ShardOf(partition);
+            lock (shard.Lock)
+            {
+                BeginPurge();
+                TakePartition(shard, partition);
+            }
         }
     }
 
@@ -245,6 +275,7 @@ internal sealed class Checkpointer
 
     private void Commit()
     {
+        TakeRefilled();
         _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
         _batch.Sort();
         _journal.Sync();
@@ -329,6 +360,7 @@ internal sealed class Checkpointer
         _taken.Clear();
         _collections.GiveBack();
         _staged.Clear();
+        _refilled.Clear();
         _batch.Clear();
         _data.Purge.Failed();
     }

@@ -119,34 +119,15 @@ internal sealed class CallCommit(
 
         // A removal that overtook what it removes still has to meet it.
         var survivors = tombstones.TakeSurvivors();
-        data.Partitions.Clear();
-        data.Databases.Clear();
-        data.Ledger?.Clear();
-        foreach (Shard shard in data.Shards)
+        Emptying.Run(data, awake =>
         {
-            var all = new List<KeyEntry>(shard.Table.Count);
-            shard.Table.Collect(0, int.MaxValue, all);
-            shard.Clear();
-            foreach (KeyEntry entry in all)
+            foreach (KeyEntry entry in awake.Where(entry => call.HasFlushedInPlace && entry.HasContent))
             {
-                if (call.HasFlushedInPlace && entry.HasContent)
-                {
-                    Readmit(shard, entry, call.Effects);
-                }
-
-                entry.IsDropped = true;
-                entry.Version++;
+                Readmit(entry, call.Effects);
             }
 
-            shard.Waiters.OfferLoss(name => shard.Table.Find(data.HashOf(name), name) is null);
-            shard.Watches.ChangeExisting();
-        }
-
-        Readmit(survivors, call.Effects);
-
-        // Everything in the store is to be removed before anything is written.
-        data.Purge.Request();
-        data.Checkpoints.Ask();
+            Readmit(survivors, call.Effects);
+        });
     }
 
     /// <summary>Puts tombstones in place again.</summary>
@@ -166,7 +147,7 @@ internal sealed class CallCommit(
 
     /// <summary>Takes a key in again that was written after everything was flushed; the store will have nothing of it.
     /// It gets an entry of its own, since a checkpoint may be about to confirm what it took of the old one.</summary>
-    private void Readmit(Shard shard, KeyEntry old, CallEffects effects)
+    private void Readmit(KeyEntry old, CallEffects effects)
     {
         var entry = new KeyEntry(old.Name, old.Hash, old.Partition)
         {
@@ -176,7 +157,7 @@ internal sealed class CallCommit(
             LastUsedSeconds = old.LastUsedSeconds,
             WrittenThrough = old.WrittenThrough,
         };
-        shard.Add(entry);
+        data.ShardOf(entry.Partition).Add(entry);
         effects.AddToDigest(entry);
         effects.Touch(entry);
         changes.Conclude(effects, ChangeCause.Replay);

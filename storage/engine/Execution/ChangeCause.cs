@@ -20,4 +20,7 @@ internal enum ChangeCause
 
     /// <summary>A record was written down in another way and says the same.</summary>
     Upkeep,
+
+    /// <summary>A peer's flush has removed keys that nobody has listed.</summary>
+    Purge,
 }

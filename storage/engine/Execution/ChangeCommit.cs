@@ -79,6 +79,14 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         }
     }
 
+    /// <summary>Tells those who keep copies of keys that any of them may be gone.</summary>
+    /// <param name="effects">Empty.</param>
+    public void TellPurge(CallEffects effects)
+    {
+        Propagate?.Invoke(effects, ChangeCause.Purge, null);
+        notifications.Raise(by: null, hasFlushed: true, [], []);
+    }
+
     private static void TellWatches(Shard shard, KeyEntry entry, ChangeCause cause)
     {
         if (cause != ChangeCause.Expiry)

@@ -984,14 +984,21 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         var keys = new SpaceKeys(_data, _space);
-        if (HasFlushedInPlace || TryBring(keys))
+        if (mayUseVector && !_runsCommands && keys.AreAll)
+        {
+            FlushAll(_space);
+        }
+        else if (HasFlushedInPlace || TryBring(keys))
         {
             bool areFew = keys.Count < FlushedByNameMax && _data.Keys - keys.Count > FlushedByNameMax;
             FlushSpace(keys.Awake(), byVector: needsVector || (mayUseVector && !areFew));
         }
     }
 
-    public override void FlushAll()
+    public override void FlushAll() => FlushAll(space: null);
+
+    /// <param name="space">The one in which all keys here are, if others are to stay on other nodes.</param>
+    private void FlushAll(int? space)
     {
         if (!TryFenceFlush())
         {
@@ -1005,7 +1012,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         IsFlushRequested = true;
-        Flush = _deltas.ClearEverything();
+        Flush = _deltas.ClearEverything(space);
         if (!_runsCommands)
         {
             return;

@@ -64,6 +64,11 @@ internal sealed class ChangeFeed(
 
     private void Tell(CallEffects effects, ChangeCause cause, EngineCall? call)
     {
+        if (cause == ChangeCause.Purge)
+        {
+            _backlog!.End("another node has flushed");
+        }
+
         if (cause is ChangeCause.Replay or ChangeCause.Upkeep || (effects.Touched.Count == 0 && call?.IsFlushRequested != true))
         {
             return;

@@ -15,7 +15,7 @@ internal sealed class ChunkJoins(
 {
     private static readonly List<StoredElement> Nothing = [];
 
-    private readonly RecordJoins _joins = new(data, context, reader, tombstones);
+    private readonly RecordJoins _joins = new(data, context, reader, tombstones, commit);
     private readonly KeyRange _ranges = new(data, reader);
     private readonly RecordWriter _scratch = new();
 

@@ -16,7 +16,7 @@ internal sealed class EntryApplier(
     ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, MemoryWaits waits, Lock peerLock)
     : IStreamTarget
 {
-    private readonly RecordJoins _joins = new(data, context, reader, tombstones);
+    private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
     private readonly Dictionary<ushort, PartitionSet> _brought = [];
     private readonly List<ColdKey> _missing = [];

@@ -14,7 +14,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <remarks>Keys that the cluster keeps as copies stay too, from before it asks an owner for them. So no call waits for a sweep,
 /// which takes as long as its partition is large.</remarks>
 internal sealed class PartitionSweeper(
-    KeyspaceData data, CausalContext context, HeldPartitions held, IStore store, ColdReader reader, Tombstones tombstones,
+    KeyspaceData data, CausalContext context, HeldPartitions held, ColdReader reader, Tombstones tombstones,
     ChangeCommit changes)
 {
     private const int KeysPerTick = 4096;
@@ -52,7 +52,7 @@ internal sealed class PartitionSweeper(
     public void SweepNow(ushort partition, Stamp written)
     {
         (_partition, _written) = (partition, written);
-        foreach (PassedKey key in Pass())
+        foreach (PassedKey key in reader.Pass(partition))
         {
             Sweep(key);
         }
@@ -87,11 +87,9 @@ internal sealed class PartitionSweeper(
         }
 
         (_partition, _written) = (partition, written);
-        _keys = Pass().GetEnumerator();
+        _keys = reader.Pass(partition).GetEnumerator();
         return true;
     }
-
-    private IEnumerable<PassedKey> Pass() => new PartitionPass(data, store, _partition).Read(static _ => true);
 
     private void Sweep(in PassedKey passed)
     {

@@ -11,10 +11,12 @@ namespace Marekvs.Storage.Engine.Replication;
 /// Joins deltas into what is resident: those of the journal after a start, and those of peers. The locks of the keys are
 /// held; who calls settles the keys touched.
 /// </summary>
-internal sealed class RecordJoins(KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones)
+internal sealed class RecordJoins(
+    KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones, ChangeCommit changes)
 {
     private readonly RecordWriter _suffix = new(64);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
+    private readonly PurgingFlush _purge = new(data, context, reader, changes);
     private bool _isReplay;
     private long _moment = long.MaxValue;
 
@@ -135,8 +137,14 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
     public void ClearEverything(ClearVector clear, Stamp stamp)
     {
         context.Clears.Add(new PendingClear(JournalEntry.EveryPartition, [], clear, stamp));
+        if (_purge.Suits(clear))
+        {
+            _purge.Run(clear, Effects);
+            return;
+        }
+
         var supplies = new CallSupplies();
-        foreach (KeyEntry entry in clear.Space is { } space ? Bring(new SpaceKeys(data, space), supplies) : BringAll(supplies))
+        foreach (KeyEntry entry in clear.Space is { } space ? Bring(new SpaceKeys(data, space), supplies) : WakeAll())
         {
             lock (data.ShardOf(entry.Partition).Lock)
             {
@@ -144,7 +152,7 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
                 if (!entry.Value.IsEmpty)
                 {
                     Effects.SetValue(
-                        entry, data.Types.Single!.Kind.Tag, Cleared(entry.Value, vector, withCounters: true));
+                        entry, data.Types.Single!.Kind.Tag, entry.Value.Cleared(vector, withCounters: true));
                 }
 
                 ClearKey(entry, vector, withCounters: true);
@@ -165,14 +173,8 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
         return keys.Awake();
     }
 
-    private List<KeyEntry> BringAll(CallSupplies supplies)
+    private List<KeyEntry> WakeAll()
     {
-        var request = new KeyPageRequest(0, int.MaxValue);
-        foreach (StoredKey stored in data.Purge.IsPending ? [] : reader.ReadPage(request).Keys)
-        {
-            reader.Load(new ColdKey(stored.Hash, stored.Partition, stored.Name), supplies);
-        }
-
         var all = new List<KeyEntry>();
         foreach (Shard shard in data.Shards)
         {
@@ -376,8 +378,8 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
             return;
         }
 
-        bool isRegisterKept = !Cleared(elements.Register, clear).IsEmpty;
-        if (!isRegisterKept && reader.ElementsOf(entry).All(element => Cleared(element.State, clear, withCounters).IsEmpty))
+        bool isRegisterKept = !elements.Register.Cleared(clear).IsEmpty;
+        if (!isRegisterKept && reader.ElementsOf(entry).All(element => element.State.Cleared(clear, withCounters).IsEmpty))
         {
             if (!elements.IsBlank)
             {
@@ -389,7 +391,7 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
 
         foreach ((byte[] suffix, RecordState state) in reader.ElementsOf(entry))
         {
-            RecordState left = Cleared(state, clear, withCounters);
+            RecordState left = state.Cleared(clear, withCounters);
             if (IsSame(left, state))
             {
                 continue;
@@ -403,14 +405,7 @@ internal sealed class RecordJoins(KeyspaceData data, CausalContext context, Cold
             Effects.SetElement(entry, suffix, left);
         }
 
-        Effects.SetRegister(entry, Cleared(elements.Register, clear));
-    }
-
-    private static RecordState Cleared(in RecordState state, VersionVector clear, bool withCounters = false)
-    {
-        Cell cell = state.ToCell();
-        cell.Clear(clear, withCounters);
-        return RecordState.From(cell);
+        Effects.SetRegister(entry, elements.Register.Cleared(clear));
     }
 
     /// <summary>Whether a clear vector took nothing away; it can do nothing else.</summary>

@@ -373,6 +373,10 @@ internal sealed class ColdReader : IDisposable
         return [.. StoredKeysOf(partition, loneValues).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
     }
 
+    /// <summary>See <see cref="PartitionPass.Read"/>.</summary>
+    public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null) =>
+        new PartitionPass(_data, _store, partition).Read(isWanted ?? (static _ => true));
+
     private List<ColdKey> StoredKeysOf(ushort partition, ISet<byte[]>? loneValues)
     {
         var keys = new List<ColdKey>();

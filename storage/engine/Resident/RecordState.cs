@@ -190,6 +190,14 @@ internal struct RecordState
         return From(cell);
     }
 
+    /// <summary>What a delete leaves of it; see <see cref="Cell.Clear"/>.</summary>
+    public readonly RecordState Cleared(VersionVector clear, bool withCounters = false)
+    {
+        Cell cell = ToCell();
+        cell.Clear(clear, withCounters);
+        return From(cell);
+    }
+
     /// <summary>A counter in the fields.</summary>
     public static RecordState Counter(Dot dot, Stamp generation, long total) => new()
     {

@@ -13,6 +13,9 @@ internal sealed class SpaceKeys(KeyspaceData data, int space)
         ? data.Keys - data.Databases.Counts.Sum(static counts => counts.All.Keys)
         : data.Databases.CountsOf(space)?.All.Keys ?? 0;
 
+    /// <summary>Whether no other space has records here.</summary>
+    public bool AreAll => Count == data.Keys && Array.TrueForAll(data.Tombstones.All(), record => Has(record.Entry.Name));
+
     /// <summary>The rows of the store among which they are; null when memory has them all.</summary>
     public KeyPageRequest? FindStored() =>
         data.HasColdKeys && Awake().Count(static entry => entry.IsCounted) + data.Shards.Sum(shard => Resting(shard).Count) != Count

@@ -11,19 +11,28 @@ internal sealed class StorePurge
     private const int Running = 2;
 
     private int _state;
+    private ushort[] _refilled = [];
 
     /// <summary>Whether the store still has what counts for nothing.</summary>
     public bool IsPending => Volatile.Read(ref _state) != None;
 
-    public void Request() => Interlocked.Exchange(ref _state, Requested);
+    /// <summary>All shards are entered.</summary>
+    /// <param name="refilled">Partitions with records that the flush has spared.</param>
+    public void Request(ushort[] refilled)
+    {
+        _refilled = refilled;
+        Interlocked.Exchange(ref _state, Requested);
+    }
 
-    /// <summary>Begins the purge, if one was requested.</summary>
+    /// <summary>Begins the purge, if one was requested. A shard is entered.</summary>
     /// <param name="batch">On its way to the store; what it holds already counts for nothing either.</param>
-    public void Begin(WriteBatch batch)
+    /// <returns>Null when none was. Else the partitions that must be in this batch: what the flush has spared of them may be in no
+    /// journal any more, and a crash before a later batch would lose it.</returns>
+    public ushort[]? Begin(WriteBatch batch)
     {
         if (Interlocked.CompareExchange(ref _state, Running, Requested) != Requested)
         {
-            return;
+            return null;
         }
 
         foreach (byte space in (ReadOnlySpan<byte>)[
@@ -31,6 +40,8 @@ internal sealed class StorePurge
         {
             batch.DeleteRange([space], [(byte)(space + 1)]);
         }
+
+        return _refilled;
     }
 
     /// <summary>The purge reached the store; one requested meanwhile is still to come.</summary>

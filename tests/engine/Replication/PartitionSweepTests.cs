@@ -99,9 +99,9 @@ public sealed class PartitionSweepTests : IAsyncDisposable
     {
         await FillAsync(["SET {p}# v"]);
         Drop();
-        _store.ReadFailure = new StorageException("the disk does not answer");
+        _store.AfterScanOpened = static () => throw new StorageException("the disk does not answer");
         await _runner.Keyspace.TickAsync();
-        _store.ReadFailure = null;
+        _store.AfterScanOpened = null;
         await _runner.Keyspace.TickAsync();
         await AssertGoneAsync();
     }
