@@ -87,7 +87,7 @@ internal sealed class CallCommit(
         foreach (TouchedKey key in call.Effects.Changed)
         {
             context.Presence.NoteWritten(key.Entry, call.Dot.Stamp);
-            if (key.Entry.IsCounted || StoredName.SpaceOf(key.Entry.Name) != call.FlushedSpace)
+            if (key.Entry.IsCounted || StoredName.SpaceOf(key.Entry.Name) != call.Flushes.Space)
             {
                 call.NoteChange(key.Entry.Name);
             }
@@ -103,25 +103,25 @@ internal sealed class CallCommit(
             expiry.TryReap(call, data.ShardOf(entry.Partition), entry, call.Passed);
         }
 
-        if (call.IsFlushRequested)
+        if (call.Flushes.IsOfAll)
         {
             ForgetEverything(call);
         }
 
         notifications.Raise(
-            call.Session, call.IsFlushRequested || call.FlushedSpace is not null, call.Changes, call.Events);
+            call.Session, call.Flushes.IsOfAll || call.Flushes.Space is not null, call.Changes, call.Events);
     }
 
     /// <summary>FLUSHALL in memory: all shards are locked. What the same call wrote afterwards stays.</summary>
     private void ForgetEverything(EngineCall call)
     {
-        context.Clears.Add(call.Flush!);
+        context.Clears.Add(call.Flushes.Clear!);
 
         // A removal that overtook what it removes still has to meet it.
         var survivors = tombstones.TakeSurvivors();
         Emptying.Run(data, awake =>
         {
-            foreach (KeyEntry entry in awake.Where(entry => call.HasFlushedInPlace && entry.HasContent))
+            foreach (KeyEntry entry in awake.Where(entry => call.Flushes.IsInPlace && entry.HasContent))
             {
                 Readmit(entry, call.Effects);
             }

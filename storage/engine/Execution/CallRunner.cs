@@ -64,7 +64,7 @@ internal sealed class CallRunner(
             try
             {
                 EngineCall call = calls[shard.Index];
-                call.Hint(key);
+                call.Names.Hint(key);
                 return Run(work, call, 1UL << shard.Index, session, writer, ticket);
             }
             finally
@@ -125,7 +125,7 @@ internal sealed class CallRunner(
             }
 
             EngineCall call = calls[BitOperations.TrailingZeroCount(mask)];
-            call.Hint(default);
+            call.Names.Hint(default);
             return Run(work, call, mask, session, writer, ticket);
         }
         finally

@@ -20,7 +20,7 @@ internal sealed class ClusterWalk(KeyspaceData data, Presence presence, EngineCa
 
     public long Count()
     {
-        if (call.HasFlushed(space))
+        if (call.Flushes.HasEmptied(space))
         {
             return Touched.Count(static entry => entry.HasContent);
         }
@@ -40,7 +40,7 @@ internal sealed class ClusterWalk(KeyspaceData data, Presence presence, EngineCa
         // A larger one is from a node that kept everything. To begin again leaves nothing out.
         ulong from = cursor < KeyQuery.End ? cursor : 0;
         ulong next = KeyQuery.End;
-        if (!call.HasFlushed(space))
+        if (!call.Flushes.HasEmptied(space))
         {
             if (surveys?.Find(space, from, pattern) is not var (keys, end))
             {

@@ -38,19 +38,19 @@ internal static class ElementDraw
             return null;
         }
 
-        DrawWindows windows = call.DrawWindowsOf(elements);
+        DrawWindows windows = call.Pages.DrawWindowsOf(elements);
         DrawWindow window = default;
         for (int i = 0; i < WindowsMax; i++)
         {
             window = windows.Next(count, random);
             (byte[] low, byte[] high) = BoundsOf(kind, window);
-            ElementPage? page = call.FindRange(elements, low, high);
+            ElementPage? page = call.Pages.FindRange(elements, low, high);
             if (page is null)
             {
                 foreach (DrawWindow coming in windows.Coming(count, random))
                 {
                     (byte[] from, byte[] to) = BoundsOf(kind, coming);
-                    call.RequestRange(entry, kind.Tag, from, to, PageBytesMax);
+                    call.Pages.RequestRange(entry, kind.Tag, from, to, PageBytesMax);
                 }
 
                 return null;

@@ -49,7 +49,7 @@ internal static class ElementRanks
     public static RecordCursor? WalkAt(EngineCall call, KeyEntry entry, byte tag, long index)
     {
         long count = entry.Elements!.CountOf(tag);
-        int near = call.RunsOf(entry, tag).Length;
+        int near = call.Pages.RunsOf(entry, tag).Length;
         if (index <= near)
         {
             return Skip(PagedCursor.Open(call, entry, tag, default, reverse: false, fromEnd: true), index);
@@ -85,7 +85,7 @@ internal static class ElementRanks
     private static bool TryFindShort(
         EngineCall call, KeyEntry entry, byte tag, Func<ElementRuns, ElementRun> find, out ElementRun run)
     {
-        ElementRuns runs = call.RunsOf(entry, tag);
+        ElementRuns runs = call.Pages.RunsOf(entry, tag);
         run = find(runs);
         while (run.Count > 0)
         {
@@ -97,7 +97,7 @@ internal static class ElementRanks
             bool isLong = run.Count > 2 * runs.Length;
             int bytes = isLong ? runs.Length * DividedBytes : PageBytesAtLeast + ((int)run.Count * ElementBytes);
             byte[] low = LowOf(entry, tag, run);
-            ElementPage? page = call.FindPage(entry, tag, low, reverse: false, bytes);
+            ElementPage? page = call.Pages.Find(entry, tag, low, reverse: false, bytes);
             if (page is null)
             {
                 return false;
@@ -110,10 +110,10 @@ internal static class ElementRanks
             }
 
             Divide(entry.Elements!, runs, run, low, page);
-            call.KeepRuns(entry);
+            call.Pages.KeepRuns(entry);
             if (!isWhole)
             {
-                call.DropPage(entry, page);
+                call.Pages.Drop(entry, page);
             }
 
             run = find(runs);

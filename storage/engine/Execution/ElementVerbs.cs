@@ -562,7 +562,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         ElementTree.Position at = elements.Tree.Find(suffix);
         if (!at.IsValid)
         {
-            if (elements.IsPaged && !elements.IsSurelyAbsent(suffix) && !call.FindsAbsentAtOnce(entry, suffix))
+            if (elements.IsPaged && !elements.IsSurelyAbsent(suffix) && !call.Pages.FindsAbsentAtOnce(entry, suffix))
             {
                 call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix.ToArray()));
             }

@@ -18,17 +18,12 @@ namespace Marekvs.Storage.Engine.Execution;
 /// </summary>
 internal sealed class EngineCall : KeyspaceCall
 {
-    private const int HintBytesMax = 64;
+    /// <summary>A call that was put aside so often, and may want other data in each run, reads the store itself.</summary>
+    public const int MissesMax = 8;
 
     /// <summary>Elements past their deadline that one call removes. What is left is hidden but counted until the
     /// background, or the next call, gets to it.</summary>
     private const int ReapedPerCallMax = 10_000;
-
-    /// <summary>A database of fewer keys, beside more of others, is flushed by naming them: given a vector, every peer
-    /// would have to look for the few among the many.</summary>
-    private const int FlushedByNameMax = 100_000;
-
-    private const int MissesMax = 8;
 
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;
@@ -52,17 +47,11 @@ internal sealed class EngineCall : KeyspaceCall
     private readonly KeyEntry _glanced = new([], 0, 0);
     private readonly List<KeyEntry> _expired = [];
 
-    /// <summary>Keys made where the store counts for nothing.</summary>
-    private readonly List<KeyEntry> _madeAnew = [];
     private readonly List<CallEvent> _events = [];
     private readonly List<Action> _undos = [];
     private readonly List<byte[]> _changes = [];
-    private readonly byte[] _hintName = new byte[HintBytesMax];
 
     private int _absentUsed;
-    private int _hintLength = -1;
-    private ulong _hintHash;
-    private ushort _hintPartition;
     private Moment _moment;
     private long _now;
     private long _nextDeadline;
@@ -75,8 +64,6 @@ internal sealed class EngineCall : KeyspaceCall
     private int _database;
     private int _space;
     private int[]? _swapped;
-    private int[] _flushedSpaces = [];
-    private byte[] _storedName = new byte[HintBytesMax + StoredName.PrefixBytes];
 
     /// <summary>Where the command began that runs now, and up to where its error leaves what it has done: what commands
     /// that it ran have written stays.</summary>
@@ -111,6 +98,9 @@ internal sealed class EngineCall : KeyspaceCall
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types);
+        Names = new CallNames(data);
+        Pages = new CallPages(this, data, reader);
+        Flushes = new CallFlushes(this, data, context, reader, _deltas);
     }
 
     public override long Now => _now;
@@ -176,10 +166,10 @@ internal sealed class EngineCall : KeyspaceCall
         get
         {
             // What the call itself made or removed is not counted yet.
-            long count = HasFlushedInPlace ? 0 : _presence.CountKeys(_data);
+            long count = Flushes.IsInPlace ? 0 : _presence.CountKeys(_data);
             foreach (KeyEntry entry in _effects.Touched.Where(entry => _presence.IsHere(entry.Partition)))
             {
-                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted && !HasFlushedInPlace ? 1 : 0);
+                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted && !Flushes.IsInPlace ? 1 : 0);
             }
 
             return count;
@@ -199,12 +189,12 @@ internal sealed class EngineCall : KeyspaceCall
     public override long CountKeys(int database)
     {
         int space = SpaceOf(database);
-        long count = HasFlushedInPlace ? 0 : _presence.Count(_data, space).Keys;
+        long count = Flushes.IsInPlace ? 0 : _presence.Count(_data, space).Keys;
         foreach (KeyEntry entry in _effects.Touched)
         {
             if (_presence.IsHere(entry.Partition) && StoredName.SpaceOf(entry.Name) == space)
             {
-                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted && !HasFlushedInPlace ? 1 : 0);
+                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted && !Flushes.IsInPlace ? 1 : 0);
             }
         }
 
@@ -212,6 +202,18 @@ internal sealed class EngineCall : KeyspaceCall
     }
 
     public CallEffects Effects => _effects;
+
+    public CallNames Names { get; }
+
+    public CallPages Pages { get; }
+
+    public CallFlushes Flushes { get; }
+
+    /// <summary>What was read for the call; null for one that no client has made.</summary>
+    public CallSupplies? Supplies => _ticket?.Supplies;
+
+    /// <summary>Whether it is a transaction or a script.</summary>
+    public bool RunsCommands => _runsCommands;
 
     /// <summary>Whether walks read the store at once, since the call cannot be put aside.</summary>
     public bool WaitsForPages { get; init; }
@@ -232,18 +234,6 @@ internal sealed class EngineCall : KeyspaceCall
 
     /// <summary>What the call that <see cref="Reach"/> follows does with the glances of its session.</summary>
     public GlanceUse GlanceUse { get; set; }
-
-    public bool IsFlushRequested { get; private set; }
-
-    /// <summary>The space of a database that was flushed beside others, or null.</summary>
-    public int? FlushedSpace { get; private set; }
-
-    /// <summary>What a flush deletes, once it is committed.</summary>
-    public PendingClear? Flush { get; private set; }
-
-    /// <summary>Whether the flush was followed by more: what was in memory has been taken out, and the store counts for
-    /// nothing.</summary>
-    public bool HasFlushedInPlace { get; private set; }
 
     /// <summary>Keys a reading call found, and did not find.</summary>
     public int Hits { get; private set; }
@@ -275,7 +265,7 @@ internal sealed class EngineCall : KeyspaceCall
         _swapped = null;
         _outOfReach = null;
         Reach.KeepTo(ticket);
-        FlushedSpace = null;
+        Flushes.Begin();
         Database = session?.Database;
         _effects.Room = session is null ? null : _data.Room;
         _noTouch = _sessionNoTouch = noTouch;
@@ -289,7 +279,6 @@ internal sealed class EngineCall : KeyspaceCall
         _began = _kept = default;
         Reads.Clear();
         _isFirstStep = true;
-        HasFlushedInPlace = false;
         _moment = moment;
         _now = moment.Now;
         _nextDeadline = Cell.NoDeadline;
@@ -301,10 +290,8 @@ internal sealed class EngineCall : KeyspaceCall
         AwaitedMilliseconds = long.MaxValue;
         _absentUsed = 0;
         _resting.Clear();
-        _madeAnew.Clear();
         Hits = 0;
         Misses = 0;
-        IsFlushRequested = false;
         _deltas.Begin(dot);
         _elements.AreValuesRead = false;
         Needs.Clear();
@@ -351,7 +338,7 @@ internal sealed class EngineCall : KeyspaceCall
         {
             // Each run of a script may want other data, and only the first that is missing shows. So one that was put aside
             // often enough goes on where it is, while others wait. The flush of a database is only taken back with the call.
-            if (hasMissed || !Needs.IsOfStore || _ticket!.Supplies.Misses < MissesMax || FlushedSpace is not null)
+            if (hasMissed || !Needs.IsOfStore || _ticket!.Supplies.Misses < MissesMax || Flushes.Space is not null)
             {
                 return false;
             }
@@ -511,7 +498,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         _effects.Undo();
         UndoOutside(kept: 0);
-        ForgetFlush();
+        Flushes.TakeBack();
         _events.Clear();
         if (_stream is not null)
         {
@@ -538,25 +525,6 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
-    /// <summary>Remembers an address already computed to find the shard.</summary>
-    public void Hint(in KeyIdentity key)
-    {
-        if (IsHinted(key.Name))
-        {
-            return;
-        }
-
-        _hintLength = key.Name.Length is > 0 and <= HintBytesMax && !StoredName.IsMarked(key.Name)
-            ? key.Name.Length
-            : -1;
-        if (_hintLength >= 0)
-        {
-            key.Name.CopyTo(_hintName);
-            _hintHash = key.Hash;
-            _hintPartition = key.Partition;
-        }
-    }
-
     /// <summary>Whether nobody needs a copy to be told of changes, or of what a write has replaced.</summary>
     public bool MayGlance(GlanceUse use) => use switch
     {
@@ -571,12 +539,12 @@ internal sealed class EngineCall : KeyspaceCall
 
     /// <summary>The name under which a key of the database is stored; good until the next one is asked for.</summary>
     /// <param name="name">What clients call it.</param>
-    public ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> name) => NameIn(_space, name);
+    public ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> name) => Names.In(_space, name);
 
     public override void RenewDot() => _deltas.Renew();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public override Key Open(ReadOnlySpan<byte> name) => Open(name, Identify(name), _space);
+    public override Key Open(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space);
 
     /// <summary>Opens a key by the name under which it is stored.</summary>
     public Key OpenStored(ReadOnlySpan<byte> stored) =>
@@ -599,7 +567,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         KeyEntry? entry = shard.Table.Find(hash, key.Name);
-        if (entry is null && !HasFlushedInPlace)
+        if (entry is null && !Flushes.IsInPlace)
         {
             entry = shard.Resting.Find(hash, key.Name) is not 0 and uint block
                 ? OpenResting(shard, hash, block)
@@ -608,7 +576,7 @@ internal sealed class EngineCall : KeyspaceCall
 
         if (entry is null)
         {
-            if (!HasFlushedInPlace && shard.MayHaveCold(hash))
+            if (!Flushes.IsInPlace && shard.MayHaveCold(hash))
             {
                 Needs.Add(new ColdKey(hash, partition, key.Name.ToArray()));
             }
@@ -815,39 +783,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         KeyEntry? from = Seen(source);
         Invariant.That(from is not null, "only an existing key can be copied");
-        if (from.Value.IsVisible)
-        {
-            RecordKind kind = _types.Single!.Kind;
-            RecordState value = from.Value;
-            if (value.Payload is not null)
-            {
-                Put(destination, kind, default, value.Visible, new PutOptions(value.Deadline));
-            }
-
-            if (value.HasCounter)
-            {
-                Increment(destination, kind, default, value.CounterWorth);
-                if (value.Deadline != Cell.NoDeadline)
-                {
-                    SetDeadline(destination, value.Deadline);
-                }
-            }
-
-            return;
-        }
-
-        foreach (RecordKind kind in _types.ElementKinds)
-        {
-            if (from.Elements!.CountOf(kind.Tag) > 0)
-            {
-                CopyElements(from, kind, destination);
-            }
-        }
-
-        if (from.Deadline != Cell.NoDeadline)
-        {
-            SetDeadline(destination, from.Deadline);
-        }
+        new KeyCopying(this, _elements, _types).Copy(from, destination);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -927,7 +863,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override ulong ScanKeys(ulong cursor, long count, KeyVisitor visit)
     {
         (ulong next, KeyPageRequest? needed) =
-            _walk.Visit(_space, cursor, count, _moment, Pages, visit);
+            _walk.Visit(_space, cursor, count, _moment, KeyPages, visit);
         Needs.KeyPage ??= needed;
         return next;
     }
@@ -942,9 +878,6 @@ internal sealed class EngineCall : KeyspaceCall
 
     private ClusterWalk WalkCluster(int space) => new(_data, _presence, this, _ticket!.Peers?.Surveys, space, _moment);
 
-    /// <summary>Whether the call has removed all that a space had before it.</summary>
-    public bool HasFlushed(int space) => HasFlushedInPlace || (FlushedSpace is not null && _flushedSpaces.Contains(space));
-
     public override byte[]? RandomKey()
     {
         if (!_presence.HasAll)
@@ -954,7 +887,7 @@ internal sealed class EngineCall : KeyspaceCall
 
         while (true)
         {
-            (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, Pages, isOnly: !_runsCommands);
+            (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, KeyPages, isOnly: !_runsCommands);
             if (needed is null || !_runsCommands || _ticket!.Supplies.Misses < MissesMax)
             {
                 Needs.KeyPage ??= needed;
@@ -967,84 +900,15 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
-    public override void FlushDatabase()
-    {
-        if (!TryFenceFlush())
-        {
-            return;
-        }
+    public override void FlushDatabase() => Flushes.FlushDatabase(_database, _space);
 
-        // A node with a part of the data cannot tell that no other database has keys, nor name all of this one.
-        bool mayUseVector = _data.Kinds.RefusalOf(KindsInUse.SpaceFlushTag) is null;
-        bool needsVector = mayUseVector && _presence.IsPartial;
-        if (CountKeys(_database) == KeyCount && (IsAlone || (_space == 0 && !_data.Databases.HasSeveral && !needsVector)))
-        {
-            FlushAll();
-            return;
-        }
-
-        var keys = new SpaceKeys(_data, _space);
-        if (mayUseVector && !_runsCommands && keys.AreAll)
-        {
-            FlushAll(_space);
-        }
-        else if (HasFlushedInPlace || TryBring(keys))
-        {
-            bool areFew = keys.Count < FlushedByNameMax && _data.Keys - keys.Count > FlushedByNameMax;
-            FlushSpace(keys.Awake(), byVector: needsVector || (mayUseVector && !areFew));
-        }
-    }
-
-    public override void FlushAll() => FlushAll(space: null);
-
-    /// <param name="space">The one in which all keys here are, if others are to stay on other nodes.</param>
-    private void FlushAll(int? space)
-    {
-        if (!TryFenceFlush())
-        {
-            return;
-        }
-
-        DeleteUntidy();
-        if (!Needs.IsEmpty)
-        {
-            return;
-        }
-
-        IsFlushRequested = true;
-        Flush = _deltas.ClearEverything(space);
-        if (!_runsCommands)
-        {
-            return;
-        }
-
-        HasFlushedInPlace = true;
-        var all = new List<KeyEntry>();
-        foreach (Shard shard in _data.Shards)
-        {
-            shard.Table.Collect(0, int.MaxValue, all);
-        }
-
-        all.ForEach(_effects.Vanish);
-    }
-
-    private bool TryFenceFlush()
-    {
-        if (!Reach.IsFollowing || _presence.HasAll)
-        {
-            return true;
-        }
-
-        Reach.AddFlush();
-        RequireFence();
-        return Needs.IsEmpty;
-    }
+    public override void FlushAll() => Flushes.FlushAll(space: null);
 
     public override byte[] StoredNameOf(Key key)
     {
         if (key.Handle is not KeyEntry entry)
         {
-            return NameIn(((AbsentKey)key.Handle).Space, key.Name).ToArray();
+            return Names.In(((AbsentKey)key.Handle).Space, key.Name).ToArray();
         }
 
         return _resting.BlockOf(entry) is not 0 and uint block
@@ -1178,64 +1042,6 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Whether readers see an element.</summary>
     public bool IsSeen(ElementTree.Position at) => at.IsPacked || IsSeen(at.Unpacked);
 
-    /// <summary>The part of a paged collection that tells what the store has next from a bound on, or before it in
-    /// reverse; noted as missing when the call does not have it.</summary>
-    public ElementPage? FindPage(KeyEntry entry, byte tag, byte[] bound, bool reverse) => FindPage(
-        entry, tag, bound, reverse, _ticket!.Supplies.ElementPages.BytesFor(entry.Elements!));
-
-    /// <summary>As the other; what is missing is asked for up to a size.</summary>
-    public ElementPage? FindPage(KeyEntry entry, byte tag, byte[] bound, bool reverse, int bytes)
-    {
-        Collection elements = entry.Elements!;
-        ElementPage? page = _ticket!.Supplies.ElementPages.Find(elements, bound, reverse);
-        if (page is not null)
-        {
-            return page;
-        }
-
-        var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes);
-        if (WaitsForPages || (MissesInVain && _runsCommands && _effects.Records > 0))
-        {
-            return _reader.LoadPage(request, _ticket.Supplies);
-        }
-
-        Needs.Add(request);
-        return null;
-    }
-
-    /// <summary>Asks the store at once whether it lacks an element, if the call <see cref="MissesInVain"/>.</summary>
-    public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !_reader.HasElement(entry, suffix);
-
-    /// <summary>Whether to put the call aside once more may not help: what it writes to a list or a stream is named after the
-    /// time, so each run may miss something else.</summary>
-    private bool MissesInVain => _ticket?.Supplies.ElementMisses >= MissesMax && (_runsCommands || !_readOnly) && Needs.IsEmpty;
-
-    /// <summary>Lets go of a page the call needs no more.</summary>
-    public void DropPage(KeyEntry entry, ElementPage page) =>
-        _ticket!.Supplies.ElementPages.Remove(entry.Elements!, page);
-
-    /// <summary>The runs of a kind of elements in a paged collection.</summary>
-    public ElementRuns RunsOf(KeyEntry entry, byte tag) =>
-        entry.Elements!.Runs.Of(tag, _data.Runs, entry.Elements.CountOf(tag));
-
-    /// <summary>A collection was divided further, which the store should know.</summary>
-    public void KeepRuns(KeyEntry entry) => _data.ShardOf(entry.Partition).MarkDirty(entry);
-
-    /// <summary>The range of the store that the call asked for with <see cref="RequestRange"/>, if it was given.</summary>
-    public ElementPage? FindRange(Collection elements, byte[] low, byte[] high) =>
-        _ticket!.Supplies.ElementPages.FindRange(elements, low, high);
-
-    /// <summary>Notes a range of the store as missing.</summary>
-    public void RequestRange(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax)
-    {
-        Collection elements = entry.Elements!;
-        Needs.Add(new ElementPageRequest(
-            entry, elements, elements.Generation, elements.TrimVersion, tag, low, Reverse: false, bytesMax, high));
-    }
-
-    /// <summary>Where the call draws from a paged collection.</summary>
-    public DrawWindows DrawWindowsOf(Collection elements) => _ticket!.Supplies.DrawWindows.Of(elements);
-
     /// <summary>Removes elements whose own deadline has passed, oldest first, and the key with the last. One that
     /// another node may have prolonged unheard is only hidden: what is applied and not there counts as removed,
     /// everywhere. Of a paged collection what has to be read first is noted as missing.</summary>
@@ -1280,10 +1086,10 @@ internal sealed class EngineCall : KeyspaceCall
     }
 
     /// <summary>Key rows of the store for walks; null when the store counts for nothing.</summary>
-    private KeyPageCache? Pages => HasFlushedInPlace ? null : _ticket!.Supplies.KeyPages;
+    public KeyPageCache? KeyPages => Flushes.IsInPlace ? null : _ticket!.Supplies.KeyPages;
 
     private CallSavepoint Save() =>
-        _effects.Save() with { Events = _events.Count, Undos = _undos.Count, HasFlushed = IsFlushRequested };
+        _effects.Save() with { Events = _events.Count, Undos = _undos.Count, HasFlushed = Flushes.IsOfAll };
 
     private void UndoOutside(int kept)
     {
@@ -1299,25 +1105,10 @@ internal sealed class EngineCall : KeyspaceCall
         _effects.UndoTo(savepoint);
         UndoOutside(savepoint.Undos);
         _events.RemoveRange(savepoint.Events, _events.Count - savepoint.Events);
-        IsFlushRequested &= savepoint.HasFlushed;
         if (!savepoint.HasFlushed)
         {
-            ForgetFlush();
+            Flushes.TakeBack();
         }
-    }
-
-    /// <summary>The store counts again. What was made without it is empty now, and would say that it has nothing of the
-    /// key.
-    /// </summary>
-    private void ForgetFlush()
-    {
-        HasFlushedInPlace = false;
-        foreach (KeyEntry entry in _madeAnew)
-        {
-            _data.ShardOf(entry.Partition).Drop(entry);
-        }
-
-        _madeAnew.Clear();
     }
 
     /// <summary>Notes the shards of a command's keys that the call has not entered.</summary>
@@ -1327,8 +1118,8 @@ internal sealed class EngineCall : KeyspaceCall
             keys.First < args.Count && !command.Has(CommandFlags.WholeKeyspace))
         {
             // Mostly the key of the command before: it need not be hashed again.
-            KeyIdentity key = Identify(args[keys.First]);
-            Hint(key);
+            KeyIdentity key = Names.Identify(_space, args[keys.First]);
+            Names.Hint(key);
             Shard shard = _data.ShardOf(key.Partition);
             Needs.Shards = (1UL << shard.Index) & ~Entered;
             return Needs.Shards != 0;
@@ -1338,32 +1129,6 @@ internal sealed class EngineCall : KeyspaceCall
         Needs.Shards = _locks.Of(command, args, _keyIndexes, ref ahead) & ~Entered;
         return Needs.Shards != 0;
     }
-
-    private KeyIdentity Identify(ReadOnlySpan<byte> name) => _space == 0 && IsHinted(name)
-        ? new KeyIdentity(name, _hintPartition, _hintHash)
-        : _data.Identify(NameOf(name));
-
-    /// <summary>The name under which a key of a space is stored.</summary>
-    private ReadOnlySpan<byte> NameIn(int space, ReadOnlySpan<byte> name)
-    {
-        if (StoredName.IsPlain(space, name))
-        {
-            return name;
-        }
-
-        int length = StoredName.PrefixBytes + name.Length;
-        if (_storedName.Length < length ||
-            (_storedName.Length > Limits.ScratchBytesKept && length < _storedName.Length / 2))
-        {
-            _storedName = new byte[length];
-        }
-
-        StoredName.Write(space, name, _storedName);
-        return _storedName.AsSpan(0, length);
-    }
-
-    private bool IsHinted(ReadOnlySpan<byte> name) =>
-        _hintLength == name.Length && name.SequenceEqual(_hintName.AsSpan(0, _hintLength));
 
     private bool IsSingle(RecordKind kind) => ReferenceEquals(kind, _types.Single?.Kind);
 
@@ -1505,7 +1270,7 @@ internal sealed class EngineCall : KeyspaceCall
     }
 
     /// <summary>The key's entry, or null when the table has none.</summary>
-    private static KeyEntry? Find(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
+    public static KeyEntry? Find(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
 
     /// <summary>The key's entry when a reader sees the key.</summary>
     private KeyEntry? Seen(Key key)
@@ -1534,7 +1299,7 @@ internal sealed class EngineCall : KeyspaceCall
         {
             var absent = (AbsentKey)key.Handle;
             Shard shard = _data.ShardOf(absent.Partition);
-            ReadOnlySpan<byte> stored = NameIn(absent.Space, key.Name);
+            ReadOnlySpan<byte> stored = Names.In(absent.Space, key.Name);
             entry = shard.Table.Find(absent.Hash, stored);
             if (entry is null)
             {
@@ -1547,10 +1312,7 @@ internal sealed class EngineCall : KeyspaceCall
                 if (Needs.IsEmpty)
                 {
                     shard.Add(entry);
-                    if (HasFlushedInPlace)
-                    {
-                        _madeAnew.Add(entry);
-                    }
+                    Flushes.NoteMade(entry);
                 }
 
                 // Else the call will be taken back, and an entry in the table would say that the key is absent.
@@ -1660,101 +1422,8 @@ internal sealed class EngineCall : KeyspaceCall
         NotifyStored(KeyspaceEvents.Expired, "expired", entry.Name);
     }
 
-    private void CopyElements(KeyEntry from, RecordKind kind, Key destination)
-    {
-        RecordCursor walk = _elements.Scan(from, kind, default, reverse: false);
-        while (walk.MoveNext())
-        {
-            RecordState state = walk.State;
-            if (state.Payload is not null)
-            {
-                Put(destination, kind, walk.Element, state.Visible, new PutOptions(state.Deadline));
-            }
-
-            if (state.HasCounter)
-            {
-                Increment(destination, kind, walk.Element, state.CounterWorth);
-                if (state.Deadline != Cell.NoDeadline)
-                {
-                    SetElementDeadline(destination, kind, walk.Element, state.Deadline);
-                }
-            }
-        }
-    }
-
-    /// <summary>Makes entries of all keys of a space, or notes what is missing.</summary>
-    private bool TryBring(SpaceKeys keys)
-    {
-        if (keys.FindStored() is { } rows)
-        {
-            // A page of any age names keys to bring; only a fresh one says that there are no more.
-            KeyPage? page = Pages!.FindNewest(rows);
-            List<ColdKey> stored = page is null ? [] : keys.In(page);
-            if (stored.Exists(key => !_data.ShardOf(key.Partition).Has(key.Hash, key.Name)))
-            {
-                stored.ForEach(key => Needs.Add(key));
-            }
-            else if (page?.StoreVersion != _data.StoreVersion)
-            {
-                Needs.KeyPage = rows;
-            }
-        }
-
-        if (Needs.IsEmpty)
-        {
-            keys.Wake();
-        }
-
-        return Needs.IsEmpty;
-    }
-
-    /// <summary>Deletes the keys of the database: as FLUSHALL does, or each by its name.</summary>
-    private void FlushSpace(List<KeyEntry> entries, bool byVector)
-    {
-        _flushedSpaces = FlushedSpace is null ? [_space] : [.. _flushedSpaces, _space];
-        FlushedSpace = _space;
-        var isNamed = new bool?[Limits.Partitions];
-        foreach (KeyEntry entry in entries.Where(static entry => entry.HasContent))
-        {
-            if (isNamed[entry.Partition] ??= _presence.IsHere(entry.Partition) && !(byVector && _context.IsTidy(entry.Partition)))
-            {
-                DeleteContent(entry);
-            }
-        }
-
-        if (byVector && Needs.IsEmpty)
-        {
-            PendingClear clear = _deltas.ClearEverything(_space);
-            entries.ForEach(_effects.Vanish);
-            AfterCommit(() => _context.Clears.Add(clear));
-        }
-    }
-
-    /// <summary>Deletes key by key where something is seen that the vector of a FLUSHALL does not cover.</summary>
-    private void DeleteUntidy()
-    {
-        for (ushort partition = 0; partition < Limits.Partitions; partition++)
-        {
-            if (!_presence.IsHere(partition) || _context.IsTidy(partition))
-            {
-                continue;
-            }
-
-            Shard shard = _data.ShardOf(partition);
-            IEnumerable<byte[]> names = shard.HasKeysAsleep && !HasFlushedInPlace
-                ? _reader.KeysOf(partition).Select(key => key.Name)
-                : shard.Table.OfPartition(partition).Select(entry => entry.Name);
-            foreach (byte[] name in names.ToArray())
-            {
-                if (Find(OpenStored(name)) is { HasContent: true } entry)
-                {
-                    DeleteContent(entry);
-                }
-            }
-        }
-    }
-
-    private void DeleteContent(KeyEntry entry)
+    /// <summary>Deletes all that a key shows.</summary>
+    public void DeleteContent(KeyEntry entry)
     {
         if (entry.Value.IsVisible)
         {

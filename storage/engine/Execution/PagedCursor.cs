@@ -184,7 +184,7 @@ internal sealed class PagedCursor : RecordCursor
                 _bound = _reverse ? _page.Low : _page.High;
             }
 
-            _page = _call.FindPage(_entry, _tag, _bound, _reverse);
+            _page = _call.Pages.Find(_entry, _tag, _bound, _reverse);
             if (_page is null)
             {
                 return false;

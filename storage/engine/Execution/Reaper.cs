@@ -94,7 +94,7 @@ internal sealed class Reaper(
                 }
             }
 
-            notifications.Raise(call.Session, call.IsFlushRequested, call.Changes, call.Events);
+            notifications.Raise(call.Session, call.Flushes.IsOfAll, call.Changes, call.Events);
             return left == 0;
         }
     }
@@ -117,7 +117,7 @@ internal sealed class Reaper(
                     EngineCall call = calls[shard.Index];
                     call.Begin(Moment.At(now), default, readOnly: false, _ticket);
                     TryReap(call, shard, entry, now);
-                    notifications.Raise(call.Session, call.IsFlushRequested, call.Changes, call.Events);
+                    notifications.Raise(call.Session, call.Flushes.IsOfAll, call.Changes, call.Events);
                 }
             }
 

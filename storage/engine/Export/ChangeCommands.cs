@@ -25,12 +25,12 @@ internal sealed class ChangeCommands(KeyspaceData data, Presence presence, KeyCo
     {
         try
         {
-            if (call is { IsFlushRequested: true })
+            if (call is { Flushes.IsOfAll: true })
             {
                 Add(_flush.Begin("FLUSHALL"), call.Database!.Value);
-                AddKeys(effects, call.HasFlushedInPlace ? effects.Touched : [], passed, isFlushed: static _ => true);
+                AddKeys(effects, call.Flushes.IsInPlace ? effects.Touched : [], passed, isFlushed: static _ => true);
             }
-            else if (call?.FlushedSpace is int space && TouchesAll(effects, space))
+            else if (call?.Flushes.Space is int space && TouchesAll(effects, space))
             {
                 Add(_flush.Begin("FLUSHDB"), data.Databases.NumberOf(space));
                 AddKeys(effects, effects.Touched, passed, isFlushed: space.Equals);

@@ -69,7 +69,7 @@ internal sealed class ChangeFeed(
             _backlog!.End("another node has flushed");
         }
 
-        if (cause is ChangeCause.Replay or ChangeCause.Upkeep || (effects.Touched.Count == 0 && call?.IsFlushRequested != true))
+        if (cause is ChangeCause.Replay or ChangeCause.Upkeep || (effects.Touched.Count == 0 && call?.Flushes.IsOfAll != true))
         {
             return;
         }

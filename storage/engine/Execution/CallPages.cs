@@ -1,0 +1,67 @@
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>The parts of paged collections that were read for one call, and those that it still needs.</summary>
+internal sealed class CallPages(EngineCall call, KeyspaceData data, ColdReader reader)
+{
+    /// <summary>The part of a paged collection that tells what the store has next from a bound on, or before it in
+    /// reverse; noted as missing when the call does not have it.</summary>
+    public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse) => Find(
+        entry, tag, bound, reverse, Supplies.ElementPages.BytesFor(entry.Elements!));
+
+    /// <summary>As the other; what is missing is asked for up to a size.</summary>
+    public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse, int bytes)
+    {
+        Collection elements = entry.Elements!;
+        ElementPage? page = Supplies.ElementPages.Find(elements, bound, reverse);
+        if (page is not null)
+        {
+            return page;
+        }
+
+        var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes);
+        if (call.WaitsForPages || (MissesInVain && call.RunsCommands && call.Effects.Records > 0))
+        {
+            return reader.LoadPage(request, Supplies);
+        }
+
+        call.Needs.Add(request);
+        return null;
+    }
+
+    /// <summary>Asks the store at once whether it lacks an element, if the call <see cref="MissesInVain"/>.</summary>
+    public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !reader.HasElement(entry, suffix);
+
+    /// <summary>Lets go of a page the call needs no more.</summary>
+    public void Drop(KeyEntry entry, ElementPage page) => Supplies.ElementPages.Remove(entry.Elements!, page);
+
+    /// <summary>The runs of a kind of elements in a paged collection.</summary>
+    public ElementRuns RunsOf(KeyEntry entry, byte tag) =>
+        entry.Elements!.Runs.Of(tag, data.Runs, entry.Elements.CountOf(tag));
+
+    /// <summary>A collection was divided further, which the store should know.</summary>
+    public void KeepRuns(KeyEntry entry) => data.ShardOf(entry.Partition).MarkDirty(entry);
+
+    /// <summary>The range of the store that the call asked for with <see cref="RequestRange"/>, if it was given.</summary>
+    public ElementPage? FindRange(Collection elements, byte[] low, byte[] high) =>
+        Supplies.ElementPages.FindRange(elements, low, high);
+
+    /// <summary>Notes a range of the store as missing.</summary>
+    public void RequestRange(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax)
+    {
+        Collection elements = entry.Elements!;
+        call.Needs.Add(new ElementPageRequest(
+            entry, elements, elements.Generation, elements.TrimVersion, tag, low, Reverse: false, bytesMax, high));
+    }
+
+    /// <summary>Where the call draws from a paged collection.</summary>
+    public DrawWindows DrawWindowsOf(Collection elements) => Supplies.DrawWindows.Of(elements);
+
+    private CallSupplies Supplies => call.Supplies!;
+
+    /// <summary>Whether to put the call aside once more may not help: what it writes to a list or a stream is named after the
+    /// time, so each run may miss something else.</summary>
+    private bool MissesInVain =>
+        call.Supplies?.ElementMisses >= EngineCall.MissesMax && (call.RunsCommands || !call.IsReading) && call.Needs.IsEmpty;
+}
