@@ -3,8 +3,22 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>The parts of paged collections that were read for one call, and those that it still needs.</summary>
-internal sealed class CallPages(EngineCall call, KeyspaceData data, ColdReader reader)
+internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds needs, CallEffects effects)
 {
+    /// <summary>A call that was put aside so often, and may want other data in each run, reads the store itself.</summary>
+    public const int MissesMax = 8;
+
+    private CallTicket? _ticket;
+    private bool _isReading;
+    private bool _runsCommands;
+
+    /// <summary>Whether walks read the store at once, since the call cannot be put aside.</summary>
+    public bool ReadsAtOnce { get; set; }
+
+    /// <summary>Another call begins.</summary>
+    public void Begin(CallTicket? ticket, bool isReading, bool runsCommands) =>
+        (_ticket, _isReading, _runsCommands) = (ticket, isReading, runsCommands);
+
     /// <summary>The part of a paged collection that tells what the store has next from a bound on, or before it in
     /// reverse; noted as missing when the call does not have it.</summary>
     public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse) => Find(
@@ -21,12 +35,12 @@ internal sealed class CallPages(EngineCall call, KeyspaceData data, ColdReader r
         }
 
         var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes);
-        if (call.WaitsForPages || (MissesInVain && call.RunsCommands && call.Effects.Records > 0))
+        if (ReadsAtOnce || (MissesInVain && _runsCommands && effects.Records > 0))
         {
             return reader.LoadPage(request, Supplies);
         }
 
-        call.Needs.Add(request);
+        needs.Add(request);
         return null;
     }
 
@@ -51,17 +65,16 @@ internal sealed class CallPages(EngineCall call, KeyspaceData data, ColdReader r
     public void RequestRange(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax)
     {
         Collection elements = entry.Elements!;
-        call.Needs.Add(new ElementPageRequest(
+        needs.Add(new ElementPageRequest(
             entry, elements, elements.Generation, elements.TrimVersion, tag, low, Reverse: false, bytesMax, high));
     }
 
     /// <summary>Where the call draws from a paged collection.</summary>
     public DrawWindows DrawWindowsOf(Collection elements) => Supplies.DrawWindows.Of(elements);
 
-    private CallSupplies Supplies => call.Supplies!;
+    private CallSupplies Supplies => _ticket!.Supplies;
 
     /// <summary>Whether to put the call aside once more may not help: what it writes to a list or a stream is named after the
     /// time, so each run may miss something else.</summary>
-    private bool MissesInVain =>
-        call.Supplies?.ElementMisses >= EngineCall.MissesMax && (call.RunsCommands || !call.IsReading) && call.Needs.IsEmpty;
+    private bool MissesInVain => _ticket?.Supplies.ElementMisses >= MissesMax && (_runsCommands || !_isReading) && needs.IsEmpty;
 }

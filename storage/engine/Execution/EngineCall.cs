@@ -18,9 +18,6 @@ namespace Marekvs.Storage.Engine.Execution;
 /// </summary>
 internal sealed class EngineCall : KeyspaceCall
 {
-    /// <summary>A call that was put aside so often, and may want other data in each run, reads the store itself.</summary>
-    public const int MissesMax = 8;
-
     /// <summary>Elements past their deadline that one call removes. What is left is hidden but counted until the
     /// background, or the next call, gets to it.</summary>
     private const int ReapedPerCallMax = 10_000;
@@ -99,7 +96,7 @@ internal sealed class EngineCall : KeyspaceCall
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types);
         Names = new CallNames(data);
-        Pages = new CallPages(this, data, reader);
+        Pages = new CallPages(data, reader, Needs, _effects);
         Flushes = new CallFlushes(this, data, context, reader, _deltas);
     }
 
@@ -209,14 +206,8 @@ internal sealed class EngineCall : KeyspaceCall
 
     public CallFlushes Flushes { get; }
 
-    /// <summary>What was read for the call; null for one that no client has made.</summary>
-    public CallSupplies? Supplies => _ticket?.Supplies;
-
     /// <summary>Whether it is a transaction or a script.</summary>
     public bool RunsCommands => _runsCommands;
-
-    /// <summary>Whether walks read the store at once, since the call cannot be put aside.</summary>
-    public bool WaitsForPages { get; init; }
 
     /// <summary>The shards that a client's call has entered.</summary>
     public ulong Entered { get; set; }
@@ -284,6 +275,7 @@ internal sealed class EngineCall : KeyspaceCall
         _nextDeadline = Cell.NoDeadline;
         _readOnly = readOnly;
         _ticket = ticket;
+        Pages.Begin(ticket, readOnly, runsCommands);
         WaitState = ticket?.WaitState;
         Found = null;
         AwaitsArrivals = false;
@@ -338,7 +330,7 @@ internal sealed class EngineCall : KeyspaceCall
         {
             // Each run of a script may want other data, and only the first that is missing shows. So one that was put aside
             // often enough goes on where it is, while others wait. The flush of a database is only taken back with the call.
-            if (hasMissed || !Needs.IsOfStore || _ticket!.Supplies.Misses < MissesMax || Flushes.Space is not null)
+            if (hasMissed || !Needs.IsOfStore || _ticket!.Supplies.Misses < CallPages.MissesMax || Flushes.Space is not null)
             {
                 return false;
             }
@@ -888,7 +880,7 @@ internal sealed class EngineCall : KeyspaceCall
         while (true)
         {
             (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, KeyPages, isOnly: !_runsCommands);
-            if (needed is null || !_runsCommands || _ticket!.Supplies.Misses < MissesMax)
+            if (needed is null || !_runsCommands || _ticket!.Supplies.Misses < CallPages.MissesMax)
             {
                 Needs.KeyPage ??= needed;
                 return name;
