@@ -153,7 +153,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks);
         var feed = new ChangeFeed(_data, _context, _changes, _reader, () =>
-            new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random) { Pages = { ReadsAtOnce = true } });
+            new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random)
+            {
+                Pages = { ReadsAtOnce = true },
+            });
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _reader, reaper, _scrub, new StoreCache(_data, store, _runner));

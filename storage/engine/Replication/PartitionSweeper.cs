@@ -145,17 +145,17 @@ internal sealed class PartitionSweeper(
     /// <returns>Null unless it shows all that it has; only then do its rows say that the store counts it.</returns>
     private KeyEntry? EntryOf(in ColdKey key, in PassedKey passed)
     {
-        var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { IsStored = true, IsValueStored = !passed.Value.IsEmpty };
-        if (entry.IsValueStored)
+        var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { IsStored = true };
+        if (passed.Value is not null)
         {
-            entry.Value = RecordState.Read(passed.Value.Span);
+            (entry.Value, entry.IsValueStored) = (RecordState.Read(passed.Value), true);
         }
-        else if (passed.HasRows)
+        else if (passed.Bundle is not null)
         {
             // Whether it has counters is in the row of the key, and matters to none that goes without a trace.
-            ElementBundle.Check(passed.Bundle.Span);
-            RecordState register = passed.Register.IsEmpty ? default : RecordState.Read(passed.Register.Span);
-            entry.Elements = Collection.Packed(passed.Bundle.ToArray(), register, hasCounters: true, isBundled: true);
+            ElementBundle.Check(passed.Bundle);
+            RecordState register = passed.Register is null ? default : RecordState.Read(passed.Register);
+            entry.Elements = Collection.Packed(passed.Bundle, register, hasCounters: true, isBundled: true);
             entry.Elements.DigestSum = _digests.SumOf(entry);
         }
 

@@ -73,13 +73,13 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
     /// <summary>Tells it of nearly all small keys, and by their rows alone.</summary>
     private bool IsCovered(in PassedKey key, VersionVector vector)
     {
-        if (!key.Value.IsEmpty)
+        if (key.Value is not null)
         {
-            return IsCovered(RecordState.Read(key.Value.Span), vector);
+            return IsCovered(RecordState.Read(key.Value), vector);
         }
 
-        return key.HasRows && (key.Register.IsEmpty || IsCovered(RecordState.Read(key.Register.Span), vector)) &&
-            ElementBundle.Read(key.Bundle.Span).TrueForAll(
+        return key.Bundle is not null && (key.Register is null || IsCovered(RecordState.Read(key.Register), vector)) &&
+            ElementBundle.Read(key.Bundle).TrueForAll(
                 element => data.Types.IsDerived(element.Suffix[0]) || IsCovered(element.State, vector));
     }
 
@@ -105,8 +105,9 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
         }
 
         // The store does not say when this node wrote, but it was before now.
-        return left.Count == 0 ? null : new Spared(
-            key, left, known?.WrittenThrough ?? context.Clock.Last, entry.Doubt, data.Tombstones.Has(new Tombstone(entry, Tombstones.Late)));
+        Stamp written = known?.WrittenThrough ?? context.Clock.Last;
+        bool isLate = data.Tombstones.Has(new Tombstone(entry, Tombstones.Late));
+        return left.Count == 0 ? null : new Spared(key, left, written, entry.Doubt, isLate);
     }
 
     private void Readmit(Spared spared, CallEffects effects)

@@ -9,20 +9,20 @@ internal static class StoredChunks
     /// <exception cref="RecordFormatException">A row is damaged.</exception>
     public static void Write(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types)
     {
-        if (key.Value.IsEmpty)
+        if (key.Value is null)
         {
             WriteBundle(chunk, key, types);
             return;
         }
 
         KeyChunk.WriteHead(chunk, key.Name, from: [], to: null, records: 1);
-        KeyChunk.WriteRecord(chunk, [types.Single!.Kind.Tag], key.Value.Span);
+        KeyChunk.WriteRecord(chunk, [types.Single!.Kind.Tag], key.Value);
     }
 
     private static void WriteBundle(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types)
     {
-        ReadOnlySpan<byte> bundle = key.Bundle.Span;
-        ReadOnlySpan<byte> register = key.Register.Span;
+        ReadOnlySpan<byte> bundle = key.Bundle;
+        ReadOnlySpan<byte> register = key.Register;
         int records = ElementBundle.Check(bundle) + (register.IsEmpty ? 0 : 1);
         for (int at = PackedElements.First; at < bundle.Length; at = PackedElements.Next(bundle, at))
         {

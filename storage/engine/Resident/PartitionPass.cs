@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -16,9 +15,8 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
 
     private readonly Shard _shard = data.ShardOf(partition);
     private readonly List<PassedKey> _page = [];
-    private readonly RecordWriter _rows = new(kept: 2 * PageBytes);
 
-    /// <summary>Each key that may have records, once. Its rows are good until the next is asked for.</summary>
+    /// <summary>Each key that may have records, once.</summary>
     /// <param name="isWanted">Tells by its name whether a key is meant.</param>
     /// <exception cref="StorageException">The store failed; the pass is over, though it has not reached the end.</exception>
     public IEnumerable<PassedKey> Read(Func<byte[], bool> isWanted)
@@ -66,7 +64,6 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
     private byte[]? ReadPage(byte[] from, long version, Func<byte[], bool> isWanted)
     {
         _page.Clear();
-        _rows.Clear();
         byte[]? last = null;
         bool isListed = false;
         using IStoreScan scan = store.Scan(from, StorageKeys.RecordsOf(partition + 1));
@@ -78,8 +75,8 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
             bool isNext = last is null || !name.SequenceEqual(last);
             if (!isNext && isListed)
             {
-                bool isRegister = !_page[^1].Bundle.IsEmpty && suffix is [StorageKeys.RegisterTag] && bytes < PageBytes;
-                _page[^1] = isRegister ? _page[^1] with { Register = Keep(value) } : new PassedKey(last!);
+                bool isRegister = _page[^1].Bundle is not null && suffix is [StorageKeys.RegisterTag] && bytes < PageBytes;
+                _page[^1] = isRegister ? _page[^1] with { Register = value.ToArray() } : new PassedKey(last!);
             }
 
             if (bytes >= PageBytes)
@@ -92,8 +89,8 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
                 _page.Add(new PassedKey(last)
                 {
                     StoreVersion = version,
-                    Value = suffix is [byte tag] && tag == data.Types.Single?.Kind.Tag ? Keep(value) : default,
-                    Bundle = suffix.IsEmpty ? Keep(value) : default,
+                    Value = suffix is [byte tag] && tag == data.Types.Single?.Kind.Tag ? value.ToArray() : null,
+                    Bundle = suffix.IsEmpty ? value.ToArray() : null,
                 });
             }
 
@@ -102,12 +99,6 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
 
         return null;
     }
-
-    private ReadOnlyMemory<byte> Keep(ReadOnlySpan<byte> value)
-    {
-        _rows.WriteBytes(value);
-        return _rows.WrittenMemory[^value.Length..];
-    }
 }
 
 /// <summary>A key of a <see cref="PartitionPass"/>. It comes with all its rows or with none.</summary>
@@ -115,16 +106,16 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
 internal readonly record struct PassedKey(byte[] Name)
 {
     /// <summary>The record of a key that is a value and nothing else.</summary>
-    public ReadOnlyMemory<byte> Value { get; init; }
+    public byte[]? Value { get; init; }
 
     /// <summary>The <see cref="ElementBundle"/> of a small collection.</summary>
-    public ReadOnlyMemory<byte> Bundle { get; init; }
+    public byte[]? Bundle { get; init; }
 
     /// <summary>The register beside that, if there is one.</summary>
-    public ReadOnlyMemory<byte> Register { get; init; }
+    public byte[]? Register { get; init; }
 
     /// <summary>See <see cref="Shard.StoreVersion"/>; of a time before the rows were read.</summary>
     public long StoreVersion { get; init; }
 
-    public bool HasRows => !Value.IsEmpty || !Bundle.IsEmpty;
+    public bool HasRows => Value is not null || Bundle is not null;
 }

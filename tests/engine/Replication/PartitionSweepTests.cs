@@ -25,7 +25,7 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         _runner = new KeyspaceRunner(
             new RunnerSettings(), _store, new StringsModule(), new HashesModule(), new KeysModule(), new ZsetsModule());
 
-    private IReplica Replica => _runner.Keyspace;
+    private IReplica Replica => Sites.Of(_runner);
 
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
