@@ -1,13 +1,15 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Work that a timer asks for again and again: one round at a time, and none once it has ended.</summary>
-/// <param name="work">A round.</param>
-/// <param name="logger">Hears of rounds that failed; the next one tries again.</param>
-internal sealed class BackgroundRounds(Func<Task> work, ILogger logger)
+/// <param name="logger">Hears of a failure, once for as long as it stays the same.</param>
+/// <param name="steps">A round. One that fails does not hold up the others, and is tried again in the next round.</param>
+internal sealed class BackgroundRounds(ILogger logger, params Func<Task>[] steps)
 {
+    private readonly string?[] _failures = new string?[steps.Length];
     private TaskCompletionSource? _underWay;
 
     /// <summary>Runs a round, unless one is under way.</summary>
@@ -22,11 +24,10 @@ internal sealed class BackgroundRounds(Func<Task> work, ILogger logger)
 
         try
         {
-            await work().ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is StorageException or IOException or OutOfMemoryException)
-        {
-            logger.LogError(e, "Background work failed; it is tried again.");
+            for (int step = 0; step < steps.Length; step++)
+            {
+                await TryAsync(step).ConfigureAwait(false);
+            }
         }
         finally
         {
@@ -44,6 +45,23 @@ internal sealed class BackgroundRounds(Func<Task> work, ILogger logger)
         while (Interlocked.CompareExchange(ref _underWay, never, null) is { } round)
         {
             await round.Task.ConfigureAwait(false);
+        }
+    }
+
+    private async Task TryAsync(int step)
+    {
+        try
+        {
+            await steps[step]().ConfigureAwait(false);
+            _failures[step] = null;
+        }
+        catch (Exception e) when (e is StorageException or RecordFormatException or IOException or OutOfMemoryException)
+        {
+            if (e.Message != _failures[step])
+            {
+                _failures[step] = e.Message;
+                logger.LogError(e, "Background work failed; it is tried again.");
+            }
         }
     }
 }

@@ -24,8 +24,8 @@ internal sealed class EvictionRounds
         (_data, _context) = (data, context);
         _evictor = new Evictor(data, context, runner, new VictimChoice(data, reader, random));
         var census = new KeyCensus(data, reader, context.Times);
-        _evictions = new BackgroundRounds(EvictAsync, logger);
-        _censuses = new BackgroundRounds(() => Task.Run(() => TakeCensus(census)), logger);
+        _evictions = new BackgroundRounds(logger, EvictAsync);
+        _censuses = new BackgroundRounds(logger, () => Task.Run(() => TakeCensus(census)));
         data.Allowance.Ask = Ask;
     }
 

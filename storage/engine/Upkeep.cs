@@ -45,8 +45,12 @@ internal sealed class Upkeep : IDisposable
         QuietCollection collection, bool runsInline, ILogger logger)
     {
         (_data, _context, _journal, _rounds, _tasks, _runsInline) = (data, context, journal, rounds, tasks, runsInline);
-        _upkeep = new BackgroundRounds(KeepUpAsync, logger);
-        _checkpoints = new BackgroundRounds(rounds.RunDueAsync, logger);
+        _upkeep = new BackgroundRounds(
+            logger,
+            Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(context.Forget), Here(tasks.Tombstones.Sweep),
+            Here(tasks.Partitions.Sweep), Here(tasks.Reader.LearnStoredKeys), Here(LayToRest), Here(ReviewEviction),
+            () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Scrub.Work));
+        _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync);
         _collection = collection;
     }
 
@@ -120,22 +124,19 @@ internal sealed class Upkeep : IDisposable
         Volatile.Write(ref _isQuiet, false);
     }
 
-    private async Task KeepUpAsync()
+    private static Func<Task> Here(Action step) => () =>
     {
-        _journal.RetryPrepare();
-        _tasks.Arrivals.RunAgain();
-        _context.Forget();
-        _tasks.Tombstones.Sweep();
-        _tasks.Partitions.Sweep();
-        _tasks.Reader.LearnStoredKeys();
-        LayToRest();
+        step();
+        return Task.CompletedTask;
+    };
+
+    /// <summary>Partitions change hands, and the census finds more, though nothing is written.</summary>
+    private void ReviewEviction()
+    {
         if (_data.Ledger is not null)
         {
-            // Partitions change hands, and the census finds more, though nothing is written.
             _data.Allowance.Ask();
         }
-
-        await (_runsInline ? ReapAndScrubAsync() : Task.Run(ReapAndScrubAsync)).ConfigureAwait(false);
     }
 
     private void LayToRest()
@@ -149,15 +150,7 @@ internal sealed class Upkeep : IDisposable
         }
     }
 
-    private async Task ReapAndScrubAsync()
-    {
-        if (ActiveExpiry)
-        {
-            await _tasks.Reaper.ReapDueAsync().ConfigureAwait(false);
-        }
-
-        _tasks.Scrub.Work();
-    }
+    private Task ReapAsync() => ActiveExpiry ? _tasks.Reaper.ReapDueAsync() : Task.CompletedTask;
 }
 
 /// <summary>What is done in every round.</summary>

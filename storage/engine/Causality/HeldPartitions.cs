@@ -47,15 +47,14 @@ internal sealed class HeldPartitions
         }
     }
 
-    /// <summary>The first of them; null when there is none.</summary>
-    public (ushort Partition, Stamp Written)? FirstDropped
+    /// <summary>The first of them behind a partition, or else the first of all; null when there is none.</summary>
+    public (ushort Partition, Stamp Written)? DroppedAfter(ushort last)
     {
-        get
+        lock (_lock)
         {
-            lock (_lock)
-            {
-                return _dropped.Count > 0 && _dropped.First() is var (partition, written) ? (partition, written) : null;
-            }
+            return _dropped.Count > 0 && _dropped.FirstOrDefault(next => next.Key > last, _dropped.First()) is var (partition, written)
+                ? (partition, written)
+                : null;
         }
     }
 

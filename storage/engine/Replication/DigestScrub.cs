@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
@@ -93,7 +94,7 @@ internal sealed class DigestScrub(
             // It could have gone on, but there was no more.
             _round = _credit > 0 ? null : _round;
         }
-        catch (StorageException)
+        catch (Exception e) when (e is StorageException or RecordFormatException)
         {
             (_round, _partition) = (null, (ushort)((_partition + 1) % Limits.Partitions));
             throw;

@@ -23,14 +23,18 @@ internal sealed class PartitionSweeper(
     private readonly RecordDigests _digests = new(data.Types);
 
     private IEnumerator<PassedKey>? _keys;
-    private ushort _partition;
+    private ushort _partition = ushort.MaxValue;
     private Stamp _written;
+    private bool _hasFailed;
 
     /// <summary>Keys removed since the start.</summary>
     public long Removed { get; private set; }
 
     /// <summary>One round.</summary>
-    /// <exception cref="StorageException">The store failed; the next round begins the partition again.</exception>
+    /// <remarks>After a failure the next round goes on behind what could not be read. That partition has another turn when all
+    /// others have had theirs.</remarks>
+    /// <exception cref="StorageException">The store failed.</exception>
+    /// <exception cref="RecordFormatException">A row is damaged.</exception>
     public void Sweep()
     {
         try
@@ -43,7 +47,7 @@ internal sealed class PartitionSweeper(
         }
         catch
         {
-            _keys = null;
+            _hasFailed = true;
             throw;
         }
     }
@@ -66,27 +70,30 @@ internal sealed class PartitionSweeper(
             return Next();
         }
 
-        if (held.Contains(_partition) || !_keys.MoveNext())
-        {
-            held.RemoveDropped(_partition);
-            _keys = null;
-        }
-        else
+        bool isBack = held.Contains(_partition);
+        if (!isBack && _keys.MoveNext())
         {
             Sweep(_keys.Current);
+            return true;
         }
 
+        if (isBack || !_hasFailed)
+        {
+            held.RemoveDropped(_partition);
+        }
+
+        _keys = null;
         return true;
     }
 
     private bool Next()
     {
-        if (held.FirstDropped is not (ushort partition, Stamp written))
+        if (held.DroppedAfter(_partition) is not (ushort partition, Stamp written))
         {
             return false;
         }
 
-        (_partition, _written) = (partition, written);
+        (_partition, _written, _hasFailed) = (partition, written, false);
         _keys = reader.Pass(partition).GetEnumerator();
         return true;
     }

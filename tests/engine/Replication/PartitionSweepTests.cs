@@ -106,6 +106,43 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         await AssertGoneAsync();
     }
 
+    [TestMethod]
+    public async Task DamagedRow_HoldsUpNeitherOtherKeysNorOtherPartitions()
+    {
+        await FillAsync(["SET {p}# v", "SET {q}# v"]);
+        ushort[] partitions = [.. new[] { Partition, KeyAddress.PartitionOf("q"u8) }.Order()];
+        var damage = new WriteBatch();
+        using (IStoreScan rows = _store.Scan(StorageKeys.RecordsOf(partitions[0]), []))
+        {
+            Assert.IsTrue(rows.MoveNext());
+            damage.Put(rows.Key, rows.Value[..3]);
+        }
+
+        _store.Commit(damage);
+        Assert.IsTrue(Replica.Holdings.Detach(partitions) && Replica.Holdings.Drop(partitions, Stamp.Latest));
+        for (int round = 0; round < 4; round++)
+        {
+            await _runner.Keyspace.TickAsync();
+        }
+
+        Assert.AreEqual(1, Replica.Holdings.KeysIn(partitions[0]));
+        Assert.IsTrue(Replica.Holdings.IsDropping(partitions[0]));
+        Assert.IsFalse(Replica.Holdings.IsDropping(partitions[1]));
+    }
+
+    [TestMethod]
+    public async Task Sweep_ThatFails_DoesNotHoldUpExpiry()
+    {
+        await FillAsync(["SET {p}# v"]);
+        _runner.Run("SET lock v PX 10");
+        Drop();
+        _runner.Advance(20);
+        _store.AfterScanOpened = static () => throw new StorageException("the disk does not answer");
+        await _runner.Keyspace.TickAsync();
+        _store.AfterScanOpened = null;
+        Assert.AreEqual(1, _runner.Keyspace.Statistics.ExpiredKeys);
+    }
+
     private Task FillAsync(string[] lines)
     {
         for (int i = 0; i < 3000; i++)
