@@ -103,7 +103,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
     /// <summary>Whether it is time for a round.</summary>
     public bool IsDue(long now) => _unsaid.Count == 0 &&
-        (_isUnderWay ? _listing is null && now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt);
+        (_isUnderWay ? _listing is null && now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt || shared.IsAwaited);
 
     /// <summary>Begins a round when it is time.</summary>
     /// <param name="now">Milliseconds.</param>
