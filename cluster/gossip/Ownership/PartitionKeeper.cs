@@ -81,7 +81,19 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public Keeping Keeps => IsPartial ? Keeping.Part : _options.Keeps;
 
     /// <summary>Whether this node waits to serve until all that it holds was compared.</summary>
-    public bool IsCatchingUp { get; set; }
+    public bool IsCatchingUp
+    {
+        get;
+        set
+        {
+            foreach (PeerHoldings peer in Peers)
+            {
+                peer.IsAwaited |= value && !field;
+            }
+
+            field = value;
+        }
+    }
 
     /// <summary>See <see cref="RetiredOrigins.IsLevelling"/>.</summary>
     public bool IsLevelling => _retired.IsLevelling;

@@ -37,8 +37,8 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>When it last brought something of a partition that this node waits for.</summary>
     public long BroughtAt { get; set; }
 
-    /// <summary>Whether it has become the donor of a partition since it was last asked.</summary>
-    public bool IsNewDonor { get; set; }
+    /// <summary>Whether this node has begun to wait for a comparison with it since the last one began.</summary>
+    public bool IsAwaited { get; set; }
 
     /// <summary>Grows when partitions may have come or gone there.</summary>
     public uint Moves { get; private set; }

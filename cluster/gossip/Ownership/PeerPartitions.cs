@@ -20,11 +20,11 @@ internal sealed class PeerPartitions(
     /// <summary>Whether the peer may have written at copies.</summary>
     public bool MayOffer => keeper.IsPartial;
 
-    /// <summary>Whether a partition waits for the peer that has not been asked for yet.</summary>
-    public bool IsAwaited => peer.IsNewDonor;
+    /// <summary>See <see cref="PeerHoldings.IsAwaited"/>.</summary>
+    public bool IsAwaited => peer.IsAwaited;
 
     /// <summary>The peer is about to be asked.</summary>
-    public void BeginRound() => (_epoch, peer.IsNewDonor) = (peer.Epoch, false);
+    public void BeginRound() => (_epoch, peer.IsAwaited) = (peer.Epoch, false);
 
     /// <summary>Whether the peer's copy of a partition is compared with this node's.</summary>
     public bool IsShared(ushort partition) => holdings.IsHeld(partition)

@@ -125,7 +125,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         {
             (entering.Donor, entering.AskedAt) = (next, now);
             entering.Patience *= isStalled ? 2 : 1;
-            next?.IsNewDonor = true;
+            next?.IsAwaited = true;
         }
     }
 

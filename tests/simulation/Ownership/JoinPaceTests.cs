@@ -40,6 +40,15 @@ public sealed class JoinPaceTests
     }
 
     [TestMethod]
+    public void Newcomer_AsksWhomItWaitsForAtOnce_NotWhenTheNextRoundIsDue()
+    {
+        const int BetweenRounds = 8000;
+        using MovingCluster cluster = Form(Keeping.Part, With(new ReplicationOptions { CompareMilliseconds = BetweenRounds }));
+        cluster.Add(Keeping.Part);
+        Assert.IsTrue(cluster.RunUntil(() => !cluster.IsOnTheMove, most: BetweenRounds / 4));
+    }
+
+    [TestMethod]
     [DataRow(Keeping.All)]
     [DataRow(Keeping.Part)]
     public async Task Newcomer_WhoseStoreStandsStill_TakesNoMoreThanItsMemoryHolds_AndThenTheRest(Keeping keeps)
