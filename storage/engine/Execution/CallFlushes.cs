@@ -73,14 +73,14 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
         bool needsVector = mayUseVector && context.Presence.IsPartial;
         if (call.CountKeys(database) == call.KeyCount && (call.IsAlone || (space == 0 && !data.Databases.HasSeveral && !needsVector)))
         {
-            FlushAll(space: null);
+            FlushFenced(space: null);
             return;
         }
 
         var keys = new SpaceKeys(data, space);
         if (mayUseVector && !call.RunsCommands && keys.AreAll)
         {
-            FlushAll(space);
+            FlushFenced(space);
         }
         else if (IsInPlace || TryBring(keys))
         {
@@ -90,14 +90,17 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
     }
 
     /// <summary>Flushes all keys here.</summary>
-    /// <param name="space">The one in which they are, if others are to stay on other nodes.</param>
-    public void FlushAll(int? space)
+    public void FlushAll()
     {
-        if (!TryFenceFlush())
+        if (TryFenceFlush())
         {
-            return;
+            FlushFenced(space: null);
         }
+    }
 
+    /// <param name="space">The one in which all keys here are, if others are to stay on other nodes.</param>
+    private void FlushFenced(int? space)
+    {
         DeleteUntidy();
         if (!call.Needs.IsEmpty)
         {

@@ -894,7 +894,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void FlushDatabase() => Flushes.FlushDatabase(_database, _space);
 
-    public override void FlushAll() => Flushes.FlushAll(space: null);
+    public override void FlushAll() => Flushes.FlushAll();
 
     public override byte[] StoredNameOf(Key key)
     {

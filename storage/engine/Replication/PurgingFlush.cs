@@ -20,6 +20,7 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
     private const int ReadBytes = 256 * 1024;
 
     private readonly KeyRange _ranges = new(data, reader);
+    private readonly ShardLocks _locks = new(data.Shards);
 
     /// <summary>Whether this takes less memory than to delete key by key: it brings in the keys of other databases instead.
     /// </summary>
@@ -36,7 +37,7 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
     public void Run(ClearVector clear, CallEffects effects)
     {
         // A replay holds no locks.
-        Array.ForEach(data.Shards, static shard => shard.Lock.Enter());
+        _locks.Enter(_locks.All);
         try
         {
             changes.Conclude(effects, ChangeCause.Peer);
@@ -47,7 +48,7 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
         }
         finally
         {
-            Array.ForEach(data.Shards, static shard => shard.Lock.Exit());
+            _locks.Leave(_locks.All);
         }
     }
 
