@@ -28,27 +28,36 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
     {
         (int keys, int pipeline, int rounds) = (options.Number("keys", 80_000), options.Number("pipeline", 50), options.Number("rounds", 5));
         options.RejectUnknown();
-        Console.WriteLine($"{"",-52}{"a second",10}{"µs of all nodes",18}");
-        foreach (bool isPartial in (bool[])[true, false])
+        using ProcessCluster partial = await StartAsync(isPartial: true);
+        using ProcessCluster full = await StartAsync(isPartial: false);
+        await Eventually.HoldsAsync("each node keeps what it owns", () => partial.Nodes.TrueForAll(KeepsOwnOnly));
+        (string Title, CopiesRun Run, List<Figure> Figures)[] subjects =
+        [
+            ("each node keeps a part", new CopiesRun(partial, copies: 2, pipeline), []),
+            ("each node keeps everything", new CopiesRun(full, copies: Nodes, pipeline), []),
+        ];
+        for (int round = -WarmRounds; round < rounds; round++)
         {
-            var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_PARTIAL"] = isPartial ? "true" : "false" };
-            using ProcessCluster cluster = await ProcessCluster.StartAsync(Nodes, settings: settings, showsLogs: false);
-            await Eventually.HoldsAsync("each node keeps what it owns", () => !isPartial || cluster.Nodes.TrueForAll(KeepsOwnOnly));
-            var run = new CopiesRun(cluster, copies: isPartial ? 2 : Nodes, pipeline);
-            for (int round = 0; round < WarmRounds; round++)
+            foreach ((_, CopiesRun run, List<Figure> figures) in subjects)
             {
-                await run.MeasureAsync($"warm{round}", keys / 5);
+                List<Figure> measured = await run.MeasureAsync($"key{round}", round < 0 ? keys / 5 : keys);
+                figures.AddRange(round < 0 ? [] : measured);
+                await run.RestAsync();
             }
+        }
 
-            List<Figure> figures = [];
-            for (int round = 0; round < rounds; round++)
-            {
-                figures.AddRange(await run.MeasureAsync($"key{round}", keys));
-            }
-
-            Console.WriteLine(isPartial ? "each node keeps a part" : "each node keeps everything");
+        Console.WriteLine($"{"",-52}{"a second",10}{"µs of all nodes",18}");
+        foreach ((string title, _, List<Figure> figures) in subjects)
+        {
+            Console.WriteLine(title);
             WriteMedians(figures);
         }
+    }
+
+    private static Task<ProcessCluster> StartAsync(bool isPartial)
+    {
+        var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_PARTIAL"] = isPartial ? "true" : "false" };
+        return ProcessCluster.StartAsync(Nodes, settings: settings, showsLogs: false);
     }
 
     private static void WriteMedians(List<Figure> figures)
