@@ -11,22 +11,7 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
     {
         if (from.Value.IsVisible)
         {
-            RecordKind kind = types.Single!.Kind;
-            RecordState value = from.Value;
-            if (value.Payload is not null)
-            {
-                call.Put(destination, kind, default, value.Visible, new PutOptions(value.Deadline));
-            }
-
-            if (value.HasCounter)
-            {
-                call.Increment(destination, kind, default, value.CounterWorth);
-                if (value.Deadline != Cell.NoDeadline)
-                {
-                    call.SetDeadline(destination, value.Deadline);
-                }
-            }
-
+            CopyRecord(from.Value, destination, types.Single!.Kind, element: default);
             return;
         }
 
@@ -49,20 +34,35 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
         RecordCursor walk = elements.Scan(from, kind, default, reverse: false);
         while (walk.MoveNext())
         {
-            RecordState state = walk.State;
-            if (state.Payload is not null)
-            {
-                call.Put(destination, kind, walk.Element, state.Visible, new PutOptions(state.Deadline));
-            }
+            CopyRecord(walk.State, destination, kind, walk.Element);
+        }
+    }
 
-            if (state.HasCounter)
-            {
-                call.Increment(destination, kind, walk.Element, state.CounterWorth);
-                if (state.Deadline != Cell.NoDeadline)
-                {
-                    call.SetElementDeadline(destination, kind, walk.Element, state.Deadline);
-                }
-            }
+    private void CopyRecord(RecordState state, Key destination, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        if (state.Payload is not null)
+        {
+            call.Put(destination, kind, element, state.Visible, new PutOptions(state.Deadline));
+        }
+
+        if (!state.HasCounter)
+        {
+            return;
+        }
+
+        call.Increment(destination, kind, element, state.CounterWorth);
+        if (state.Deadline == Cell.NoDeadline)
+        {
+            return;
+        }
+
+        if (ReferenceEquals(kind, types.Single?.Kind))
+        {
+            call.SetDeadline(destination, state.Deadline);
+        }
+        else
+        {
+            call.SetElementDeadline(destination, kind, element, state.Deadline);
         }
     }
 }
