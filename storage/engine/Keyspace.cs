@@ -34,6 +34,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly CausalContext _context;
     private readonly Notifications _notifications;
     private readonly ColdReader _reader;
+    private readonly StoredKeyLearner _learner;
     private readonly Tombstones _tombstones;
     private readonly ChangeCommit _changes;
     private readonly WriteRefusals _refusals;
@@ -91,6 +92,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         Array.ForEach(_data.Shards, shard => shard.Staging.IsEager = options.StagesEagerly);
         var counts = new CallCounts();
         _reader = new ColdReader(_data, store, counts, options.ReaderThreads, options.RunsInline, logger);
+        _learner = new StoredKeyLearner(_data, store, options.RunsInline, logger);
 
         // What is applied, here and elsewhere.
         Origin origin = state?.Origin.Node == options.Node ? state.Origin : new Origin(options.Node, 1);
@@ -159,7 +161,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             });
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
-        var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _reader, reaper, _scrub, new StoreCache(_data, store, _runner));
+        var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner));
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
             logger);
@@ -344,7 +346,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         LastCheckpointMilliseconds = _rounds.LastMilliseconds,
         CheckpointRunning = _rounds.IsRunning,
         IsWritable = _journal.IsWritable,
-        StorageFailures = _reader.Failures,
+        StorageFailures = _reader.Failures + (_learner.HasFailed ? 1 : 0),
         KnownOrigins = _context.Origins.Count,
         ScrubRounds = _scrub.Rounds,
         ScrubbedRecords = _scrub.Records,
@@ -415,6 +417,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
         catch
         {
+            keyspace?._learner.Dispose();
             keyspace?._reader.Dispose();
             journal.Dispose();
             throw;
@@ -547,6 +550,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             }
         }
 
+        _learner.Dispose();
         _reader.Dispose();
         _syncer.Dispose();
         _journal.Dispose();
@@ -747,7 +751,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         // Before the replay, which needs not look up what the store surely has not.
-        _reader.LearnStoredKeys();
+        _learner.LearnIfDue();
         Replay(recovery);
         _context.IsReplaying = false;
         _incarnations.Open();

@@ -48,7 +48,7 @@ internal sealed class Upkeep : IDisposable
         _upkeep = new BackgroundRounds(
             logger,
             Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(context.Forget), Here(tasks.Tombstones.Sweep),
-            Here(tasks.Partitions.Sweep), Here(tasks.Reader.LearnStoredKeys), Here(LayToRest), Here(ReviewEviction),
+            Here(tasks.Partitions.Sweep), Here(tasks.Learner.LearnIfDue), Here(LayToRest), Here(ReviewEviction),
             () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Scrub.Work));
         _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync);
         _collection = collection;
@@ -157,10 +157,10 @@ internal sealed class Upkeep : IDisposable
 /// <param name="Arrivals">Lets calls look again that wait for what other nodes wrote.</param>
 /// <param name="Tombstones">Forgets what records hold that no reader sees.</param>
 /// <param name="Partitions">Removes partitions that were given up.</param>
-/// <param name="Reader">Learns which keys the store has.</param>
+/// <param name="Learner">Learns which keys the store has.</param>
 /// <param name="Reaper">Removes what has expired.</param>
 /// <param name="Scrub">Checks digests.</param>
 /// <param name="Cache">Empties the cache of the store.</param>
 internal sealed record UpkeepTasks(
-    ArrivalWaits Arrivals, TombstoneSweeper Tombstones, PartitionSweeper Partitions, ColdReader Reader, Reaper Reaper,
+    ArrivalWaits Arrivals, TombstoneSweeper Tombstones, PartitionSweeper Partitions, StoredKeyLearner Learner, Reaper Reaper,
     DigestScrub Scrub, StoreCache Cache);

@@ -57,7 +57,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
     {
         for (ulong? from = 0; from is { } at && data.Ledger == ledger;)
         {
-            KeyPage page = reader.ReadPage(new KeyPageRequest(at, PageRows));
+            KeyPage page = reader.Keys.ReadPage(new KeyPageRequest(at, PageRows));
             foreach (StoredKey key in page.Keys)
             {
                 Enter(ledger, new ColdKey(key.Hash, key.Partition, key.Name));
@@ -71,7 +71,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
     {
         Shard shard = data.ShardOf(key.Partition);
         long version = 0;
-        for (KeyEntry? stored = null; ; stored = reader.Peek(key))
+        for (KeyEntry? stored = null; ; stored = reader.Keys.Peek(key))
         {
             lock (shard.Lock)
             {

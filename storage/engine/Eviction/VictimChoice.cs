@@ -95,7 +95,7 @@ internal sealed class VictimChoice(KeyspaceData data, ColdReader reader, Random 
                 missedAt = shard.StoreVersion;
             }
 
-            if (reader.ReadPage(new KeyPageRequest(hash, Rows: 1, Last: hash)).Keys is [var stored, ..])
+            if (reader.Keys.ReadPage(new KeyPageRequest(hash, Rows: 1, Last: hash)).Keys is [var stored, ..])
             {
                 return stored.Name;
             }

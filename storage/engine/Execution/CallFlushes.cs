@@ -196,7 +196,7 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
 
             Shard shard = data.ShardOf(partition);
             IEnumerable<byte[]> names = shard.HasKeysAsleep && !IsInPlace
-                ? reader.KeysOf(partition).Select(key => key.Name)
+                ? reader.Keys.KeysOf(partition).Select(key => key.Name)
                 : shard.Table.OfPartition(partition).Select(entry => entry.Name);
             foreach (byte[] name in names.ToArray())
             {

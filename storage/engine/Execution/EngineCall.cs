@@ -887,7 +887,7 @@ internal sealed class EngineCall : KeyspaceCall
             }
 
             // Each checkpoint outdates the pages of the draws before, so a transaction of many might never have them all.
-            _ticket.Supplies.Add(_reader.ReadPage(needed));
+            _ticket.Supplies.Add(_reader.Keys.ReadPage(needed));
             _repeated.Repeat();
         }
     }

@@ -104,7 +104,7 @@ internal sealed class Reaper(
     /// <returns>Whether there may be more.</returns>
     private bool ReapCold(long now)
     {
-        List<ColdKey> due = reader.ReadDue(now, BatchMax);
+        List<ColdKey> due = reader.Keys.ReadDue(now, BatchMax);
         foreach (ColdKey key in due)
         {
             var kept = new CallSupplies();

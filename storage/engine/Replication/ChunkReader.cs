@@ -19,7 +19,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
         var supplies = new CallSupplies();
         try
         {
-            foreach (ColdKey key in reader.KeysOf(partition).Where(key => IsIn(buckets, key.Name)))
+            foreach (ColdKey key in reader.Keys.KeysOf(partition).Where(key => IsIn(buckets, key.Name)))
             {
                 reader.Load(key, supplies);
             }
@@ -94,7 +94,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
         HashSet<byte[]> named = new(theirs.Select(key => key.Name), SuffixComparer.Instance);
         IEnumerable<PassedKey> keys = theirs
             .Where(key => HashOf(partition, key.Name) != key.Hash).Select(key => new PassedKey(key.Name))
-            .Concat(reader.Pass(partition, name => IsIn(buckets, name) && !named.Contains(name)));
+            .Concat(reader.Keys.Pass(partition, name => IsIn(buckets, name) && !named.Contains(name)));
         foreach (PassedKey key in keys)
         {
             for (byte[]? from = []; from is not null; chunk.Clear())

@@ -150,7 +150,7 @@ internal sealed class DigestScrub(
             long epoch = Volatile.Read(ref shard.StoreVersion);
             Array.Clear(sums);
             var loneValues = new HashSet<byte[]>(SuffixComparer.Instance);
-            List<ColdKey> keys = reader.KeysOf(partition, loneValues: loneValues);
+            List<ColdKey> keys = reader.Keys.KeysOf(partition, loneValues: loneValues);
             yield return keys.Count;
             foreach (ColdKey key in keys)
             {
@@ -186,7 +186,7 @@ internal sealed class DigestScrub(
 
             if (entry is null)
             {
-                KeyEntry stored = reader.Peek(key, isLoneValue);
+                KeyEntry stored = reader.Keys.Peek(key, isLoneValue);
                 if (stored.Elements is not { } elements ||
                     (!elements.IsPaged && elements.DigestSum == _digests.SumOf(stored)))
                 {

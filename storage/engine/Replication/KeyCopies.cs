@@ -174,7 +174,7 @@ internal sealed class KeyCopies(
     public void ReportEvents(KeyEventKinds kinds, Action<KeyEvent, ushort> report) => events.Report(kinds, report);
 
     public IReadOnlyList<byte[]> ListCopies(ushort partition) =>
-        reader.KeysOf(partition, withBlank: true).ConvertAll(static key => key.Name);
+        reader.Keys.KeysOf(partition, withBlank: true).ConvertAll(static key => key.Name);
 
     public bool TryDrop(ushort partition, ReadOnlySpan<byte> name)
     {

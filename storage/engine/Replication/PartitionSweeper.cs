@@ -56,7 +56,7 @@ internal sealed class PartitionSweeper(
     public void SweepNow(ushort partition, Stamp written)
     {
         (_partition, _written) = (partition, written);
-        foreach (PassedKey key in reader.Pass(partition))
+        foreach (PassedKey key in reader.Keys.Pass(partition))
         {
             Sweep(key);
         }
@@ -94,7 +94,7 @@ internal sealed class PartitionSweeper(
         }
 
         (_partition, _written, _hasFailed) = (partition, written, false);
-        _keys = reader.Pass(partition).GetEnumerator();
+        _keys = reader.Keys.Pass(partition).GetEnumerator();
         return true;
     }
 

@@ -58,7 +58,7 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
             VersionVector deleted = clear.In(partition);
-            foreach (PassedKey key in reader.Pass(partition))
+            foreach (PassedKey key in reader.Keys.Pass(partition))
             {
                 VersionVector? vector = clear.Reaches(key.Name) ? deleted : null;
                 if ((vector is null || !IsCovered(key, vector)) && Spare(partition, key.Name, vector) is { } left)
@@ -92,7 +92,7 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
     {
         var key = new ColdKey(data.HashOf(name), partition, name);
         KeyEntry? known = data.ShardOf(partition).Find(key.Hash, name);
-        KeyEntry entry = known ?? reader.Peek(key);
+        KeyEntry entry = known ?? reader.Keys.Peek(key);
         List<StoredElement> left = [];
         for (byte[]? from = []; from is not null;)
         {

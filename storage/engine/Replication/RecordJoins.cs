@@ -166,7 +166,7 @@ internal sealed class RecordJoins(
     {
         if (keys.FindStored() is { } rows)
         {
-            keys.In(reader.ReadPage(rows)).ForEach(key => reader.Load(key, supplies));
+            keys.In(reader.Keys.ReadPage(rows)).ForEach(key => reader.Load(key, supplies));
         }
 
         keys.Wake();

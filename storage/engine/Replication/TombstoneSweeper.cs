@@ -130,7 +130,7 @@ internal sealed class TombstoneSweeper(
                 ulong hash = data.HashOf(name);
                 reader.Load(new ColdKey(hash, partition, name), supplies);
                 entry = shard.Find(hash, name)!;
-                if (entry.IsCounted && !reader.HasKeyRow(entry))
+                if (entry.IsCounted && !reader.Keys.HasKeyRow(entry))
                 {
                     ResidentKeys.Uncount(shard, entry);
                 }
@@ -140,7 +140,7 @@ internal sealed class TombstoneSweeper(
             {
                 if (!entry.HasContent && entry.Elements is null && !tombstones.IsValue(suffix))
                 {
-                    entry.Elements = reader.ReadHidden(entry);
+                    entry.Elements = reader.Keys.ReadHidden(entry);
                     entry.Elements.DigestSum = _digests.SumOf(entry);
                 }
 

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -14,30 +13,19 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class ColdReader : IDisposable
 {
-    /// <summary>Partition, type order and deadline in a key row, before what it says of elements.</summary>
-    private const int KeyRowBytes = 2 + 1 + 8;
-
     /// <summary>Reading ahead ends at one in so many bytes of the bound of memory: more would be dropped before its turn.
     /// </summary>
     private const int ReadAheadShare = 256;
 
-    /// <summary>Who lists keys steps over so many rows of one, which costs about as much as a new scan behind it.</summary>
-    private const int RowsPassedMax = 256;
-
     private readonly KeyspaceData _data;
-    private readonly IStore _store;
     private readonly ILogger _logger;
     private readonly ElementReader _elements;
     private readonly CallCounts _counts;
-    private readonly RecordDigests _digests;
     private readonly BlockingCollection<Action> _requests = [];
     private readonly HashSet<ElementStream> _streams = [];
     private readonly int _threadCount;
     private readonly bool _isInline;
     private Thread[] _threads = [];
-    private Thread? _learner;
-    private volatile bool _cannotLearn;
-    private volatile bool _closing;
 
     /// <param name="data">Where it brings data.</param>
     /// <param name="store">Where it finds them.</param>
@@ -52,12 +40,14 @@ internal sealed class ColdReader : IDisposable
         _isInline = isInline;
         _data = data;
         _counts = counts;
-        _store = store;
         _elements = new ElementReader(store, data.Room);
-        _digests = new RecordDigests(_data.Types);
+        Keys = new KeyReader(data, store, _elements);
         _logger = logger;
         _threadCount = isInline ? 0 : threads;
     }
+
+    /// <summary>For those who read on their own thread, and bring nothing into memory.</summary>
+    public KeyReader Keys { get; }
 
     public long Failures { get; private set; }
 
@@ -197,7 +187,7 @@ internal sealed class ColdReader : IDisposable
                 epoch = shard.StoreVersion;
             }
 
-            KeyEntry entry = Read(key);
+            KeyEntry entry = Keys.Read(key);
             lock (shard.Lock)
             {
                 if (shard.StoreVersion != epoch || shard.Find(key.Hash, key.Name) is not null)
@@ -217,26 +207,6 @@ internal sealed class ColdReader : IDisposable
                 return entry;
             }
         }
-    }
-
-    /// <summary>What the store has of a key, without bringing it into memory; of a collection larger than memory only
-    /// what its row says.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="isLoneValue">Whether the store was seen to have nothing of it but a value.</param>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry Peek(in ColdKey key, bool isLoneValue = false)
-    {
-        KeyEntry entry = Read(key);
-        if (entry.Elements is null && !isLoneValue && ReadHidden(entry) is { IsBlank: false } hidden)
-        {
-            entry.Elements = hidden;
-            hidden.DigestSum = _digests.SumOf(entry);
-
-            // Earlier versions did not list such keys.
-            _data.Masking.TryAdd(entry);
-        }
-
-        return entry;
     }
 
     /// <summary>Copies a key that is at rest or only in the store. Memory stays as it is: who passes over a whole partition
@@ -263,7 +233,7 @@ internal sealed class ColdReader : IDisposable
             epoch = shard.StoreVersion;
         }
 
-        KeyEntry entry = Read(new ColdKey(hash, partition, name.ToArray()));
+        KeyEntry entry = Keys.Read(new ColdKey(hash, partition, name.ToArray()));
         lock (shard.Lock)
         {
             bool isCurrent = shard.StoreVersion == epoch && !shard.Has(hash, name) && !_data.Purge.IsPending;
@@ -348,153 +318,8 @@ internal sealed class ColdReader : IDisposable
     /// <exception cref="StorageException">The store failed.</exception>
     public IEnumerable<StoredElement> ReadFrom(KeyEntry entry, byte[] suffix) => _elements.ReadAll(entry, suffix);
 
-    /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
-    /// <param name="partition">The partition.</param>
-    /// <param name="withBlank">Those as well of which memory only knows that they have none.</param>
-    /// <param name="loneValues">Receives the names of those of which the store has nothing but a value.</param>
-    /// <remarks>Memory is asked first: a key leaves it only when the store has it, so one that is on its way is seen.
-    /// </remarks>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false, ISet<byte[]>? loneValues = null)
-    {
-        Shard shard = _data.ShardOf(partition);
-        List<ColdKey> resident;
-        lock (shard.Lock)
-        {
-            resident =
-            [
-                .. shard.Table.OfPartition(partition)
-                    .Where(entry => withBlank || !entry.IsBlank)
-                    .Select(entry => new ColdKey(entry.Hash, partition, entry.Name)),
-                .. shard.Staged.NamesOf(partition).Select(name => new ColdKey(_data.HashOf(name), partition, name)),
-            ];
-        }
-
-        return [.. StoredKeysOf(partition, loneValues).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
-    }
-
-    /// <summary>See <see cref="PartitionPass.Read"/>.</summary>
-    public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null) =>
-        new PartitionPass(_data, _store, partition).Read(isWanted ?? (static _ => true));
-
-    private List<ColdKey> StoredKeysOf(ushort partition, ISet<byte[]>? loneValues)
-    {
-        var keys = new List<ColdKey>();
-        for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && !_data.Purge.IsPending;)
-        {
-            from = AddStoredKeys(partition, from, keys, loneValues);
-        }
-
-        return keys;
-    }
-
-    /// <returns>Where to go on behind a key with many rows; null at the end.</returns>
-    private byte[]? AddStoredKeys(ushort partition, byte[] from, List<ColdKey> keys, ISet<byte[]>? loneValues)
-    {
-        using IStoreScan scan = _store.Scan(from, StorageKeys.RecordsOf(partition + 1));
-        for (int rows = 0; scan.MoveNext(); rows++)
-        {
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key, out ReadOnlySpan<byte> suffix);
-            if (rows > 0 && name.SequenceEqual(keys[^1].Name))
-            {
-                loneValues?.Remove(keys[^1].Name);
-                if (rows >= RowsPassedMax)
-                {
-                    return StorageKeys.BehindKeyOf(scan.Key);
-                }
-
-                continue;
-            }
-
-            rows = 0;
-            keys.Add(new ColdKey(_data.HashOf(name), partition, name.ToArray()));
-            if (suffix is [byte tag] && tag == _data.Types.Single?.Kind.Tag)
-            {
-                loneValues?.Add(keys[^1].Name);
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Reads key rows in hash order.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public KeyPage ReadPage(KeyPageRequest request)
-    {
-        long epoch = _data.StoreVersion;
-        var keys = new List<StoredKey>();
-        Span<byte> from = stackalloc byte[9];
-        from[0] = StorageKeys.KeySpace;
-        BinaryPrimitives.WriteUInt64BigEndian(from[1..], request.From);
-        using IStoreScan scan = _store.Scan(from, [StorageKeys.KeySpace + 1]);
-        ulong? end = null;
-        while (scan.MoveNext())
-        {
-            ulong hash = BinaryPrimitives.ReadUInt64BigEndian(scan.Key[1..]);
-            if (hash > request.Last || (keys.Count >= request.Rows && keys[^1].Hash != hash))
-            {
-                end = hash;
-                break;
-            }
-
-            keys.Add(ReadKeyRow(hash, scan.Key[9..].ToArray(), scan.Value));
-        }
-
-        return new KeyPage(request.From, end, epoch, keys);
-    }
-
-    /// <summary>Names of stored keys whose deadline has passed, oldest first.</summary>
-    /// <param name="now">Unix milliseconds.</param>
-    /// <param name="atMost">How many.</param>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> ReadDue(long now, int atMost) => _data.StoredDeadlines.ReadDue(_store, now, atMost)
-        .ConvertAll(key => new ColdKey(_data.HashOf(key.Name), key.Partition, key.Name));
-
-    /// <summary>Tells every shard, in the background, which keys the store has, so that it can tell which it has not:
-    /// at the start, and again when most of those that it knows are gone.</summary>
-    public void LearnStoredKeys()
-    {
-        if (_learner is { IsAlive: true } || _cannotLearn || !_data.Shards.Any(NeedsLearning))
-        {
-            return;
-        }
-
-        foreach (Shard shard in _data.Shards)
-        {
-            lock (shard.Lock)
-            {
-                shard.BeginLearning();
-            }
-        }
-
-        if (_isInline)
-        {
-            Learn();
-            return;
-        }
-
-        _learner = new Thread(Learn) { IsBackground = true, Name = "stored-keys" };
-        _learner.Start();
-    }
-
-    private static bool NeedsLearning(Shard shard)
-    {
-        lock (shard.Lock)
-        {
-            if (shard.StoredKeys == 0 && !shard.StoredFilter.IsComplete)
-            {
-                shard.BeginLearning();
-                shard.Learn([], isLast: true);
-            }
-
-            return !shard.StoredFilter.IsComplete || shard.StoredFilter.IsWorn(shard.StoredKeys);
-        }
-    }
-
     public void Dispose()
     {
-        _closing = true;
-        _learner?.Join();
         _requests.CompleteAdding();
         foreach (Thread thread in _threads)
         {
@@ -506,61 +331,6 @@ internal sealed class ColdReader : IDisposable
         {
             stream.Dispose();
         }
-    }
-
-    private static StoredKey ReadKeyRow(ulong hash, byte[] name, ReadOnlySpan<byte> row) => new(
-        hash,
-        name,
-        BinaryPrimitives.ReadUInt16BigEndian(row),
-        row[2],
-        BinaryPrimitives.ReadInt64LittleEndian(row[3..]));
-
-    private void Learn()
-    {
-        const int AtOnce = 4096;
-        var learnt = new List<ulong>[_data.Shards.Length];
-        for (int i = 0; i < learnt.Length; i++)
-        {
-            learnt[i] = new List<ulong>(AtOnce);
-        }
-
-        try
-        {
-            using IStoreScan scan = _store.Scan([StorageKeys.KeySpace], [StorageKeys.KeySpace + 1]);
-            while (!_closing && scan.MoveNext())
-            {
-                Shard shard = _data.ShardOf(BinaryPrimitives.ReadUInt16BigEndian(scan.Value));
-                List<ulong> hashes = learnt[shard.Index];
-                hashes.Add(BinaryPrimitives.ReadUInt64BigEndian(scan.Key[1..]));
-                if (hashes.Count == AtOnce)
-                {
-                    Teach(shard, hashes, isLast: false);
-                }
-            }
-        }
-        catch (Exception e) when (e is StorageException or OutOfMemoryException)
-        {
-            // Not knowing costs reads, nothing else.
-            _cannotLearn = true;
-            Failures++;
-            _logger.LogError(e, "The stored keys could not be listed; new keys are looked up in the store.");
-            return;
-        }
-
-        for (int i = 0; !_closing && i < learnt.Length; i++)
-        {
-            Teach(_data.Shards[i], learnt[i], isLast: true);
-        }
-    }
-
-    private static void Teach(Shard shard, List<ulong> hashes, bool isLast)
-    {
-        lock (shard.Lock)
-        {
-            shard.Learn(hashes, isLast);
-        }
-
-        hashes.Clear();
     }
 
     private void Serve()
@@ -673,7 +443,7 @@ internal sealed class ColdReader : IDisposable
 
         if (request.KeyPage is not null)
         {
-            request.Supplies.Add(ReadPage(request.KeyPage));
+            request.Supplies.Add(Keys.ReadPage(request.KeyPage));
         }
 
         foreach (ElementPageRequest page in request.ElementPages)
@@ -720,122 +490,6 @@ internal sealed class ColdReader : IDisposable
                 _data.Resident.AdmitElements(shard, entry, mayEvict);
             }
         }
-    }
-
-    private KeyEntry Read(in ColdKey key)
-    {
-        var entry = new KeyEntry(key.Name, key.Hash, key.Partition);
-        var storageKey = new RecordWriter(key.Name.Length + 32);
-        byte? tag = _data.Types.Single?.Kind.Tag;
-        if (tag is byte single)
-        {
-            StorageKeys.WriteRecord(storageKey, key.Partition, key.Name, single, default);
-            byte[]? value = _store.Get(storageKey.Written);
-            if (value is not null)
-            {
-                entry.Value = RecordState.Read(value);
-                entry.IsValueStored = true;
-                if (entry.Value is { Cell: null, IsVisible: true } && !_data.Masking.Has(key.Name))
-                {
-                    entry.IsStored = true;
-                    entry.StoredAttention = entry.Attention;
-                    return entry;
-                }
-
-                // What is left of a value, a tombstone say, may lie beside a collection that took its place.
-            }
-        }
-
-        StorageKeys.WriteKey(storageKey, key.Hash, key.Name);
-        byte[]? row = _store.Get(storageKey.Written);
-        if (row is null)
-        {
-            return entry;
-        }
-
-        CollectionRow counts = CollectionRow.Read(row.AsSpan(KeyRowBytes));
-        Collection elements = counts.Elements > _data.ResidentElementsMax && !counts.IsBundled
-            ? ReadPaged(entry, counts)
-            : ReadResident(entry, counts);
-        entry.Elements = entry.IsValueStored && elements.IsBlank ? null : elements;
-        entry.IsStored = entry.HasContent;
-        entry.StoredAttention = entry.HasContent ? entry.Attention : Cell.NoDeadline;
-        return entry;
-    }
-
-    /// <summary>Whether the store counts a key. One that it does not count may have records all the same: removals, and
-    /// what was hidden when they were written.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public bool HasKeyRow(KeyEntry entry) => FindKeyRow(new ColdKey(entry.Hash, entry.Partition, entry.Name)) is not null;
-
-    /// <summary>What the store says of a key that it counts.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public StoredKey? FindKeyRow(in ColdKey key)
-    {
-        var row = new RecordWriter(key.Name.Length + 16);
-        StorageKeys.WriteKey(row, key.Hash, key.Name);
-        return _store.Get(row.Written) is { } found ? ReadKeyRow(key.Hash, key.Name, found) : null;
-    }
-
-    /// <summary>The records of a collection without content, of which the store has no key row.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public Collection ReadHidden(KeyEntry entry) => ReadResident(entry, new CollectionRow([], 0, HasCounters: false));
-
-    private Collection ReadPaged(KeyEntry entry, CollectionRow counts)
-    {
-        var elements = Collection.Paged(counts);
-        elements.Register = _elements.Read(entry, [StorageKeys.RegisterTag]);
-        elements.IsRegisterStored = !elements.Register.IsEmpty;
-        elements.Runs.Load(_elements.ReadKind(entry, StorageKeys.RunTag), _data.Runs, elements.CountOf);
-        foreach (ElementRuns runs in elements.Runs.Kinds)
-        {
-            runs.First = _elements.ReadEnd(entry, runs.Tag, reverse: false);
-            runs.Last = _elements.ReadEnd(entry, runs.Tag, reverse: true);
-        }
-
-        return elements;
-    }
-
-    private Collection ReadResident(KeyEntry entry, CollectionRow counts)
-    {
-        var elements = new Collection();
-        bool hasRows = false;
-        using IStoreScan scan = _elements.Open(entry, [], [byte.MaxValue], reverse: false, out int prefix);
-        while (scan.MoveNext())
-        {
-            ReadOnlySpan<byte> suffix = scan.Key[prefix..];
-            if (suffix.IsEmpty)
-            {
-                ElementBundle.Check(scan.Value);
-                elements = Collection.Packed(scan.Value.ToArray(), default, counts.HasCounters, isBundled: true);
-            }
-            else if (suffix[0] == StorageKeys.RegisterTag)
-            {
-                elements.Register = RecordState.Read(scan.Value);
-                elements.IsRegisterStored = true;
-            }
-            else if (suffix[0] == StorageKeys.RunTag)
-            {
-                elements.Runs.Ignore();
-            }
-            else if (suffix[0] != _data.Types.Single?.Kind.Tag)
-            {
-                hasRows = true;
-                if (!elements.IsBundled || !elements.Tree.Find(suffix).IsValid)
-                {
-                    elements.Load(suffix, RecordState.Read(scan.Value), _data.Types.KindOf(suffix[0]) is { IsQueued: true });
-                }
-            }
-        }
-
-        if (hasRows && elements.IsBundled)
-        {
-            // A value masked them, in a version that did not list such keys, so who wrote the bundle knew nothing of them.
-            elements.WriteAnew();
-        }
-
-        elements.DigestSum = counts.DigestSum;
-        return elements;
     }
 
     private IEnumerable<StoredElement> ReadUnknown(KeyEntry entry) => _elements.ReadAll(entry).Where(stored =>

@@ -73,7 +73,7 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
 
     private void AddSlice(ushort partition, ulong from, ulong to)
     {
-        foreach (ColdKey key in reader.KeysOf(partition))
+        foreach (ColdKey key in reader.Keys.KeysOf(partition))
         {
             ulong position = PositionOf(partition, key.Name);
             if (position < from || position >= to || StoredName.SpaceOf(key.Name) != query.Space)
@@ -113,7 +113,7 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
             }
         }
 
-        return reader.FindKeyRow(key) is { } row && !now.IsPast(row.Deadline) ? row.TypeOrder : null;
+        return reader.Keys.FindKeyRow(key) is { } row && !now.IsPast(row.Deadline) ? row.TypeOrder : null;
     }
 
     private KeyListing EndAt(ulong next)

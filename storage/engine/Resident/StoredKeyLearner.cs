@@ -1,0 +1,114 @@
+using System.Buffers.Binary;
+using Marekvs.Abstractions.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>Tells every shard, in the background, which keys the store has, so that it can tell which it has not: at the start,
+/// and again when most of those that it knows are gone.</summary>
+/// <param name="data">The shards.</param>
+/// <param name="store">The store.</param>
+/// <param name="isInline">Whether it reads on the thread that asks for it, as in simulations.</param>
+/// <param name="logger">Told of a failure.</param>
+internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isInline, ILogger logger) : IDisposable
+{
+    private Thread? _learner;
+    private volatile bool _hasFailed;
+    private volatile bool _closing;
+
+    /// <summary>Whether the store could not be listed; that is not tried again.</summary>
+    public bool HasFailed => _hasFailed;
+
+    /// <summary>Begins, if a shard needs it.</summary>
+    public void LearnIfDue()
+    {
+        if (_learner is { IsAlive: true } || _hasFailed || !data.Shards.Any(NeedsLearning))
+        {
+            return;
+        }
+
+        foreach (Shard shard in data.Shards)
+        {
+            lock (shard.Lock)
+            {
+                shard.BeginLearning();
+            }
+        }
+
+        if (isInline)
+        {
+            Learn();
+            return;
+        }
+
+        _learner = new Thread(Learn) { IsBackground = true, Name = "stored-keys" };
+        _learner.Start();
+    }
+
+    public void Dispose()
+    {
+        _closing = true;
+        _learner?.Join();
+    }
+
+    private static bool NeedsLearning(Shard shard)
+    {
+        lock (shard.Lock)
+        {
+            if (shard.StoredKeys == 0 && !shard.StoredFilter.IsComplete)
+            {
+                shard.BeginLearning();
+                shard.Learn([], isLast: true);
+            }
+
+            return !shard.StoredFilter.IsComplete || shard.StoredFilter.IsWorn(shard.StoredKeys);
+        }
+    }
+
+    private void Learn()
+    {
+        const int AtOnce = 4096;
+        var learnt = new List<ulong>[data.Shards.Length];
+        for (int i = 0; i < learnt.Length; i++)
+        {
+            learnt[i] = new List<ulong>(AtOnce);
+        }
+
+        try
+        {
+            using IStoreScan scan = store.Scan([StorageKeys.KeySpace], [StorageKeys.KeySpace + 1]);
+            while (!_closing && scan.MoveNext())
+            {
+                Shard shard = data.ShardOf(BinaryPrimitives.ReadUInt16BigEndian(scan.Value));
+                List<ulong> hashes = learnt[shard.Index];
+                hashes.Add(BinaryPrimitives.ReadUInt64BigEndian(scan.Key[1..]));
+                if (hashes.Count == AtOnce)
+                {
+                    Teach(shard, hashes, isLast: false);
+                }
+            }
+        }
+        catch (Exception e) when (e is StorageException or OutOfMemoryException)
+        {
+            // Not knowing costs reads, nothing else.
+            _hasFailed = true;
+            logger.LogError(e, "The stored keys could not be listed; new keys are looked up in the store.");
+            return;
+        }
+
+        for (int i = 0; !_closing && i < learnt.Length; i++)
+        {
+            Teach(data.Shards[i], learnt[i], isLast: true);
+        }
+    }
+
+    private static void Teach(Shard shard, List<ulong> hashes, bool isLast)
+    {
+        lock (shard.Lock)
+        {
+            shard.Learn(hashes, isLast);
+        }
+
+        hashes.Clear();
+    }
+}
