@@ -118,13 +118,12 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ];
         _changes = new ChangeCommit(_data, _notifications);
         var expiry = new Expiry(_context, _changes);
-        var commit = new CallCommit(
-            _data, _context, journal, _tombstones, _changes, expiry, _notifications, options.EntryBytesMax);
+        var commit = new CallCommit(_data, _context, journal, _tombstones, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);
         _runner = new CallRunner(
             _data, _context, locks, calls, commit, _reader, _refusals, _waits, outside, time);
         _eviction = new EvictionRounds(_data, _context, _runner, _reader, new Random((int)hashSeed), logger);
-        var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, _notifications, counts);
+        var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
 
         // Peers.
         var peerLock = new Lock();

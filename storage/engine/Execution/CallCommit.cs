@@ -17,11 +17,10 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <param name="tombstones">What records hold that no reader sees.</param>
 /// <param name="changes">Concludes what a call has changed.</param>
 /// <param name="expiry">Removes what a call found past its deadline.</param>
-/// <param name="notifications">Tells what a call has done.</param>
 /// <param name="entryBytesMax">Bytes that one entry of the journal may have.</param>
 internal sealed class CallCommit(
     KeyspaceData data, CausalContext context, JournalLog journal, Tombstones tombstones, ChangeCommit changes, Expiry expiry,
-    Notifications notifications, int entryBytesMax)
+    int entryBytesMax)
 {
     private readonly byte[] _tooLarge = Encoding.ASCII.GetBytes(string.Create(
         CultureInfo.InvariantCulture,
@@ -89,12 +88,12 @@ internal sealed class CallCommit(
             context.Presence.NoteWritten(key.Entry, call.Dot.Stamp);
             if (key.Entry.IsCounted || StoredName.SpaceOf(key.Entry.Name) != call.Flushes.Space)
             {
-                call.NoteChange(key.Entry.Name);
+                call.Notices.AddChange(key.Entry.Name);
             }
 
             if (key.IsNew)
             {
-                call.NotifyNew(created++, key.Entry.Name);
+                call.Notices.AddNew(created++, key.Entry.Name);
             }
         }
 
@@ -108,8 +107,7 @@ internal sealed class CallCommit(
             ForgetEverything(call);
         }
 
-        notifications.Raise(
-            call.Session, call.Flushes.IsOfAll || call.Flushes.Space is not null, call.Changes, call.Events);
+        call.Notices.Tell(call.Session, call.Flushes.IsOfAll || call.Flushes.Space is not null);
     }
 
     /// <summary>FLUSHALL in memory: all shards are locked. What the same call wrote afterwards stays.</summary>

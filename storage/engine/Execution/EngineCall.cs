@@ -26,7 +26,6 @@ internal sealed class EngineCall : KeyspaceCall
     private readonly CausalContext _context;
     private readonly Presence _presence;
     private readonly ColdReader _reader;
-    private readonly Notifications _notifications;
     private readonly WriteRefusals _refusals;
     private readonly ShardLocks _locks;
     private readonly KeyspaceWalk _walk;
@@ -43,10 +42,7 @@ internal sealed class EngineCall : KeyspaceCall
     private readonly RestingReads _resting = new();
     private readonly KeyEntry _glanced = new([], 0, 0);
     private readonly List<KeyEntry> _expired = [];
-
-    private readonly List<CallEvent> _events = [];
     private readonly List<Action> _undos = [];
-    private readonly List<byte[]> _changes = [];
 
     private int _absentUsed;
     private Moment _moment;
@@ -86,7 +82,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         (_data, _context, _presence, _reader) = (data, context, context.Presence, reader);
         Reach = new CallReach(context);
-        (_notifications, _refusals, _locks, _random) = (notifications, refusals, locks, random);
+        (_refusals, _locks, _random) = (refusals, locks, random);
         _repeated = new RepeatedRandom(random);
         _types = data.Types;
         _walk = new KeyspaceWalk(data, _presence);
@@ -96,6 +92,7 @@ internal sealed class EngineCall : KeyspaceCall
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types);
         Names = new CallNames(data);
+        Notices = new CallNotices(notifications);
         Pages = new CallPages(data, reader, Needs, _effects);
         Flushes = new CallFlushes(this, data, context, reader, _deltas);
     }
@@ -202,6 +199,8 @@ internal sealed class EngineCall : KeyspaceCall
 
     public CallNames Names { get; }
 
+    public CallNotices Notices { get; }
+
     public CallPages Pages { get; }
 
     public CallFlushes Flushes { get; }
@@ -238,12 +237,6 @@ internal sealed class EngineCall : KeyspaceCall
 
     /// <summary>Keys found past their deadline, to be reaped when the call is over.</summary>
     public List<KeyEntry> Expired => _expired;
-
-    /// <summary>What is told when the call is over.</summary>
-    public List<CallEvent> Events => _events;
-
-    /// <summary>Keys whose value is no longer what it was, when someone wants to know.</summary>
-    public List<byte[]> Changes => _changes;
 
     /// <summary>The connection the call runs for, or null.</summary>
     public ISession? Session { get; private set; }
@@ -293,15 +286,7 @@ internal sealed class EngineCall : KeyspaceCall
             _expired.Clear();
         }
 
-        if (_events.Count > 0)
-        {
-            _events.Clear();
-        }
-
-        if (_changes.Count > 0)
-        {
-            _changes.Clear();
-        }
+        Notices.Begin();
     }
 
     /// <summary>The handler is done with it, whatever came of it.</summary>
@@ -491,29 +476,11 @@ internal sealed class EngineCall : KeyspaceCall
         _effects.Undo();
         UndoOutside(kept: 0);
         Flushes.TakeBack();
-        _events.Clear();
+        Notices.TakeBackTo(0);
         if (_stream is not null)
         {
             _reader.Close(_stream);
             _stream = null;
-        }
-    }
-
-    /// <summary>Tells that keys came into being, ahead of what the commands that made them say.</summary>
-    public void NotifyNew(int position, byte[] name)
-    {
-        if ((_notifications.Enabled & KeyspaceEvents.New) != 0)
-        {
-            _events.Insert(Math.Min(position, _events.Count), new CallEvent(KeyspaceEvents.New, "new", name));
-        }
-    }
-
-    /// <summary>Notes that a key's value is no longer what it was.</summary>
-    public void NoteChange(byte[] name)
-    {
-        if (_notifications.Observer.IsWatching)
-        {
-            _changes.Add(name);
         }
     }
 
@@ -942,38 +909,20 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void Notify(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name)
     {
-        if ((_notifications.Enabled & eventClass) != 0)
+        if (Notifies(eventClass))
         {
-            NotifyStored(eventClass, eventName, NameOf(name));
+            Notices.Add(eventClass, eventName, NameOf(name));
         }
     }
 
-    public override bool Notifies(KeyspaceEvents events) => (_notifications.Enabled & events) != 0;
+    public override bool Notifies(KeyspaceEvents events) => Notices.AreWanted(events);
 
     public override void NotifySubkeys(
         KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name, IReadOnlyList<byte[]> subkeys)
     {
         if (Notifies(eventClass))
         {
-            _events.Add(_notifications.OfSubkeys(eventName, NameOf(name).ToArray(), subkeys));
-        }
-    }
-
-    /// <summary>As <see cref="Notify"/>, of a key by the name under which it is stored.</summary>
-    public void NotifyStored(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> stored)
-    {
-        if ((_notifications.Enabled & eventClass) != 0)
-        {
-            _events.Add(new CallEvent(eventClass, eventName, stored.ToArray()));
-        }
-    }
-
-    /// <summary>Tells that the time of a key was up, unless its holder does.</summary>
-    public void NotifyExpired(KeyEntry entry)
-    {
-        if (_notifications.Peers.TryTellExpiry(this, KeyEventKinds.Expired, entry))
-        {
-            NotifyStored(KeyspaceEvents.Expired, "expired", entry.Name);
+            Notices.AddSubkeys(eventName, NameOf(name).ToArray(), subkeys);
         }
     }
 
@@ -985,7 +934,7 @@ internal sealed class EngineCall : KeyspaceCall
             : entry.Cost;
     }
 
-    public override void AfterCommit(Action effect) => _events.Add(new CallEvent(effect));
+    public override void AfterCommit(Action effect) => Notices.Add(effect);
 
     public override void OnTakeBack(Action undo) => _undos.Add(undo);
 
@@ -1049,31 +998,7 @@ internal sealed class EngineCall : KeyspaceCall
         List<byte[]>? subkeys = Notifies(KeyspaceEvents.Subkeys) ? _elements.NamesDue(entry, through, atMost) : null;
         if (_types.TypeOf(_elements.ReapDue(entry, through, atMost)) is { } type)
         {
-            NoteReaped(entry, type, subkeys);
-        }
-    }
-
-    private void NoteReaped(KeyEntry entry, KeyType type, List<byte[]>? subkeys)
-    {
-        NoteChange(entry.Name);
-        KeyEventKinds kind = entry.HasContent ? KeyEventKinds.ElementsExpired : KeyEventKinds.LastElementsExpired;
-        if (!_notifications.Peers.TryTellExpiry(this, kind, entry, type))
-        {
-            return;
-        }
-
-        if (type.ElementsExpired is (KeyspaceEvents eventClass, string eventName))
-        {
-            NotifyStored(eventClass, eventName, entry.Name);
-            if (subkeys is not null && Notifies(eventClass))
-            {
-                _events.Add(_notifications.OfSubkeys(eventName, entry.Name, subkeys));
-            }
-        }
-
-        if (!entry.HasContent)
-        {
-            NotifyStored(KeyspaceEvents.Generic, "del", entry.Name);
+            Notices.AddExpiredElements(entry, type, subkeys);
         }
     }
 
@@ -1081,7 +1006,7 @@ internal sealed class EngineCall : KeyspaceCall
     public KeyPageCache? KeyPages => Flushes.IsInPlace ? null : _ticket!.Supplies.KeyPages;
 
     private CallSavepoint Save() =>
-        _effects.Save() with { Events = _events.Count, Undos = _undos.Count, HasFlushed = Flushes.IsOfAll };
+        _effects.Save() with { Events = Notices.Count, Undos = _undos.Count, HasFlushed = Flushes.IsOfAll };
 
     private void UndoOutside(int kept)
     {
@@ -1096,7 +1021,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         _effects.UndoTo(savepoint);
         UndoOutside(savepoint.Undos);
-        _events.RemoveRange(savepoint.Events, _events.Count - savepoint.Events);
+        Notices.TakeBackTo(savepoint.Events);
         if (!savepoint.HasFlushed)
         {
             Flushes.TakeBack();
@@ -1182,7 +1107,7 @@ internal sealed class EngineCall : KeyspaceCall
         if (_readOnly)
         {
             Misses++;
-            NotifyStored(KeyspaceEvents.KeyMiss, "keymiss", stored);
+            Notices.Add(KeyspaceEvents.KeyMiss, "keymiss", stored);
         }
     }
 
@@ -1337,7 +1262,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
         else if (due is not null)
         {
-            NoteReaped(entry, due, subkeys);
+            Notices.AddExpiredElements(entry, due, subkeys);
         }
     }
 
@@ -1411,7 +1336,7 @@ internal sealed class EngineCall : KeyspaceCall
     private void CountExpired(KeyEntry entry)
     {
         _data.ShardOf(entry.Partition).Expired++;
-        NotifyStored(KeyspaceEvents.Expired, "expired", entry.Name);
+        Notices.Add(KeyspaceEvents.Expired, "expired", entry.Name);
     }
 
     /// <summary>Deletes all that a key shows.</summary>

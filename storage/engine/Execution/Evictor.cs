@@ -100,7 +100,7 @@ internal sealed class Evictor(KeyspaceData data, CausalContext context, CallRunn
         {
             if (call.Delete(call.OpenStored(victim.Name)))
             {
-                call.NotifyStored(KeyspaceEvents.Evicted, "evicted", victim.Name);
+                call.Notices.Add(KeyspaceEvents.Evicted, "evicted", victim.Name);
                 evicted++;
             }
         }

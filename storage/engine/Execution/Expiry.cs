@@ -40,8 +40,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
         call.Effects.Vanish(entry);
         changes.Conclude(call.Effects, ChangeCause.Expiry);
         shard.Expired++;
-        call.NoteChange(entry.Name);
-        call.NotifyExpired(entry);
+        call.Notices.AddExpired(entry);
         return true;
     }
 

@@ -56,13 +56,13 @@ internal sealed class PeerEvents(KeyTypeCatalog types, Presence presence, Notifi
 
     /// <summary>Reports, once a call is over, what it found expired.</summary>
     /// <returns>False for a copy.</returns>
-    public bool TryTellExpiry(EngineCall call, KeyEventKinds kind, KeyEntry entry, KeyType? type = null)
+    public bool TryTellExpiry(CallNotices notices, KeyEventKinds kind, KeyEntry entry, KeyType? type = null)
     {
         bool isHeld = presence.IsHere(entry.Partition);
         if (isHeld && (_reported & kind) != 0)
         {
             KeyEvent expiry = EventOf(kind, entry, type);
-            call.AfterCommit(() => _report!(expiry, 0));
+            notices.Add(() => _report!(expiry, 0));
         }
 
         return isHeld;

@@ -15,11 +15,10 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <param name="expiry">Removes a key.</param>
 /// <param name="calls">One call for each shard.</param>
 /// <param name="commit">Concludes what was read first.</param>
-/// <param name="notifications">Tells of what has gone.</param>
 /// <param name="counts">Counts what waits for the store.</param>
 internal sealed class Reaper(
     KeyspaceData data, CausalContext context, ColdReader reader, Expiry expiry, EngineCall[] calls, CallCommit commit,
-    Notifications notifications, CallCounts counts)
+    CallCounts counts)
 {
     /// <summary>What goes while a lock is held, or is read from the store in one step.</summary>
     private const int BatchMax = 1000;
@@ -94,7 +93,7 @@ internal sealed class Reaper(
                 }
             }
 
-            notifications.Raise(call.Session, call.Flushes.IsOfAll, call.Changes, call.Events);
+            call.Notices.Tell(call.Session, call.Flushes.IsOfAll);
             return left == 0;
         }
     }
@@ -117,7 +116,7 @@ internal sealed class Reaper(
                     EngineCall call = calls[shard.Index];
                     call.Begin(Moment.At(now), default, readOnly: false, _ticket);
                     TryReap(call, shard, entry, now);
-                    notifications.Raise(call.Session, call.Flushes.IsOfAll, call.Changes, call.Events);
+                    call.Notices.Tell(call.Session, call.Flushes.IsOfAll);
                 }
             }
 
