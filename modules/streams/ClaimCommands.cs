@@ -30,8 +30,9 @@ internal static class ClaimCommands
 
         if (options.LastId > group!.LastId)
         {
-            group.Progress.Pass(call.Keyspace.Origin.Value, options.LastId, isComplete: true);
-            group.Progress.Save(stream.Key);
+            // As XGROUP SETID does: a cursor would pass the entries of one origin only.
+            StreamGroup.Set(stream.Key, group.Name, options.LastId, group.EntriesRead);
+            group = StreamGroup.Find(stream.Key, group.Name) ?? group;
         }
 
         StreamConsumer consumer = StreamConsumer.Of(call, stream, group, call.Args[3]);

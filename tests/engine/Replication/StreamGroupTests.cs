@@ -32,6 +32,23 @@ public sealed class StreamGroupTests
     }
 
     [TestMethod]
+    public async Task Claim_WithLastId_PassesEntriesOfAllNodes()
+    {
+        await using var sites = new Sites(2);
+        sites.B.Run("XADD s 1-1 f pending");
+        sites.B.Run("XADD s 2-1 f passed");
+        sites.PullAll();
+        sites.A.Run("XGROUP CREATE s g 0");
+        CollectionAssert.AreEqual(new[] { "pending" }, Given(sites.A, 1));
+        sites.A.Run("XCLAIM s g c 0 9-9 LASTID 3-1");
+        sites.B.Run("XADD s 3-1 f passed-ahead");
+        sites.B.Run("XADD s 4-1 f new");
+        sites.PullAll();
+        CollectionAssert.AreEqual(new[] { "1-1" }, PendingIds(sites.B));
+        CollectionAssert.AreEqual(new[] { "new" }, Given(sites.B));
+    }
+
+    [TestMethod]
     public async Task Read_MuchCameBeforeWhatIsMissing_WaitsForIt()
     {
         const int Many = 1005;
