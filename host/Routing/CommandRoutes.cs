@@ -167,7 +167,7 @@ internal sealed class CommandRoutes
         SessionRouting routing = session.Routing;
         routing.Keys = keys;
         routing.IsHere = true;
-        if (TrySendToMany(session, entry.Spec, args))
+        if (routing.Tries < TriesMax && TrySendToMany(session, entry.Spec, args))
         {
             return true;
         }

@@ -183,6 +183,16 @@ public sealed class CommandRoutesTests
         Assert.AreEqual(0, node.Keyspace.Statistics.WaitingCalls);
     }
 
+    [TestMethod]
+    public async Task KeysOfManyOwners_OfWhichNoNodeRunsAPart_GetTheErrorOfTheWhole()
+    {
+        _router.Owners = [1];
+        _router.OwnerOf[KeyAddress.PartitionOf("far"u8)] = 2;
+        await using NodeRunner node = new(_router);
+        node.Keyspace.RefuseWrites("MISCONF not now");
+        await node.Connect().AskAsync("BAG.TAKE near far 0", "-MISCONF not now\r\n");
+    }
+
     /// <summary>What owners take to answer is part of the time that a client gives.</summary>
     [TestMethod]
     public async Task KeysOfManyOwners_ThatAnswerLate_EndInTime()
