@@ -56,7 +56,7 @@ internal sealed class Recovery(
             starts.Add(origin.Incarnation, at);
         }
 
-        _joins.BeginEntry();
+        _joins.BeginEntry(isOfComparison: origin == default);
         try
         {
             JournalEntry.RecordEnumerator records = JournalEntry.Records(entry);

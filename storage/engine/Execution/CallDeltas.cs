@@ -186,7 +186,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         int token = BeginRecord(entry, kind.Tag, element);
         CellCodec.WriteSimple(effects.Body, old.Dot, Cell.NoDeadline, payload);
         EndRecord(token);
-        return old.Amended(Merge(kind, old.Visible, payload));
+        return old.Amended(MergedPayloads.Of(kind, old.Visible, payload));
     }
 
     /// <summary>Writes what is to be joined into a value under the dot it has.</summary>
@@ -286,13 +286,6 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : Dot.Stamp,
     };
 
-    public static byte[] Merge(RecordKind kind, ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
-    {
-        var joined = new RecordWriter(left.Length + right.Length);
-        kind.Merge!(left, right, joined);
-        return joined.ToArray();
-    }
-
     /// <summary>Journals a delta and joins it into a record.</summary>
     private RecordState Join(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, Cell delta)
@@ -300,10 +293,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         int token = BeginRecord(entry, kind.Tag, element);
         Shipped(old, delta).Write(effects.Body);
         EndRecord(token);
-        RecordState state = RecordState.From(Joined(old, delta, entry.Partition));
-        return kind.Merge is not null && old.Payload is not null && state.Payload is not null
-            ? state.Amended(Merge(kind, old.Visible, state.Visible))
-            : state;
+        return RecordState.From(Joined(old, delta, entry.Partition));
     }
 
     /// <summary>The way of nearly every INCR: a counter that this node alone has written and that fits the fields.

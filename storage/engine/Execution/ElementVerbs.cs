@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -78,15 +79,13 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         }
 
         deltas.RenewStamp(old);
+        payload = MergedPayloads.Over(kind, old, payload);
         bool added = !old.IsVisible;
         RecordState state;
         if (deltas.IsPlain(old, options))
         {
             deltas.PutPlain(entry, kind, element, payload, deadline);
-            byte[] stored = kind.Merge is null || old.IsEmpty
-                ? payload.ToArray()
-                : CallDeltas.Merge(kind, old.Visible, payload);
-            state = deltas.Plain(stored, deadline);
+            state = deltas.Plain(payload.ToArray(), deadline);
         }
         else
         {

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -23,7 +24,7 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         }
         else
         {
-            RecordState state = deltas.Put(entry, kind, default, old, payload, options.State, deadline);
+            RecordState state = deltas.Put(entry, kind, default, old, MergedPayloads.Over(kind, old, payload), options.State, deadline);
             effects.SetValue(entry, kind.Tag, state);
         }
 

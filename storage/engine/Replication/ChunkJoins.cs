@@ -259,9 +259,10 @@ internal sealed class ChunkJoins(
         context.Prune(pruned, partition);
         RecordState state = RecordState.From(pruned);
         if (data.Types.KindOf(suffix[0]) is { Merge: not null } kind && left.Payload is not null &&
-            state.Payload is not null && right?.TryGetVisible(out CellDot theirs) == true)
+            state.Payload is not null && right?.TryGetVisible(out CellDot theirs) == true &&
+            MergedPayloads.IsLeft(left.ToCell(), joined) && MergedPayloads.IsLeft(right, joined))
         {
-            state = state.Amended(CallDeltas.Merge(kind, left.Visible, theirs.Payload.Span));
+            state = state.Amended(MergedPayloads.Of(kind, left.Visible, theirs.Payload.Span));
             joined.AmendVisible(state.Visible.ToArray());
         }
 

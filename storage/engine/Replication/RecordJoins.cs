@@ -18,13 +18,15 @@ internal sealed class RecordJoins(
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly PurgingFlush _purge = new(data, context, reader, changes);
     private bool _isReplay;
+    private bool _isOfComparison;
     private long _moment = long.MaxValue;
 
     /// <summary>What the joins of one entry changed.</summary>
     public CallEffects Effects { get; } = new(data, tombstones);
 
     /// <summary>The records of another entry follow.</summary>
-    public void BeginEntry() => _moment = long.MaxValue;
+    /// <param name="isOfComparison">Whether they are what came of a comparison, and not what somebody wrote.</param>
+    public void BeginEntry(bool isOfComparison = false) => (_moment, _isOfComparison) = (long.MaxValue, isOfComparison);
 
     /// <summary>Joins one record of an entry.</summary>
     /// <param name="entry">Its key, resident.</param>
@@ -330,8 +332,8 @@ internal sealed class RecordJoins(
         context.Prune(cell, partition);
         RecordState state = RecordState.From(cell);
         return kind?.Merge is not null && old.Payload is not null && state.Payload is not null &&
-            brought.TryGetVisible(out CellDot theirs)
-            ? state.Amended(CallDeltas.Merge(kind, old.Visible, theirs.Payload.Span))
+            brought.TryGetVisible(out CellDot theirs) && (!_isOfComparison || MergedPayloads.IsLeft(old.ToCell(), cell))
+            ? state.Amended(MergedPayloads.Of(kind, old.Visible, theirs.Payload.Span))
             : state;
     }
 
@@ -343,7 +345,7 @@ internal sealed class RecordJoins(
         if (!old.IsEmpty)
         {
             return old.Cell is null && old.Payload is not null && old.Dot == dot
-                ? old.Amended(CallDeltas.Merge(kind, old.Visible, said))
+                ? old.Amended(MergedPayloads.Of(kind, old.Visible, said))
                 : old;
         }
 
@@ -353,7 +355,7 @@ internal sealed class RecordJoins(
         }
 
         context.Mention(partition, dot);
-        byte[] payload = CallDeltas.Merge(kind, default, said);
+        byte[] payload = MergedPayloads.Of(kind, default, said);
         return new RecordState { Payload = payload, Length = payload.Length, Origin = dot.Origin, Stamp = dot.Stamp };
     }
 

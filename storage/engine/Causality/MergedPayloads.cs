@@ -1,0 +1,26 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Causality;
+
+/// <summary>What a record holds whose kind has a merge function.</summary>
+/// <remarks>A write carries all that it was written over. So where two nodes compare, a side of which no write is left has nothing
+/// to add: it is part of the other, or was deleted.</remarks>
+internal static class MergedPayloads
+{
+    public static byte[] Of(RecordKind kind, ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    {
+        var joined = new RecordWriter(left.Length + right.Length);
+        kind.Merge!(left, right, joined);
+        return joined.ToArray();
+    }
+
+    /// <summary>The payload of a write over a record.</summary>
+    public static ReadOnlySpan<byte> Over(RecordKind kind, scoped in RecordState old, ReadOnlySpan<byte> payload) =>
+        kind.Merge is null || old.Payload is null ? payload : Of(kind, old.Visible, payload);
+
+    /// <summary>Whether a write of one side of a join is still there after it.</summary>
+    public static bool IsLeft(Cell side, Cell joined) =>
+        side.Dots.Any(dot => dot.IsLive && joined.Dots.Any(left => left.IsLive && left.Dot == dot.Dot));
+}

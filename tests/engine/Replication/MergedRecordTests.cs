@@ -1,0 +1,50 @@
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests.Replication;
+
+/// <summary>Records with a merge function that were deleted and written anew, as by COPY over a key: what they held before is
+/// not merged into them when nodes compare.</summary>
+[TestClass]
+public sealed class MergedRecordTests
+{
+    [TestMethod]
+    [DataRow("XADD a 1-1 f v; XADD b 2-1 f v; XSETID b 9-1", "XINFO STREAM {0}", DisplayName = "the head of a stream")]
+    [DataRow(
+        "XADD a 1-1 f v; XADD a 2-1 f v; XGROUP CREATE a g 0; XREADGROUP GROUP g c COUNT 1 STREAMS a >; COPY a b; " +
+        "XREADGROUP GROUP g c STREAMS b >",
+        "XINFO GROUPS {0}",
+        DisplayName = "the cursor of a group")]
+    [DataRow("RPUSH a pushed; COPY a b; LSET b 0 set", "LRANGE {0} 0 -1", DisplayName = "an element of a list")]
+    public async Task Copy_OverAKey_LeavesNothingOfIt_WhoeverComparesFirst(string before, string read)
+    {
+        await using var sites = new Sites(3);
+        Array.ForEach(before.Split("; "), line => sites.A.Run(line));
+        sites.PullAll();
+        Assert.AreEqual(Resp.Integer(1), sites.A.Run("COPY a b REPLACE"));
+        string expected = sites.A.Run(string.Format(null, read, "a"));
+        string readCopy = string.Format(null, read, "b");
+
+        Sites.Exchange(sites.B, sites.A);
+        Sites.Exchange(sites.A, sites.C);
+        Sites.Exchange(sites.C, sites.A);
+        sites.AssertAll(expected, readCopy);
+        await sites.B.CrashAsync();
+        sites.AssertAll(expected, readCopy);
+        sites.AssertSame();
+    }
+
+    [TestMethod]
+    public async Task Writes_ThatKnowNothingOfEachOther_AreMerged()
+    {
+        await using var sites = new Sites(2);
+        Array.ForEach(["XADD s 1-1 f v", "XADD s 2-1 f v", "XADD s 3-1 f v"], line => sites.A.Run(line));
+        sites.PullAll();
+        sites.A.Run("XDEL s 3-1");
+        sites.B.Advance(10);
+        sites.B.Run("XDEL s 1-1");
+        sites.ExchangeAll();
+        await sites.A.CrashAsync();
+        Assert.Contains($"max-deleted-entry-id\r\n{Resp.Bulk("3-1")}", sites.A.Run("XINFO STREAM s"));
+        sites.AssertSame();
+    }
+}
