@@ -58,6 +58,27 @@ internal sealed class RandomCommands(Random random)
     private static readonly string[] Patterns =
         ["*", "**", "?", "[a-c]", "[^a]", "{t}*", "\\a", "[c-a]", "[a", "[^", "", "e*", "\\", "[]", "a*b*", "*d"];
 
+    // What has no order, is drawn, or goes by the clock; so does EXPIRE with a condition.
+    private static readonly string[] Varying =
+    [
+        "KEYS", "SCAN", "SSCAN", "HSCAN", "ZSCAN", "SMEMBERS", "SINTER", "SUNION", "SDIFF", "SPOP", "SRANDMEMBER",
+        "HRANDFIELD", "ZRANDMEMBER", "HKEYS", "HVALS", "HGETALL", "SORT", "SORT_RO", "OBJECT", "TTL", "PTTL",
+        "EXPIRETIME", "PEXPIRETIME", "PEXPIRE", "INCRBYFLOAT", "HINCRBYFLOAT",
+    ];
+
+    /// <summary>The next command that two servers answer byte for byte alike.</summary>
+    internal string[] NextSteady()
+    {
+        string[] command;
+        do
+        {
+            command = Next();
+        }
+        while (Varying.Contains(command[0]) || command is ["EXPIRE", _, _, _, ..]);
+
+        return command;
+    }
+
     /// <summary>The next command.</summary>
     internal string[] Next() => random.Next(76) switch
     {

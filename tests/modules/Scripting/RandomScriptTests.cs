@@ -35,14 +35,6 @@ public sealed class RandomScriptTests
         "local last while at <= #ARGV do last = redis.pcall(nextCommand()) end return last",
     ];
 
-    // What has no order, is drawn, or goes by the clock; so does EXPIRE with a condition.
-    private static readonly string[] Varying =
-    [
-        "KEYS", "SCAN", "SSCAN", "HSCAN", "ZSCAN", "SMEMBERS", "SINTER", "SUNION", "SDIFF", "SPOP", "SRANDMEMBER",
-        "HRANDFIELD", "ZRANDMEMBER", "HKEYS", "HVALS", "HGETALL", "SORT", "SORT_RO", "OBJECT", "TTL", "PTTL",
-        "EXPIRETIME", "PEXPIRETIME", "PEXPIRE", "INCRBYFLOAT", "HINCRBYFLOAT",
-    ];
-
     [TestMethod]
     [DataRow(1)]
     [DataRow(2)]
@@ -83,7 +75,7 @@ public sealed class RandomScriptTests
         List<string> keys = [];
         for (; count > 0; count--)
         {
-            string[] command = Next(commands);
+            string[] command = commands.NextSteady();
             arguments.AddRange([$"{command.Length}", .. command]);
             keys.AddRange(command.Length > 1 && random.Next(2) == 0 ? [command[1]] : []);
         }
@@ -97,18 +89,6 @@ public sealed class RandomScriptTests
         string expected = redis.Connection.RunArguments(call);
         string actual = ours.Connection.RunArguments(call);
         Assert.AreEqual(Readable(expected), Readable(actual), $"{place}: {Readable(string.Join(' ', call[1..]))}");
-    }
-
-    private static string[] Next(RandomCommands commands)
-    {
-        string[] command;
-        do
-        {
-            command = commands.Next();
-        }
-        while (Varying.Contains(command[0]) || command is ["EXPIRE", _, _, _, ..]);
-
-        return command;
     }
 
     private static string Readable(string text)
