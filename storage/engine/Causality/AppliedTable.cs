@@ -26,6 +26,9 @@ internal sealed class AppliedTable
     private readonly Dictionary<Origin, Stamp> _streamed = [];
     private readonly Dictionary<Origin, StreamGap> _gaps = [];
     private readonly DetachedPartitions _detached;
+
+    /// <summary>What was known in partitions before they were dropped: copies may have it still.</summary>
+    private readonly PartitionVectors _former = new();
     private PartitionVectors _ahead = new();
     private PartitionVectors _above = new();
     private PartitionSet _partitions = PartitionSet.All;
@@ -286,11 +289,32 @@ internal sealed class AppliedTable
     {
         lock (_lock)
         {
+            _former.Join(partition, VectorOf(partition), except: own.Origin);
+            _former.Join(partition, _above[partition], except: own.Origin);
             _ahead.Remove(partition);
             _detached.Add(partition, new VersionVector());
             _detached.SetFloor(partition, own.Origin, own.Stamp);
             _above.Remove(partition);
             NoteDetached();
+        }
+    }
+
+    /// <summary>No key has outlasted the drop of a partition.</summary>
+    public void ForgetFormer(ushort partition)
+    {
+        lock (_lock)
+        {
+            _former.Remove(partition);
+        }
+    }
+
+    /// <summary>A partition is held again: what was known there before counts as heard of, until its vector covers that.</summary>
+    public void MentionFormer(ushort partition)
+    {
+        lock (_lock)
+        {
+            _above.Join(partition, _former[partition]);
+            _former.Remove(partition);
         }
     }
 
@@ -470,6 +494,7 @@ internal sealed class AppliedTable
     /// base vector | n u16 x { origin u32 | floor u64 | through u64 } | n u16 x { partition u16 | ahead vector }
     /// | n u16 x { partition u16 | above vector } | n u16 x { partition u16 | vector of a detached one }
     /// </code>
+    /// What was known before a drop is written as heard of.
     /// </summary>
     public void Write(RecordWriter writer, Dot own)
     {
@@ -487,7 +512,13 @@ internal sealed class AppliedTable
             }
 
             _ahead.Write(writer);
-            _above.Write(writer);
+            var above = new PartitionVectors();
+            foreach ((ushort partition, VersionVector vector) in _above.All.Concat(_former.All))
+            {
+                above.Join(partition, vector);
+            }
+
+            above.Write(writer);
             _detached.Write(writer, own);
         }
     }

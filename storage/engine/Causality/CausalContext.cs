@@ -152,10 +152,10 @@ internal sealed class CausalContext
     public bool IsTidy(ushort partition) => HasVector(partition) && Applied.IsTidy(partition) &&
         (Clears.IsEmpty || !Clears.IsAwaited(partition, IsApplied));
 
-    /// <summary>Notes a write that was heard of.</summary>
+    /// <summary>Notes a write that was heard of; also where the partition has no vector yet, and may get one that lacks it.</summary>
     public void Mention(ushort partition, Dot dot)
     {
-        if (dot.Origin != Origin && HasVector(partition))
+        if (dot.Origin != Origin)
         {
             Applied.Mention(partition, dot);
         }

@@ -39,6 +39,15 @@ internal sealed class PartitionVectors
         _vectors[partition]!.Raise(origin, stamp);
     }
 
+    /// <summary>Raises a partition's vector to another, if there is one.</summary>
+    public void Join(ushort partition, VersionVector? vector, Origin except = default)
+    {
+        foreach ((Origin origin, Stamp stamp) in vector?.Entries.Where(entry => entry.Key != except) ?? [])
+        {
+            Raise(partition, origin, stamp);
+        }
+    }
+
     public void Put(ushort partition, VersionVector vector)
     {
         Count += _vectors[partition] is null ? 1 : 0;

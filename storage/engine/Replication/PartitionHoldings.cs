@@ -45,7 +45,7 @@ internal sealed class PartitionHoldings(
                 return false;
             }
 
-            held.Set(partitions, isHeld: true);
+            TakeOver(partitions);
             return true;
         }
     }
@@ -124,7 +124,7 @@ internal sealed class PartitionHoldings(
                 held.Set(PartitionSet.All.Members, isHeld: false);
                 break;
             case HoldingEvent.Held:
-                held.Set([partition], isHeld: true);
+                TakeOver([partition]);
                 break;
             case HoldingEvent.Detached:
                 held.Set([partition], isHeld: false);
@@ -140,6 +140,16 @@ internal sealed class PartitionHoldings(
 
     /// <summary>Own writes up to here are in memory, those of the lock's shard included, which is held.</summary>
     private Dot Own => new(context.ClosedStamp(), context.Origin);
+
+    private void TakeOver(IReadOnlyCollection<ushort> partitions)
+    {
+        foreach (ushort partition in partitions)
+        {
+            context.Applied.MentionFormer(partition);
+        }
+
+        held.Set(partitions, isHeld: true);
+    }
 
     private bool TryAppend(IReadOnlyCollection<ushort> partitions, HoldingChange change)
     {

@@ -60,6 +60,8 @@ internal sealed class PartitionSweeper(
         {
             Sweep(key);
         }
+
+        ForgetIfEmpty();
     }
 
     /// <returns>False when nothing is left to do.</returns>
@@ -79,6 +81,7 @@ internal sealed class PartitionSweeper(
 
         if (isBack || !_hasFailed)
         {
+            ForgetIfEmpty();
             held.RemoveDropped(_partition);
         }
 
@@ -96,6 +99,17 @@ internal sealed class PartitionSweeper(
         (_partition, _written, _hasFailed) = (partition, written, false);
         _keys = reader.Keys.Pass(partition).GetEnumerator();
         return true;
+    }
+
+    private void ForgetIfEmpty()
+    {
+        lock (data.ShardOf(_partition).Lock)
+        {
+            if (data.Partitions.Keys[_partition] == 0)
+            {
+                context.Applied.ForgetFormer(_partition);
+            }
+        }
     }
 
     private void Sweep(in PassedKey passed)

@@ -41,11 +41,16 @@ internal sealed class FakeLeases : IKeyLeases
     /// <summary>What the owner has of the copier's writes.</summary>
     public Stamp Seen { get; set; }
 
+    /// <summary>Whether sweeps spare all keys.</summary>
+    public bool KeepsCopies { get; init; }
+
     private IReplica Owner => _owner.Keyspace;
 
     private IReplica Copier => _copier.Keyspace;
 
     public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => _leased.Contains(Convert.ToHexString(name));
+
+    public bool KeepsCopy(ushort partition, ReadOnlySpan<byte> name) => KeepsCopies;
 
     public void Bring(IReadOnlyList<KeyName> keys, Action done) => _asked.Enqueue((keys, done));
 
