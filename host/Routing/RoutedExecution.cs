@@ -26,6 +26,7 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
     private readonly List<(CommandSpec Spec, ArgumentRange[] Ranges)> _commands = [];
     private int _stop = Goes;
     private AclUser? _user;
+    private Task _awaited = Task.CompletedTask;
     private bool _mayUseAnyKey;
     private bool _seeksLead;
     private volatile bool _waitsForKeys;
@@ -132,6 +133,8 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
         Ticket.RunAgain();
     }
 
+    void ISession.HoldReply(Task done) => _awaited = Task.WhenAll(_awaited, done);
+
     void IThreadPoolWorkItem.Execute() => _ = RunAsync();
 
     private async Task RunAsync()
@@ -227,6 +230,7 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
             {
             }
 
+            await _awaited.ConfigureAwait(false);
             if (_keyspace.SyncBeforeReply && Ticket.JournalPosition > _command.LastWrite)
             {
                 await _keyspace.WhenSynced(Ticket.JournalPosition).ConfigureAwait(false);

@@ -72,6 +72,22 @@ public sealed class RoutedExecutorTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Reply_ThatItsCommandHolds_Waits()
+    {
+        var known = new TaskCompletionSource();
+        _node.ScriptLike.Awaited = known.Task;
+        await _node.ConverseAsync("BAG.PUT k a v\r\n");
+        var listener = new ExecutionListener();
+        Task<(string? Reply, long Position)> ended = listener.WhenEnded;
+        Executor().Start(new RoutedCommand(Bytes(["USE", "k", "k"])) { Partition = KeyAddress.PartitionOf("k"u8) }, listener);
+        await Eventually.HoldsAsync("it has run", () => _node.Keyspace.CountKeys(0).Keys == 0);
+        Assert.AreEqual("+PONG\r\n", await _node.ConverseAsync("PING\r\n"));
+        Assert.IsFalse(ended.IsCompleted);
+        known.SetResult();
+        Assert.AreEqual("+OK\r\n", (await ended).Reply);
+    }
+
+    [TestMethod]
     public async Task Command_ThatRunsForNobodyElse_IsNotRun()
     {
         ushort partition = KeyAddress.PartitionOf("k"u8);

@@ -18,6 +18,9 @@ internal sealed class ScriptLikeModule(INestedCommands nested) : IModule
     /// <summary>Whether this node has learnt that the command opens keys that it does not name.</summary>
     public bool KnowsOfUnnamed { get; set; }
 
+    /// <summary>What its reply waits for; null for nothing.</summary>
+    public Task? Awaited { get; set; }
+
     public void Register(IModuleRegistry registry) => registry.AddCommands(
         new CommandSpec(
             "USE", -2, CommandFlags.RunsCommands, KeySpec.Range(2, -1).WithUnnamed(KeyUse.None, _ => KnowsOfUnnamed), Use)
@@ -26,6 +29,11 @@ internal sealed class ScriptLikeModule(INestedCommands nested) : IModule
     private Reply Use(in CommandCall call)
     {
         Meanwhile();
+        if (Awaited is not null)
+        {
+            call.Session.HoldReply(Awaited);
+        }
+
         using NestedCalls calls = nested.Begin(call);
         ReadOnlySpan<byte> name = "BAG.FIRST"u8;
         ReadOnlySpan<byte> key = call.Args[1];
