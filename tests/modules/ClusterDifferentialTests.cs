@@ -13,7 +13,8 @@ namespace Marekvs.Modules.Tests;
 public sealed class ClusterDifferentialTests
 {
     private const int Nodes = 4;
-    private const int Conversations = 16;
+    private const int Conversations = 20;
+    private const int Databases = 16;
     private const int Pipelines = 120;
     private const string Script = "return redis.pcall(unpack(ARGV))";
 
@@ -65,10 +66,11 @@ public sealed class ClusterDifferentialTests
             {
                 0 => new CommandDraws(random, Streams).Next,
                 1 => new CommandDraws(random, ListsAndStrings) { Unspoiled = ["BLMPOP", "SET"] }.Next,
-                _ => new RandomCommands(random).NextSteady,
+                2 or 3 => new RandomCommands(random).NextSteady,
+                _ => new CommandDraws(random, WholeDatabases(seed % Nodes, Nodes + (seed % Nodes))) { Unspoiled = ["SWAPDB"] }.Next,
             };
-            using RedisConnection expected = Connect(alone.Nodes[0], seed);
-            using RedisConnection actual = Connect(cluster.Nodes[seed % Nodes], seed);
+            using RedisConnection expected = Connect(alone.Nodes[0], seed % Databases);
+            using RedisConnection actual = Connect(cluster.Nodes[seed % Nodes], seed % Databases);
             for (int step = 0; step < Pipelines; step++)
             {
                 Compare(expected, actual, NextPipeline(random, next), $"seed {seed}, step {step}");
@@ -76,7 +78,14 @@ public sealed class ClusterDifferentialTests
         }
     }
 
-    /// <summary>Each conversation has a database of its own: what another wrote at another node may not have arrived.</summary>
+    private static string[] WholeDatabases(int one, int other) =>
+    [
+        $"(SET {Text} #|MSETNX {Text} 1 {Text} 2|INCR {Text}|DEL {Text}|RPUSH {List} #|LMOVE {List} {List} LEFT RIGHT)",
+        $"(GET {Text}|LPOP {List}|RENAME {Text} {Text}|EXISTS {Text} {List}|WATCH {Text} {List}|UNWATCH)",
+        $"(DBSIZE|DBSIZE|FLUSHDB|SWAPDB {one} {other}|SWAPDB {one} {other}|SELECT ({one}|{other}))",
+    ];
+
+    /// <summary>Each database is used at one node only: what was written at another may not have arrived.</summary>
     private static RedisConnection Connect(NodeProcess node, int database)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
@@ -99,6 +108,7 @@ public sealed class ClusterDifferentialTests
             {
                 0 => [["MULTI"], next(), next(), next(), ["EXEC"]],
                 1 => [["EVAL", Script, "0", .. next()]],
+                2 => [["EVAL", Script, "1", $"owner{random.Next(8)}", .. next()]],
                 _ => [next()],
             };
             commands.AddRange(drawn.Where(command => !command.Contains("MOVE") && !command.Contains("DB")));

@@ -107,7 +107,7 @@ internal sealed class CallCommit(
             ForgetEverything(call);
         }
 
-        call.Notices.Tell(call.Session, call.Flushes.IsOfAll || call.Flushes.Space is not null);
+        call.Notices.Tell(call.Session, call.Flushes.HasAny);
     }
 
     /// <summary>FLUSHALL in memory: all shards are locked. What the same call wrote afterwards stays.</summary>

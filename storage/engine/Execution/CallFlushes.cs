@@ -28,6 +28,9 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
     /// <summary>The space of a database that was flushed beside others, or null.</summary>
     public int? Space { get; private set; }
 
+    /// <summary>Whether the call has flushed anything.</summary>
+    public bool HasAny => IsOfAll || Space is not null;
+
     /// <summary>Another call begins.</summary>
     public void Begin()
     {

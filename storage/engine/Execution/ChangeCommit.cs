@@ -54,7 +54,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
             effects.Changed.Add(new TouchedKey(entry, existed));
             if (shard.Watches.Count > 0)
             {
-                TellWatches(shard, entry, cause);
+                TellWatches(shard, new TouchedKey(entry, existed), cause, call);
             }
         }
 
@@ -87,15 +87,17 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         notifications.Raise(by: null, hasFlushed: true, [], []);
     }
 
-    private static void TellWatches(Shard shard, KeyEntry entry, ChangeCause cause)
+    /// <summary>A key that is gone has changed for those who saw it. For the others it has if a call made and deleted it; a flush
+    /// also touches what is left of keys that went earlier.</summary>
+    private static void TellWatches(Shard shard, TouchedKey key, ChangeCause cause, EngineCall? call)
     {
-        if (cause != ChangeCause.Expiry)
+        if (!key.Entry.IsCounted && (key.Existed || call is null || call.Flushes.HasAny))
         {
-            shard.Watches.Change(entry.Name);
+            shard.Watches.ChangeExisting(key.Entry.Name);
         }
-        else if (!entry.IsCounted)
+        else if (cause != ChangeCause.Expiry)
         {
-            shard.Watches.Expire(entry.Name);
+            shard.Watches.Change(key.Entry.Name);
         }
     }
 

@@ -38,8 +38,8 @@ internal sealed class KeyWatches
         }
     }
 
-    /// <summary>A key went because its time was up. Who began to watch when it already was sees no change.</summary>
-    public void Expire(byte[] name)
+    /// <summary>A key is gone. Who began to watch when its time was up already sees no change.</summary>
+    public void ChangeExisting(byte[] name)
     {
         if (_byName.TryGetValue(name, out List<KeyWatch>? watches))
         {

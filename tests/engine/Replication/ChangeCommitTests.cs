@@ -52,6 +52,21 @@ public sealed class ChangeCommitTests
     }
 
     [TestMethod]
+    public async Task Watch_OfAKeyThatHadExpired_SeesNoChange_WhenAnotherNodeRemovesIt()
+    {
+        await using var sites = new Sites(2);
+        sites.A.Run("SET k v PX 100");
+        Bring(sites, byExchange: false);
+        sites.B.Time.Advance(TimeSpan.FromSeconds(1));
+        KeyWatch watch = Watch(sites.B, "k");
+        sites.A.Run("DEL k");
+        Bring(sites, byExchange: false);
+
+        Assert.IsFalse(watch.Existed);
+        Assert.IsFalse(watch.IsChanged);
+    }
+
+    [TestMethod]
     [DynamicData(nameof(Ways))]
     public async Task Notifications_OfAnotherNodesWrites_OnlyWhenWanted(bool byExchange)
     {

@@ -22,6 +22,26 @@ public sealed class DatabaseDifferentialTests
 
     [TestMethod]
     [TestCategory(RedisServer.Category)]
+    [DataRow("RPUSH k a; SAVE; DEL k; WATCH k; FLUSHDB")]
+    [DataRow("RPUSH k a; SAVE; DEL k; WATCH k; EVAL return(redis.call('FLUSHALL')) 0")]
+    [DataRow("RPUSH k a; WATCH k; FLUSHDB")]
+    [DataRow("WATCH k; EVAL redis.call('SET','k',1)redis.call('DEL','k') 0")]
+    public async Task Watch_OfAKeyThatIsNotThereAtTheEnd_AbortsAsInRedis(string commands)
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using var redis = new RedisServer();
+        using RedisConnection ours = node.Connect();
+        using RedisConnection theirs = redis.Connect();
+        foreach (string command in $"SELECT 1; SET other v; SELECT 0; {commands}; MULTI; DBSIZE; EXEC".Split("; "))
+        {
+            ours.Send(command.Split(' '));
+            theirs.Send(command.Split(' '));
+            Assert.AreEqual(theirs.ReadReply(), ours.ReadReply(), command);
+        }
+    }
+
+    [TestMethod]
+    [TestCategory(RedisServer.Category)]
     [DataRow(1)]
     [DataRow(2)]
     [DataRow(3)]
