@@ -34,6 +34,36 @@ public sealed class MergedRecordTests
     }
 
     [TestMethod]
+    [DataRow("XADD s 9-1 f v", "DEL s", "XADD s 2-1 f v", "XINFO STREAM s")]
+    [DataRow("XADD s 9-1 f v; XDEL s 9-1", "DEL s", "XADD s 2-1 f v; XDEL s 2-1", "XINFO STREAM s")]
+    [DataRow("XADD s 1-1 f v; XSETID s 9-1", "DEL s", "XADD s 2-1 f v; XSETID s 3-1", "XINFO STREAM s")]
+    [DataRow(
+        "XADD s 9-1 f v; XGROUP CREATE s g 0; XREADGROUP GROUP g c STREAMS s >", "DEL s", "XADD s 2-1 f v; XGROUP CREATE s g 0",
+        "XINFO GROUPS s")]
+    [DataRow(
+        "XADD s 9-1 f v; XGROUP CREATE s g 0; XREADGROUP GROUP g c STREAMS s >", "XGROUP DESTROY s g", "XGROUP CREATE s g 0",
+        "XINFO GROUPS s")]
+    public async Task Write_ThatOvertakesTheDeleteBeforeIt_TakesNothingOfWhatWasDeleted(
+        string before, string delete, string after, string read)
+    {
+        await using var sites = new Sites(3);
+        Array.ForEach(before.Split("; "), line => sites.A.Run(line));
+        sites.PullAll();
+        sites.A.Run(delete);
+        Sites.Pull(sites.B, sites.A);
+        sites.B.Advance(10);
+        Array.ForEach(after.Split("; "), line => sites.B.Run(line));
+        string expected = sites.B.Run(read);
+
+        Sites.Pull(sites.C, sites.B);
+        sites.PullAll();
+        sites.AssertAll(expected, read);
+        sites.ExchangeAll();
+        sites.AssertAll(expected, read);
+        sites.AssertSame();
+    }
+
+    [TestMethod]
     public async Task Writes_ThatKnowNothingOfEachOther_AreMerged()
     {
         await using var sites = new Sites(2);
