@@ -153,6 +153,7 @@ internal sealed class Dispatcher
                 }
 
                 session.Writer.Raw(reply.Bytes);
+                _clients.Tracking.InvalidateReadElsewhere(session, entry.Spec, args);
                 session.Transaction.Commands.IsAborted = session.Transaction.IsRunning &&
                     reply.Bytes is ([(byte)'*', (byte)'-', ..] or [(byte)'_' or (byte)'-', ..]);
                 return Conclude(session, entry, args, mark);

@@ -112,6 +112,44 @@ internal sealed class ClientTracking : KeyspaceObserver
         }
     }
 
+    /// <summary>Tells a connection to keep nothing of what another node has just read for it. No key is entered here while that
+    /// happens, so a change could slip between the read and remembering it.</summary>
+    /// <param name="session">The connection.</param>
+    /// <param name="command">What ran there, unless a transaction did.</param>
+    /// <param name="args">With which arguments.</param>
+    public void InvalidateReadElsewhere(Session session, CommandSpec command, CommandArgs args)
+    {
+        if (!session.TracksReads)
+        {
+            return;
+        }
+
+        SortedSet<byte[]> keys = new(TrackedPrefixes.ByteOrder);
+        AddRead(command, args);
+        for (int i = 0; session.Transaction.IsRunning && i < session.Transaction.Commands.Count; i++)
+        {
+            AddRead(session.Transaction.Commands.CommandAt(i), session.Transaction.Commands.ArgsAt(i));
+        }
+
+        foreach (byte[] key in keys)
+        {
+            Send(session, session.Tracking.Mode!, Encode(key));
+        }
+
+        void AddRead(CommandSpec reader, CommandArgs its)
+        {
+            List<int> indexes = session.Tracking.KeyIndexes;
+            indexes.Clear();
+            if (reader.Has(CommandFlags.ReadOnly | CommandFlags.RunsCommands) && reader.Keys.TryFind(its, indexes))
+            {
+                foreach (int index in indexes)
+                {
+                    keys.Add(its[index].ToArray());
+                }
+            }
+        }
+    }
+
     /// <summary>Forgets keys until no more are remembered than may be; their readers are told as if they had changed.
     /// </summary>
     public void ForgetSome()

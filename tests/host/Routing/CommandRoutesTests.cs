@@ -238,6 +238,22 @@ public sealed class CommandRoutesTests
         Assert.AreEqual(Expected, await client.ReceiveAsync(Expected.Length));
     }
 
+    /// <summary>This node would not hear of the next change in time, or at all.</summary>
+    [TestMethod]
+    [DataRow("MULTI\r\nPROBE.SIZE j\r\nBAG.TAKE k 0\r\nEXEC\r\n", "+OK\r\n+QUEUED\r\n+QUEUED\r\n", DisplayName = "transaction")]
+    [DataRow("USE j j\r\n", "", DisplayName = "script")]
+    public async Task Key_ThatATrackingClientReadsAtAnotherNode_IsInvalidatedBehindTheReply(string commands, string before)
+    {
+        await using NodeRunner node = new(_router);
+        MemoryConnection client = node.Connect();
+        await client.SendAsync($"CLIENT REPLY SKIP\r\nHELLO 3\r\nCLIENT TRACKING ON\r\n{commands}");
+        await WaitForAsync(() => _router.Calls.Count == 1);
+        _router.Calls[0].Answer("+THERE\r\n");
+        await client.SendAsync($"ECHO {new string('x', 40)}\r\n");
+        string expected = $"+OK\r\n{before}+THERE\r\n>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nj\r\n$40\r\n";
+        Assert.AreEqual(expected, await client.ReceiveAsync(expected.Length));
+    }
+
     /// <summary>What it only writes may be anywhere.</summary>
     [TestMethod]
     public async Task Transaction_ThatTakesFromOnePartition_IsSentThereWhole()
