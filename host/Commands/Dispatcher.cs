@@ -104,7 +104,7 @@ internal sealed class Dispatcher
     {
         CommandEntry entry = session.LastCommand!;
         session.Tally.Resume(_time.GetTimestamp());
-        if (!session.Ticket.IsBlocked && FindBusy(entry) is { IsEmpty: false } busy)
+        if (!session.Ticket.IsBlocked && FindBusy(entry) is { IsEmpty: false } busy && !session.Transaction.Commands.IsPartlySettled)
         {
             session.Ticket.Abandon();
             session.Routing.IsHere = false;
@@ -137,7 +137,6 @@ internal sealed class Dispatcher
         CommandEntry entry = session.LastCommand!;
         session.Tally.Resume(_time.GetTimestamp());
         (RoutedReply reply, ushort node) = session.Routing.TakeReply(session.Ticket);
-        int mark = session.Writer.Length;
         if (session.Routing.Acknowledgements is not null)
         {
             return Routes!.TryCountOn(session, args, reply) ? SetOff(session) : RunAfterWaiting(session, entry, args);
@@ -152,15 +151,10 @@ internal sealed class Dispatcher
                     _keyspace!.NoteWriteElsewhere(session.Ticket, node, seen, RoutingRules.OnlyPartitionOf(entry.Spec, args));
                 }
 
-                session.Writer.Raw(reply.Bytes);
                 _clients.Tracking.InvalidateReadElsewhere(session, entry.Spec, args);
-                session.Transaction.Commands.IsAborted = session.Transaction.IsRunning &&
-                    reply.Bytes is ([(byte)'*', (byte)'-', ..] or [(byte)'_' or (byte)'-', ..]);
-                return Conclude(session, entry, args, mark);
+                return TakeAnswer(session, entry, args, reply.Bytes);
             case RoutedEnd.InDoubt:
-                session.Transaction.End();
-                session.Writer.Error(CommandErrors.InDoubt);
-                return Conclude(session, entry, args, mark);
+                return ConcludeInDoubt(session, entry, args);
             default:
                 return Routes!.TrySendElsewhere(session, entry, args, node)
                     ? SetOff(session)
@@ -183,6 +177,29 @@ internal sealed class Dispatcher
         _statistics.Errors.Count(error);
         session.Writer.Error(error);
         return Finish(session, entry, mark);
+    }
+
+    /// <summary>Passes on what another node has answered. Of a transaction some commands may be left to run here.</summary>
+    private Step TakeAnswer(Session session, CommandEntry entry, CommandArgs args, byte[] reply)
+    {
+        Transaction commands = session.Transaction.Commands;
+        commands.IsAborted = session.Transaction.IsRunning && reply is ([(byte)'*', (byte)'-', ..] or [(byte)'_' or (byte)'-', ..]);
+        if (session.Transaction.IsRunning && !commands.IsAborted && TransactionParts.IsDivided(commands))
+        {
+            return TransactionParts.TrySettle(commands, reply) ? Run(session, entry, args) : ConcludeInDoubt(session, entry, args);
+        }
+
+        int mark = session.Writer.Length;
+        session.Writer.Raw(reply);
+        return Conclude(session, entry, args, mark);
+    }
+
+    private Step ConcludeInDoubt(Session session, CommandEntry entry, CommandArgs args)
+    {
+        int mark = session.Writer.Length;
+        session.Transaction.End();
+        session.Writer.Error(CommandErrors.InDoubt);
+        return Conclude(session, entry, args, mark);
     }
 
     /// <summary>The command is on its way to another node.</summary>

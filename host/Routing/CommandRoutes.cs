@@ -207,11 +207,11 @@ internal sealed class CommandRoutes
         Task? copied = isTransaction
             ? WhenCopied(session, session.Transaction.Commands)
             : WhenCopied(session, entry.Spec, args);
-        string? rules = ((ILeadSeeker)session).RestrictedUser is { } user && RoutingRules.RunsCommands(session, entry)
+        string? rules = ((ILeadSeeker)session).RestrictedUser is { } user && RoutingRules.NeedsRules(session, entry)
             ? user.ToLine(isKept: true)
             : null;
         byte[] commands = isTransaction
-            ? RoutedArguments.Write(session.Transaction.Commands, session.Database, rules)
+            ? RoutedArguments.Write(TransactionParts.SentOf(session.Transaction.Commands), session.Database, rules)
             : RoutedArguments.Write(args, session.Database, rules);
         var command = new RoutedCommand(commands)
         {
@@ -326,7 +326,10 @@ internal sealed class CommandRoutes
         keys = default;
         if (session.Transaction.IsRunning)
         {
-            RoutingRules.Look(session.Transaction, IsRoutedAlone, ref keys);
+            if (!session.Transaction.HasRefused && TransactionParts.MayGo(session.Transaction.Commands, _owners.Here.UsesFences))
+            {
+                RoutingRules.Look(session.Transaction.Commands, IsRoutedAlone, ref keys);
+            }
         }
         else if (IsRoutedAlone(entry.Spec, args))
         {

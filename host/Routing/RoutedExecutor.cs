@@ -34,6 +34,9 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     public Func<CommandSpec, CommandArgs, bool> Looks { get; set; } =
         (command, args) => command.Routing?.AppliesTo(args) == true;
 
+    /// <summary>Whether fences keep others from the keys of a transaction.</summary>
+    public bool UsesFences => keyspace.UsesFences;
+
     public IExecution Start(RoutedCommand command, IExecutionListener listener) => Start(command, listener, asOwner: true);
 
     /// <summary>Begins a command.</summary>
@@ -157,7 +160,7 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
             }
 
             if (table.Find(args, out _)?.Spec is not { } spec || !spec.Accepts(args.Count) || !(command.IsTransaction
-                ? RoutingRules.IsOnlyData(spec, args)
+                ? TransactionParts.Goes(spec, args)
                 : RunsAlone(spec, args, command)))
             {
                 return false;

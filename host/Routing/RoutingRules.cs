@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Storage.Engine;
@@ -79,25 +78,12 @@ internal static class RoutingRules
 
     /// <summary>Adds the partitions that a transaction looks at before it writes: those of the commands that would run
     /// at the soft owner by themselves, of watched keys, and of those that are both read and written: LRANGE and LTRIM
-    /// together take elements away. What else is in it may have keys anywhere. One that touches more than data looks at
-    /// nothing, and runs where it was sent.</summary>
-    public static void Look(
-        SessionTransaction transaction, Func<CommandSpec, CommandArgs, bool> looks, ref LookedAt looked)
+    /// together take elements away. What else is in it may have keys anywhere.</summary>
+    public static void Look(Transaction commands, Func<CommandSpec, CommandArgs, bool> looks, ref LookedAt looked)
     {
-        Transaction commands = transaction.Commands;
         LookedAt all = default;
-        if (transaction.HasRefused)
-        {
-            return;
-        }
-
         for (int i = 0; i < commands.Count; i++)
         {
-            if (!IsOnlyData(commands.CommandAt(i), commands.ArgsAt(i)))
-            {
-                return;
-            }
-
             if (looks(commands.CommandAt(i), commands.ArgsAt(i)))
             {
                 Look(commands.CommandAt(i), commands.ArgsAt(i), isInTransaction: true, ref all);
@@ -163,9 +149,10 @@ internal static class RoutingRules
         return partitions;
     }
 
-    /// <summary>Whether a command, or one of the transaction that runs, runs others.</summary>
-    public static bool RunsCommands(Session session, CommandEntry entry) => session.Transaction.IsRunning
-        ? session.Transaction.Entries.Any(queued => queued.Spec.Has(CommandFlags.RunsCommands))
+    /// <summary>Whether access rules apply while a command, or one of the transaction that runs, is under way: it runs others, or
+    /// may use keys that it does not name.</summary>
+    public static bool NeedsRules(Session session, CommandEntry entry) => session.Transaction.IsRunning
+        ? session.Transaction.Entries.Any(queued => queued.Spec.Has(CommandFlags.RunsCommands) || queued.Spec.Keys.HasUnnamed is not null)
         : entry.Spec.Has(CommandFlags.RunsCommands);
 
     /// <summary>Begins to bring what a command, or each of a transaction that runs, needs from other nodes.</summary>
@@ -187,19 +174,5 @@ internal static class RoutingRules
         }
 
         return all is null ? null : Task.WhenAll(all);
-    }
-
-    /// <summary>Whether a command may run inside a transaction at another node: it touches nothing but data.</summary>
-    public static bool IsOnlyData(CommandSpec command, CommandArgs args)
-    {
-        if (ReferenceEquals(command.Routing, CommandRouting.AllKeys) || command.Name == ConnectionBasics.SelectName)
-        {
-            return true;
-        }
-
-        var keys = new List<int>();
-        return command.Has(CommandFlags.ReadOnly | CommandFlags.Write) &&
-            !command.Has(CommandFlags.WholeKeyspace | CommandFlags.UsesSessionState) &&
-            command.Keys.HasUnnamed?.Invoke(args) != true && command.Keys.TryFind(args, keys) && keys.Count > 0;
     }
 }

@@ -10,6 +10,9 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 public sealed class Transaction
 {
+    private static readonly CommandSpec Settled = new(
+        "SETTLED", -1, CommandFlags.None, KeySpec.None, static (in CommandCall _) => Reply.None);
+
     private readonly List<Step> _steps = [];
     private readonly List<KeyWatch> _watches = [];
     private readonly List<ExpectedKey> _expected = [];
@@ -106,6 +109,18 @@ public sealed class Transaction
         SetReply(index, writer.Written);
         SetResult(index, new StepResult(0, error.ToArray()));
     }
+
+    /// <summary>Answers a command with what another node has answered: here it needs no keys, and does not run.</summary>
+    /// <param name="index">From 0.</param>
+    /// <param name="reply">One value of RESP.</param>
+    public void Settle(int index, ReadOnlySpan<byte> reply)
+    {
+        _steps[index] = new Step(Settled, _steps[index].Args);
+        SetReply(index, reply);
+    }
+
+    /// <summary>Whether some of it has happened at another node.</summary>
+    public bool IsPartlySettled => _steps.Exists(static step => ReferenceEquals(step.Command, Settled));
 
     internal void SetReply(int index, ReadOnlySpan<byte> reply) =>
         (_steps[index].Reply, _lastReplied) = (reply.ToArray(), Math.Max(_lastReplied, index));

@@ -224,6 +224,42 @@ public sealed class CommandRoutesTests
         Assert.AreEqual(Expected, await client.ReceiveAsync(Expected.Length));
     }
 
+    [TestMethod]
+    [DataRow(":1\r\n", "*-1\r\n")]
+    [DataRow("$4\r\n\r\n*1\r\n", "*2\r\n*1\r\n$0\r\n\r\n$-1\r\n")]
+    [DataRow("-ERR no\r\n", "%1\r\n=5\r\ntxt:a\r\n~2\r\n,1.5\r\n_\r\n")]
+    public async Task Transaction_WithCommandsThatUseNoData_SendsTheOthers_AndRunsThoseHere(string put, string taken)
+    {
+        await using NodeRunner node = new(_router);
+        MemoryConnection client = node.Connect();
+        await client.SendAsync(
+            "WATCH k\r\nMULTI\r\nECHO a\r\nBAG.PUT k a v\r\nPING\r\nBAG.TAKE k 0\r\nCLIENT SETNAME n\r\nEXEC\r\n" +
+            "CLIENT GETNAME\r\nPROBE.SIZE k\r\n");
+        await WaitForAsync(() => _router.Calls.Count == 1);
+        Assert.AreEqual("BAG.PUT k a v; BAG.TAKE k 0", TextOf(_router.Calls[0]));
+        Assert.AreEqual(":1\r\n", await node.ConverseAsync("BAG.PUT k later v\r\n"), "the owner has looked at what is watched");
+        _router.Calls[0].Answer($"*2\r\n{put}{taken}");
+        string expected = $"+OK\r\n+OK\r\n{string.Concat(Enumerable.Repeat("+QUEUED\r\n", 5))}" +
+            $"*5\r\n$1\r\na\r\n{put}+PONG\r\n{taken}+OK\r\n$1\r\nn\r\n:1\r\n";
+        Assert.AreEqual(expected, await client.ReceiveAsync(expected.Length));
+    }
+
+    [TestMethod]
+    [DataRow("*-1\r\n", false, DisplayName = "aborted")]
+    [DataRow("-TRYAGAIN no\r\n", false, DisplayName = "refused")]
+    [DataRow("*2\r\n:1\r\n:2\r\n", true, DisplayName = "too many answers")]
+    [DataRow("*1\r\n$9\r\nx\r\n", true, DisplayName = "cut short")]
+    public async Task Transaction_ThatItsOwnerHasNotAnsweredInFull_RunsNothingHere(string reply, bool isInDoubt)
+    {
+        await using NodeRunner node = new(_router);
+        MemoryConnection client = node.Connect();
+        await client.SendAsync("MULTI\r\nBAG.TAKE k 0\r\nCLIENT SETNAME n\r\nEXEC\r\nCLIENT GETNAME\r\n");
+        await WaitForAsync(() => _router.Calls.Count == 1);
+        _router.Calls[0].Answer(reply);
+        string expected = $"+OK\r\n+QUEUED\r\n+QUEUED\r\n{(isInDoubt ? InDoubt : reply)}$-1\r\n";
+        Assert.AreEqual(expected, await client.ReceiveAsync(expected.Length));
+    }
+
     /// <summary>Together such commands take something away.</summary>
     [TestMethod]
     public async Task Transaction_ThatReadsWhatItWrites_IsSentWhole()
@@ -280,7 +316,7 @@ public sealed class CommandRoutesTests
     [DataRow("WATCH j\r\nMULTI\r\nBAG.TAKE k 0\r\nEXEC\r\n", "*1\r\n*-1\r\n", DisplayName = "watched elsewhere")]
     [DataRow("WATCH k\r\nBAG.PUT k a v\r\nMULTI\r\nBAG.PUT k b v\r\nEXEC\r\n", "*-1\r\n", DisplayName = "has changed")]
     [DataRow("MULTI\r\nBAG.PUT k a v\r\nPROBE.SIZE j\r\nEXEC\r\n", "*2\r\n:1\r\n:0\r\n", DisplayName = "nothing routed")]
-    [DataRow("MULTI\r\nBAG.TAKE k 0\r\nECHO x\r\nEXEC\r\n", "*2\r\n*-1\r\n$1\r\nx\r\n", DisplayName = "not only data")]
+    [DataRow("MULTI\r\nUNWATCH\r\nBAG.TAKE k 0\r\nEXEC\r\n", "*2\r\n+OK\r\n*-1\r\n", DisplayName = "first changes its connection")]
     public async Task Transaction_OfOtherKinds_RunsHere(string commands, string reply)
     {
         await using NodeRunner node = new(_router);
