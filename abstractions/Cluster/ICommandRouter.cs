@@ -75,6 +75,9 @@ public sealed record RoutedCommand(byte[] Arguments)
     /// <summary>Up to where the receiver must have taken in the sender's journal first: the client's own writes.</summary>
     public long After { get; init; }
 
+    /// <summary>The same for the journals of third nodes, at which the client has written through the sender.</summary>
+    public IReadOnlyList<(ushort Node, long Position)> AfterOthers { get; init; } = [];
+
     /// <summary>The client's newest write in the receiver's own journal, 0 for none.</summary>
     public long LastWrite { get; init; }
 

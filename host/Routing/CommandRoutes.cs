@@ -219,12 +219,21 @@ internal sealed class CommandRoutes
             ProtocolVersion = session.ProtocolVersion,
             IsTransaction = isTransaction,
             After = session.Ticket.JournalPosition,
+            AfterOthers = WritesToAwait(session, RoutingRules.SpansPartitions(session.Transaction, entry.Spec, args)),
             WaitedMilliseconds = Waited(session),
         };
         routing.Follow(
             copied is null ? _owners.Send(owner, command) : new CopyingCall(_router, owner, command, copied),
             partition);
         return true;
+    }
+
+    /// <summary>What the client has written at other nodes and the command is to find. A fence sees to that where there is one.
+    /// </summary>
+    private IReadOnlyList<(ushort Node, long Position)> WritesToAwait(Session session, bool spansPartitions)
+    {
+        session.Routing.SpansPartitions = spansPartitions;
+        return _owners.Here.UsesFences ? [] : session.Routing.WritesToAwait();
     }
 
     /// <summary>Has copies brought of the keys that a transaction counts up.</summary>
@@ -273,6 +282,7 @@ internal sealed class CommandRoutes
                 {
                     ProtocolVersion = session.ProtocolVersion,
                     After = session.Ticket.JournalPosition,
+                    AfterOthers = WritesToAwait(session, spansPartitions: false),
                     WaitedMilliseconds = Waited(session),
                 }),
                 partition: null);

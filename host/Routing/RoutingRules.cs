@@ -149,6 +149,40 @@ internal static class RoutingRules
         return partitions;
     }
 
+    /// <summary>Whether a command, or the transaction that runs, may use keys of several partitions.</summary>
+    public static bool SpansPartitions(SessionTransaction transaction, CommandSpec command, CommandArgs args)
+    {
+        LookedAt used = default;
+        AddUsed(command, args, ref used);
+        for (int i = 0; transaction.IsRunning && i < transaction.Commands.Count; i++)
+        {
+            AddUsed(transaction.Commands.CommandAt(i), transaction.Commands.ArgsAt(i), ref used);
+        }
+
+        return used.IsSeveral;
+    }
+
+    private static void AddUsed(CommandSpec command, CommandArgs args, ref LookedAt used)
+    {
+        if (OnlyPartitionOf(command, args) is { } only)
+        {
+            used.Add(only);
+            return;
+        }
+
+        var keys = new List<int>();
+        command.Keys.TryFind(args, keys);
+        foreach (int key in keys)
+        {
+            used.Add(KeyAddress.PartitionOf(args[key]));
+        }
+
+        if (command.Has(CommandFlags.WholeKeyspace) || command.Keys.HasUnnamed?.Invoke(args) == true)
+        {
+            used.AddUnknown();
+        }
+    }
+
     /// <summary>Whether access rules apply while a command, or one of the transaction that runs, is under way: it runs others, or
     /// may use keys that it does not name.</summary>
     public static bool NeedsRules(Session session, CommandEntry entry) => session.Transaction.IsRunning

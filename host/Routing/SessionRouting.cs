@@ -9,6 +9,9 @@ internal sealed class SessionRouting
     private IRoutedCall? _call;
     private volatile bool _isHere;
 
+    /// <summary>Of <see cref="Writes"/>, the newest ones that may be in partitions of other owners.</summary>
+    private Dictionary<ushort, long>? _spanningWrites;
+
     /// <summary>The command under way at another node, or null; others may read it.</summary>
     public IRoutedCall? Call => Volatile.Read(ref _call);
 
@@ -25,6 +28,9 @@ internal sealed class SessionRouting
 
     /// <summary>The partition for whose soft owner the last call was; null when it was for none.</summary>
     public ushort? Partition { get; private set; }
+
+    /// <summary>Whether the command that was sent last uses keys of several partitions.</summary>
+    public bool SpansPartitions { get; set; }
 
     /// <summary>When the command came, as a timestamp.</summary>
     public long Since { get; private set; }
@@ -57,6 +63,13 @@ internal sealed class SessionRouting
     public void Begin(long now) =>
         (Since, Refuser, Tries, Acknowledgements, IsPrepared) = (now, 0, 0, null, false);
 
+    /// <summary>The client's writes at other nodes that the next command may meet. Where each keeps to one partition, they meet
+    /// only at its owner.</summary>
+    public IReadOnlyList<(ushort Node, long Position)> WritesToAwait() =>
+        SpansPartitions && Writes is not null ? [.. Writes.Select(static write => (write.Key, write.Value.Position))]
+        : _spanningWrites is not null ? [.. _spanningWrites.Select(static write => (write.Key, write.Value))]
+        : [];
+
     /// <summary>It is on its way.</summary>
     /// <param name="call">The call.</param>
     /// <param name="partition">The partition of its keys.</param>
@@ -82,6 +95,10 @@ internal sealed class SessionRouting
         else if (reply.JournalPosition > 0)
         {
             (Writes ??= [])[call.Node] = new RemoteWrite(reply.JournalPosition, Partition);
+            if (SpansPartitions)
+            {
+                (_spanningWrites ??= [])[call.Node] = reply.JournalPosition;
+            }
         }
 
         return (reply, call.Node);

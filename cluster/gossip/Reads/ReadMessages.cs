@@ -91,32 +91,11 @@ internal sealed record UpdateMessage(long Mark, IReadOnlyList<(ushort Node, long
         var writer = new RecordWriter(64);
         writer.WriteByte((byte)MessageKind.Update);
         writer.WriteInt64(Mark);
-        WriteWrites(writer, Writes);
+        JournalPositions.Write(writer, Writes);
         return writer.ToArray();
     }
 
-    public static UpdateMessage Read(ref RecordReader reader) => new(reader.ReadInt64(), ReadWrites(ref reader));
-
-    public static void WriteWrites(RecordWriter writer, IReadOnlyList<(ushort Node, long Position)> writes)
-    {
-        writer.WriteUInt16((ushort)writes.Count);
-        foreach ((ushort node, long position) in writes)
-        {
-            writer.WriteUInt16(node);
-            writer.WriteInt64(position);
-        }
-    }
-
-    public static List<(ushort Node, long Position)> ReadWrites(ref RecordReader reader)
-    {
-        var writes = new List<(ushort, long)>();
-        for (int n = reader.ReadUInt16(); n > 0; n--)
-        {
-            writes.Add((reader.ReadUInt16(), reader.ReadInt64()));
-        }
-
-        return writes;
-    }
+    public static UpdateMessage Read(ref RecordReader reader) => new(reader.ReadInt64(), JournalPositions.Read(ref reader));
 }
 
 /// <summary>How names of keys are written.</summary>

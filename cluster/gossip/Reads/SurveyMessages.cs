@@ -22,7 +22,7 @@ internal sealed record SurveyMessage(uint Id, KeyQuery Query, IReadOnlyList<(ush
         writer.WriteInt64(Query.Limit);
         writer.WriteLength(Query.Pattern.Length);
         writer.WriteBytes(Query.Pattern);
-        UpdateMessage.WriteWrites(writer, Writes);
+        JournalPositions.Write(writer, Writes);
         return writer.ToArray();
     }
 
@@ -33,7 +33,7 @@ internal sealed record SurveyMessage(uint Id, KeyQuery Query, IReadOnlyList<(ush
             reader.ReadUInt16(), PartitionSet.Read(ref reader), reader.ReadUInt64(), reader.ReadInt64(),
             reader.ReadBytes(reader.ReadLength()).ToArray());
         return query is { From: < KeyQuery.End, Limit: >= 0 }
-            ? new SurveyMessage(id, query, UpdateMessage.ReadWrites(ref reader))
+            ? new SurveyMessage(id, query, JournalPositions.Read(ref reader))
             : throw new RecordFormatException("a survey that cannot be");
     }
 }

@@ -11,7 +11,7 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// <param name="Command">The command.</param>
 internal sealed record RoutedRun(ushort Node, ulong Id, RoutedCommand Command)
 {
-    /// <summary>Whether it has been handed to the node; before that it waits for the peer's journal, or until the
+    /// <summary>Whether it has been handed to the node; before that it waits for its client's writes, or until the
     /// peer has fetched long replies.</summary>
     public bool IsStarted { get; set; }
 
@@ -177,7 +177,7 @@ internal sealed class RoutedRuns(
         }
     }
 
-    /// <summary>Starts what has waited for the sender's journal. Whoever waits for the reply gives up when that takes too long.
+    /// <summary>Starts what has waited for its client's writes. Whoever waits for the reply gives up when that takes too long.
     /// </summary>
     public void Tick()
     {
@@ -188,10 +188,9 @@ internal sealed class RoutedRuns(
 
         foreach (RoutedRun run in _behind.ToArray())
         {
-            bool isBehind = IsBehind(run);
-            if ((!isBehind || streams.IsHeldUp(run.Node)) && HasRoom(run))
+            if (Missing(run).All(streams.IsHeldUp) && HasRoom(run))
             {
-                Early += isBehind ? 1 : 0;
+                Early += IsBehind(run) ? 1 : 0;
                 _behind.Remove(run);
                 Start(run);
             }
@@ -203,7 +202,13 @@ internal sealed class RoutedRuns(
 
     private bool HasRoom(RoutedRun run) => _peers[run.Node].HeldBytes < options.HeldBytesMax;
 
-    private bool IsBehind(RoutedRun run) => streams.TakenIn(run.Node) < run.Command.After;
+    private bool IsBehind(RoutedRun run) =>
+        streams.TakenIn(run.Node) < run.Command.After || (run.Command.AfterOthers.Count > 0 && Missing(run).Any());
+
+    /// <summary>The connected nodes at which the client has written what is not here yet.</summary>
+    private IEnumerable<ushort> Missing(RoutedRun run) => run.Command.AfterOthers.Append((run.Node, Position: run.Command.After))
+        .Where(write => _peers.ContainsKey(write.Node) && streams.TakenIn(write.Node) < write.Position)
+        .Select(static write => write.Node);
 
     private bool IsKnown(RoutedRun run) =>
         _peers.TryGetValue(run.Node, out Peer? peer) && peer.Runs.TryGetValue(run.Id, out RoutedRun? known) &&

@@ -10,7 +10,7 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// kind u8 | id u64 | partition u16 | flags u8 | after i64 | last write i64 | its partition u16 | waited i64 | arguments
 /// </code>
 /// A partition of 65535 is none. Flags: 1 for RESP3, 2 for a transaction, 4 for never
-/// waits. Ids of one sender rise.
+/// waits. Ids of one sender rise. One that waits for other nodes has their <see cref="JournalPositions"/> behind its kind.
 /// </summary>
 internal static class RequestMessage
 {
@@ -22,7 +22,12 @@ internal static class RequestMessage
     public static byte[] Write(ulong id, RoutedCommand command)
     {
         var writer = new RecordWriter(command.Arguments.Length + 64);
-        writer.WriteByte((byte)MessageKind.RoutedRequest);
+        writer.WriteByte((byte)(command.AfterOthers.Count == 0 ? MessageKind.RoutedRequest : MessageKind.RoutedRequestAfter));
+        if (command.AfterOthers.Count > 0)
+        {
+            JournalPositions.Write(writer, command.AfterOthers);
+        }
+
         writer.WriteUInt64(id);
         writer.WriteUInt16(command.Partition ?? NoPartition);
         writer.WriteByte((byte)((command.ProtocolVersion == 3 ? Resp3 : 0) | (command.IsTransaction ? Transaction : 0) |
@@ -35,8 +40,11 @@ internal static class RequestMessage
         return writer.ToArray();
     }
 
-    public static RoutedCommand Read(ref RecordReader reader, out ulong id)
+    public static RoutedCommand Read(MessageKind kind, ref RecordReader reader, out ulong id)
     {
+        IReadOnlyList<(ushort, long)> others = kind == MessageKind.RoutedRequest
+            ? Array.Empty<(ushort, long)>()
+            : JournalPositions.Read(ref reader);
         id = reader.ReadUInt64();
         ushort? partition = ReadPartition(ref reader);
         byte flags = reader.ReadByte();
@@ -55,6 +63,7 @@ internal static class RequestMessage
             IsTransaction = (flags & Transaction) != 0,
             NeverWaits = (flags & NeverWaits) != 0,
             After = after,
+            AfterOthers = others,
             LastWrite = lastWrite,
             LastPartition = lastPartition,
             WaitedMilliseconds = waited,

@@ -8,7 +8,7 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// <summary>
 /// Brings commands that must run in one place to the soft owner of their keys, and their replies back.
 /// <code>
-/// entry -> owner   Request   behind the entry's journal, so that the owner has what the client wrote
+/// entry -> owner   Request   behind the entry's journal, so that the owner has what the client wrote; also at third nodes
 /// owner -> entry   Waits     it waits for keys: should the owner be lost now, it has had no effect
 /// entry -> owner   Stop      the client wants to wait no longer
 /// owner -> entry   Reply     behind the owner's journal; the client gets it when what it tells of is here
@@ -57,7 +57,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     /// <summary>Active members that are connected and in step both ways, this node among them.</summary>
     public int MembersInStep { get; private set; }
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.RoutedRequest and <= MessageKind.RoutedStop;
+    public bool Takes(MessageKind kind) => kind is >= MessageKind.RoutedRequest and <= MessageKind.RoutedRequestAfter;
 
     public void Follow(ClusterView view, long now)
     {
@@ -66,9 +66,11 @@ internal sealed class RoutingProtocol : IPeerProtocol
         UpdateOwners();
     }
 
-    public void Connect(ushort node, long now)
+    public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
+
+    public void Connect(ushort node, long now, byte version)
     {
-        _steps[node] = new Step(_streams.OwnEnd);
+        _steps[node] = new Step(_streams.OwnEnd, version);
         _isAllInStep = false;
         Unsent.Connect(node);
         Runs.Connect(node);
@@ -90,7 +92,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     {
         if (_steps.ContainsKey(node))
         {
-            return Calls.Begin(caller, node, command, now);
+            return Calls.Begin(caller, node, command.AfterOthers.Count == 0 ? command : WithAwaitable(node, command), now);
         }
 
         caller.Complete(new RoutedReply(RoutedEnd.NotRun, [], 0));
@@ -100,10 +102,11 @@ internal sealed class RoutingProtocol : IPeerProtocol
     public void Receive(ushort node, ReadOnlySpan<byte> message, long now)
     {
         var reader = new RecordReader(message);
-        switch ((MessageKind)reader.ReadByte())
+        var kind = (MessageKind)reader.ReadByte();
+        switch (kind)
         {
-            case MessageKind.RoutedRequest:
-                RoutedCommand command = RequestMessage.Read(ref reader, out ulong id);
+            case MessageKind.RoutedRequest or MessageKind.RoutedRequestAfter:
+                RoutedCommand command = RequestMessage.Read(kind, ref reader, out ulong id);
                 Runs.Take(node, id, command);
                 break;
             case MessageKind.RoutedWaits:
@@ -141,6 +144,15 @@ internal sealed class RoutingProtocol : IPeerProtocol
         // Behind the streams, which have put what they have into the outbox by now.
         Unsent.MoveTo(_outbox);
     }
+
+    /// <summary>Leaves the writes for which a node can wait. One that is not here was in a journal that has been lost since.
+    /// </summary>
+    private RoutedCommand WithAwaitable(ushort node, RoutedCommand command) => command with
+    {
+        AfterOthers = _steps[node].Version < MessageVersions.Of(MessageKind.RoutedRequestAfter)
+            ? []
+            : [.. command.AfterOthers.Where(write => write.Node != node && write.Position <= _streams.TakenIn(write.Node))],
+    };
 
     private void FallInStep()
     {
@@ -190,8 +202,10 @@ internal sealed class RoutingProtocol : IPeerProtocol
     }
 
     /// <summary>How far a peer that was just met has come.</summary>
-    private sealed class Step(long ownEnd)
+    private sealed class Step(long ownEnd, byte version)
     {
+        public byte Version => version;
+
         /// <summary>Where this node's journal ended then.</summary>
         public long OwnEnd => ownEnd;
 

@@ -84,6 +84,9 @@ internal enum MessageKind : byte
     /// <summary>A routed command shall wait no longer.</summary>
     RoutedStop = 45,
 
+    /// <summary>A command that the receiver shall run once it has what the client wrote at other nodes.</summary>
+    RoutedRequestAfter = 46,
+
     /// <summary>What the sender's clients listen to, in place of what was said before.</summary>
     Interest = 50,
 

@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 4;
+    public const byte Own = 5;
 
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
@@ -24,6 +24,7 @@ internal static class MessageVersions
         [MessageKind.Events] = 3,
         [MessageKind.Glance] = 4,
         [MessageKind.Glanced] = 4,
+        [MessageKind.RoutedRequestAfter] = 5,
     };
 
     /// <summary>The version that brought a kind.</summary>

@@ -166,10 +166,11 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 _message.WriteByte((byte)kind);
                 KeyNames.Write(_message, [HashKey]);
                 break;
-            case MessageKind.RoutedRequest:
+            case MessageKind.RoutedRequest or MessageKind.RoutedRequestAfter:
                 return RequestMessage.Write(++_call, new RoutedCommand("*2\r\n$3\r\nGET\r\n$1\r\nk\r\n"u8.ToArray())
                 {
                     Partition = Partitions[0],
+                    AfterOthers = kind == MessageKind.RoutedRequest ? [] : [(3, 100)],
                 });
             case MessageKind.RoutedWaits:
                 return SignalMessage.Waits(_call);

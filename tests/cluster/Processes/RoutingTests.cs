@@ -59,7 +59,7 @@ public sealed class RoutingTests
         {
             for (int j = 0; j < Each; j++)
             {
-                given.Add(Raise(client, command, isInTransaction: i % 4 == 3));
+                given.Add(Raise(client, command, isInTransaction: i % 4 == 3, publishes: j % 2 == 0));
             }
 
             return "";
@@ -445,7 +445,7 @@ public sealed class RoutingTests
         }
     }
 
-    private static string Raise(RespClient client, string[] command, bool isInTransaction)
+    private static string Raise(RespClient client, string[] command, bool isInTransaction, bool publishes = false)
     {
         if (!isInTransaction)
         {
@@ -454,6 +454,11 @@ public sealed class RoutingTests
 
         client.Call("MULTI");
         client.Call(command);
+        if (publishes)
+        {
+            client.Call("PUBLISH", "raised", command[1]);
+        }
+
         return NumberIn(client.Call("EXEC").Items[0]);
     }
 

@@ -87,6 +87,42 @@ public sealed class RoutingProtocolTests
     }
 
     [TestMethod]
+    [DataRow(false, DisplayName = "they come")]
+    [DataRow(true, DisplayName = "their node is lost")]
+    public void Run_WaitsForTheClientsWritesAtAThirdNode(bool isLost)
+    {
+        Site[] sites = Site.Cluster(1, 2, 3);
+        sites[1].TakeIn(sites[2], 120);
+        sites[1].Send(1, Pop with { AfterOthers = [(3, 120), (1, 100)] });
+        Site.Run(1, sites);
+        Assert.IsEmpty(sites[0].Started);
+        if (isLost)
+        {
+            sites[0].Conversations.Disconnect(3);
+        }
+        else
+        {
+            sites[0].TakeIn(sites[2], 120);
+        }
+
+        Site.Run(2, sites);
+        Assert.HasCount(1, sites[0].Started);
+    }
+
+    [TestMethod]
+    [DataRow(100, MessageVersions.Own, DisplayName = "the third node has begun a new journal")]
+    [DataRow(120, (byte)4, DisplayName = "the owner is of an earlier version")]
+    public void Run_WaitsForNoThirdNode_WhereItCannot(int takenIn, byte version)
+    {
+        Site[] sites = Site.Cluster(1, 2, 3);
+        sites[1].Conversations.Connect(1, 0, version);
+        sites[1].TakeIn(sites[2], takenIn);
+        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)] });
+        Site.Run(1, sites);
+        Assert.HasCount(1, sites[0].Started);
+    }
+
+    [TestMethod]
     public void Request_ThatComesTwice_RunsOnce()
     {
         Site[] sites = Site.Cluster(1, 2);
