@@ -29,8 +29,9 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
         _body.WriteUInt16(0);
         foreach (ChangedCopy copy in copies)
         {
-            while (!copy.IsTold && (chunks == 0 || (_body.Length - start < options.TogetherBytes && chunks < ushort.MaxValue)))
+            while (!copy.IsTold && (chunks == 0 || (_body.Length - start < options.TogetherBytes && chunks < short.MaxValue)))
             {
+                chunks += AddEarlyDeletes(copy);
                 chunks++;
                 AddChunk(copy);
             }
@@ -51,6 +52,25 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
     {
         _partitions = 0;
         _body.Clear();
+    }
+
+    /// <returns>How many chunks they are.</returns>
+    private ushort AddEarlyDeletes(ChangedCopy copy)
+    {
+        if (copy is not { Count: 0, From: [] })
+        {
+            return 0;
+        }
+
+        ushort count = 0;
+        foreach (byte[] delete in replica.Copies.ReadEarlyDeletes(copy.Key.Partition, copy.Key.Name).TakeLast(short.MaxValue))
+        {
+            _body.WriteLength(delete.Length);
+            _body.WriteBytes(delete);
+            count++;
+        }
+
+        return count;
     }
 
     private void AddChunk(ChangedCopy copy)

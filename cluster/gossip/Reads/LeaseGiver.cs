@@ -79,6 +79,12 @@ internal sealed class LeaseGiver(
             _registry.Grant(fetch.Key, node, until);
         }
 
+        if (replica.Copies.ReadEarlyDeletes(partition, fetch.Key.Name).Count > 0)
+        {
+            // They travel with changes only, and those go before the key.
+            Note(asker, new ChangedKey(partition, fetch.Key.Name), record: default);
+        }
+
         asker.Serve(fetch);
     }
 

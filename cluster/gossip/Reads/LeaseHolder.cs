@@ -335,7 +335,8 @@ internal sealed class LeaseHolder
 
     /// <summary>Joins what an owner has of a key, if it has all that was let go of here.</summary>
     private bool TryJoin(ushort partition, ReadOnlySpan<byte> chunk, VersionVector applied) =>
-        IsBelieved(partition, applied) && _replica.Partitions.Join(partition, chunk, applied) == ApplyOutcome.Applied;
+        IsBelieved(partition, applied) &&
+        (_replica.Copies.JoinEarlyDelete(partition, chunk) ?? _replica.Partitions.Join(partition, chunk, applied)) == ApplyOutcome.Applied;
 
     private bool IsBelieved(ushort partition, VersionVector applied) =>
         applied[_replica.Origin] >= _replica.Copies.DroppedThrough(partition);

@@ -87,8 +87,16 @@ internal sealed class PendingClears
     {
         lock (_lock)
         {
-            return Of(JournalEntry.EveryPartition).Concat(Of(partition)).Any(clear =>
-                clear.Vector.In(partition).Entries.Any(entry => !isApplied(partition, new Dot(entry.Value, entry.Key))));
+            return Of(JournalEntry.EveryPartition).Concat(Of(partition)).Any(clear => IsAwaited(clear, partition, isApplied));
+        }
+    }
+
+    /// <summary>The deletes of one key that reach beyond the applied vector.</summary>
+    public List<PendingClear> Awaited(ushort partition, byte[] name, Func<ushort, Dot, bool> isApplied)
+    {
+        lock (_lock)
+        {
+            return Of(partition).FindAll(clear => name.AsSpan().SequenceEqual(clear.Name) && IsAwaited(clear, partition, isApplied));
         }
     }
 
@@ -205,6 +213,9 @@ internal sealed class PendingClears
     private IEnumerable<PendingClear> All => _clears.Values.SelectMany(clears => clears);
 
     private List<PendingClear> Of(ushort partition) => _clears.GetValueOrDefault(partition) ?? None;
+
+    private static bool IsAwaited(PendingClear clear, ushort partition, Func<ushort, Dot, bool> isApplied) =>
+        clear.Vector.In(partition).Entries.Any(entry => !isApplied(partition, new Dot(entry.Value, entry.Key)));
 
     /// <summary>Lets go of the list of a partition when nothing is in it.</summary>
     private void Tidy(ushort partition, List<PendingClear> clears)

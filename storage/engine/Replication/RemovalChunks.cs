@@ -71,7 +71,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         ? []
         : [.. context.Clears.In(JournalEntry.EveryPartition).Select(Write)];
 
-    private static byte[] Write(PendingClear clear)
+    public static byte[] Write(PendingClear clear)
     {
         var writer = new RecordWriter();
         KeyChunk.WriteHead(writer, clear.Name, from: [], to: null, records: 1);

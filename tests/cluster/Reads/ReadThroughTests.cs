@@ -160,6 +160,33 @@ public sealed class ReadThroughTests
         Assert.AreEqual(":1\r\n", sites.Run("MSETNX a 1 b 2"));
     }
 
+    /// <summary>The owner that tells of the key has not the write, nor does its vector cover it; and it never tells a node of its own.
+    /// </summary>
+    [TestMethod]
+    [DataRow("SADD k a", false)]
+    [DataRow("SADD k a", true, DisplayName = "the copy is asked for anew")]
+    [DataRow("HINCRBY k f 1", false)]
+    public async Task Write_OnACopy_IsGone_WhenItsDeleteReachesTheTellingOwnerFirst(string write, bool isAskedAnew)
+    {
+        await using var sites = new Sites();
+        sites.Run("EXISTS k");
+        sites.Loses = static (from, message) => (from, message.Node, message.Bytes[0]) == (3, 1, (byte)MessageKind.Batch);
+        sites.Run(write);
+        sites.Advance(50);
+        KeyLease lease = sites.Copier.Reads.Table.Find("k"u8)!;
+        Assert.AreEqual(1, lease.Grant!.Source!.Node);
+        lease.Grant = isAskedAnew ? null : lease.Grant;
+        Assert.AreEqual(":1\r\n", sites.Second.Runner.Run("DEL k"));
+        sites.Advance(50);
+        Assert.AreEqual(":0\r\n", sites.Run("EXISTS k"));
+
+        sites.Run("SET k v");
+        sites.Loses = static (_, _) => false;
+        sites.Advance(3000);
+        Assert.AreEqual("$1\r\nv\r\n", sites.Run("GET k"));
+        Assert.AreEqual("$1\r\nv\r\n", sites.First.Runner.Run("GET k"));
+    }
+
     [TestMethod]
     public async Task Write_OnACopy_GoesToTheOwners_AndIsNotToldBack()
     {
