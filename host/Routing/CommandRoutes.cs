@@ -219,7 +219,7 @@ internal sealed class CommandRoutes
             ProtocolVersion = session.ProtocolVersion,
             IsTransaction = isTransaction,
             After = session.Ticket.JournalPosition,
-            AfterOthers = WritesToAwait(session, RoutingRules.SpansPartitions(session.Transaction, entry.Spec, args)),
+            AfterOthers = WritesToAwait(session, RoutingRules.SpansPartitions(session.Transaction, entry.Spec, args, keys)),
             WaitedMilliseconds = Waited(session),
         };
         routing.Follow(

@@ -149,10 +149,11 @@ internal static class RoutingRules
         return partitions;
     }
 
-    /// <summary>Whether a command, or the transaction that runs, may use keys of several partitions.</summary>
-    public static bool SpansPartitions(SessionTransaction transaction, CommandSpec command, CommandArgs args)
+    /// <summary>Whether a command, or the transaction that runs, may use keys of several partitions: those that it looks at
+    /// included, which may be only watched.</summary>
+    public static bool SpansPartitions(SessionTransaction transaction, CommandSpec command, CommandArgs args, LookedAt looked)
     {
-        LookedAt used = default;
+        LookedAt used = looked;
         AddUsed(command, args, ref used);
         for (int i = 0; transaction.IsRunning && i < transaction.Commands.Count; i++)
         {

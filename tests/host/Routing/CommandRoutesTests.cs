@@ -261,16 +261,17 @@ public sealed class CommandRoutesTests
     }
 
     [TestMethod]
-    [DataRow("BAG.TAKE a 0", "BAG.TAKE b 0", false)]
-    [DataRow("BAG.TAKE a 0; BAG.PUT {a}2 x v", "BAG.TAKE b 0; PROBE.SIZE {b}2", false)]
-    [DataRow("BAG.TAKE a 0; BAG.PUT b x v", "BAG.TAKE b 0", true)]
-    [DataRow("BAG.TAKE a 0", "BAG.TAKE b 0; PROBE.SIZE a", true)]
+    [DataRow("BAG.TAKE a 0", "MULTI; BAG.TAKE b 0", false)]
+    [DataRow("BAG.TAKE a 0; BAG.PUT {a}2 x v", "MULTI; BAG.TAKE b 0; PROBE.SIZE {b}2", false)]
+    [DataRow("BAG.TAKE a 0; BAG.PUT b x v", "MULTI; BAG.TAKE b 0", true)]
+    [DataRow("BAG.TAKE a 0", "MULTI; BAG.TAKE b 0; PROBE.SIZE a", true)]
+    [DataRow("BAG.TAKE a 0", "WATCH b; MULTI; BAG.PUT a x v", true)]
     public async Task Call_NamesTheClientsWriteAtAThirdNode_WhereItMayMeetIt(string first, string second, bool isNamed)
     {
         _router.OwnerOf[KeyAddress.PartitionOf("b"u8)] = 3;
         await using NodeRunner node = new(_router);
         MemoryConnection client = node.Connect();
-        await client.SendAsync($"MULTI; {first}; EXEC; MULTI; {second}; EXEC; ".Replace("; ", "\r\n", StringComparison.Ordinal));
+        await client.SendAsync($"MULTI; {first}; EXEC; {second}; EXEC; ".Replace("; ", "\r\n", StringComparison.Ordinal));
         await WaitForAsync(() => _router.Calls.Count == 1);
         _router.Calls[0].Answer("*0\r\n", 120);
         await WaitForAsync(() => _router.Calls.Count == 2);
