@@ -50,7 +50,7 @@ internal sealed class CallCommit(
             return refusal;
         }
 
-        call.TellMoment();
+        call.Expiry.TellMoment();
         if (effects.Body.Length > entryBytesMax - JournalEntry.HeaderBytes)
         {
             return _tooLarge;
@@ -99,7 +99,7 @@ internal sealed class CallCommit(
 
         foreach (KeyEntry entry in call.Expired)
         {
-            expiry.TryReap(call, data.ShardOf(entry.Partition), entry, call.Passed);
+            expiry.TryReap(call, data.ShardOf(entry.Partition), entry, call.Moment.Passed);
         }
 
         if (call.Flushes.IsOfAll)

@@ -175,7 +175,7 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
         {
             if (isNamed[entry.Partition] ??= context.Presence.IsHere(entry.Partition) && !(byVector && context.IsTidy(entry.Partition)))
             {
-                call.DeleteContent(entry);
+                call.Expiry.DeleteContent(entry);
             }
         }
 
@@ -205,7 +205,7 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
             {
                 if (EngineCall.Find(call.OpenStored(name)) is { HasContent: true } entry)
                 {
-                    call.DeleteContent(entry);
+                    call.Expiry.DeleteContent(entry);
                 }
             }
         }

@@ -291,8 +291,8 @@ internal sealed class CallRunner(
         in TWork work, EngineCall call, Shard first, ISession session, CallTicket ticket)
         where TWork : struct, ICallWork, allows ref struct
     {
-        first.Hits += call.Hits;
-        first.Misses += call.Misses;
+        first.Hits += call.Keys.Hits;
+        first.Misses += call.Keys.Misses;
         if (session.TracksReads)
         {
             call.Reads.Track(session, areWrittenLater: true);
@@ -400,7 +400,7 @@ internal sealed class CallRunner(
         where TWork : struct, ICallWork, allows ref struct
     {
         if (call.Needs.Unleased.Count is 0 or > Limits.KeysFetchedAheadMax || context.Cluster.Leases is not { Glances: true } ||
-            ticket.Peers is not null || ticket.Glances is { ConcernCall: true } || !call.MayGlance(work.GlanceUse))
+            ticket.Peers is not null || ticket.Glances is { ConcernCall: true } || !call.Keys.MayGlance(work.GlanceUse))
         {
             return false;
         }

@@ -1,12 +1,10 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Causality;
-using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -18,10 +16,6 @@ namespace Marekvs.Storage.Engine.Execution;
 /// </summary>
 internal sealed class EngineCall : KeyspaceCall
 {
-    /// <summary>Elements past their deadline that one call removes. What is left is hidden but counted until the
-    /// background, or the next call, gets to it.</summary>
-    private const int ReapedPerCallMax = 10_000;
-
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;
     private readonly Presence _presence;
@@ -38,18 +32,13 @@ internal sealed class EngineCall : KeyspaceCall
     private readonly ValueVerbs _values;
     private readonly ValuePatches _patches;
     private readonly ElementVerbs _elements;
-    private readonly List<AbsentKey> _absent = [];
-    private readonly RestingReads _resting = new();
-    private readonly KeyEntry _glanced = new([], 0, 0);
+    private readonly CallLeases _leases;
     private readonly List<KeyEntry> _expired = [];
     private readonly List<Action> _undos = [];
 
-    private int _absentUsed;
     private Moment _moment;
     private long _now;
-    private long _nextDeadline;
     private bool _readOnly;
-    private bool _noTouch;
     private bool _sessionNoTouch;
     private bool _runsCommands;
     private bool _isFirstStep;
@@ -64,9 +53,6 @@ internal sealed class EngineCall : KeyspaceCall
     private CallSavepoint _kept;
     private CallTicket? _ticket;
     private ElementStream? _stream;
-
-    /// <summary>Keys that the running command has opened and for which no owner answers; null for none.</summary>
-    private List<KeyName>? _outOfReach;
 
     /// <param name="data">The data.</param>
     /// <param name="context">What is applied.</param>
@@ -91,6 +77,9 @@ internal sealed class EngineCall : KeyspaceCall
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types);
+        _leases = new CallLeases(this, data, context);
+        Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
+        Keys = new CallKeys(this, data, context, _leases, Expiry, random);
         Names = new CallNames(data);
         Notices = new CallNotices(notifications);
         Pages = new CallPages(data, reader, Needs, _effects);
@@ -103,8 +92,11 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override bool IsOfMaster => _ticket is { IsOfMaster: true };
 
-    /// <summary>Deadlines up to here have passed: unix milliseconds.</summary>
-    public long Passed => _moment.Passed;
+    /// <summary>Tells which deadlines have passed.</summary>
+    public ref readonly Moment Moment => ref _moment;
+
+    /// <summary>What outlasts the runs of a client's call; null for one of the node.</summary>
+    public CallTicket? Ticket => _ticket;
 
     public override Random Random => _runsCommands ? _repeated : _random;
 
@@ -197,6 +189,10 @@ internal sealed class EngineCall : KeyspaceCall
 
     public CallEffects Effects => _effects;
 
+    public CallKeys Keys { get; }
+
+    public CallExpiry Expiry { get; }
+
     public CallNames Names { get; }
 
     public CallNotices Notices { get; }
@@ -225,11 +221,6 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>What the call that <see cref="Reach"/> follows does with the glances of its session.</summary>
     public GlanceUse GlanceUse { get; set; }
 
-    /// <summary>Keys a reading call found, and did not find.</summary>
-    public int Hits { get; private set; }
-
-    public int Misses { get; private set; }
-
     public override bool IsNested => _depth > 0;
 
     /// <summary>What commands run by the call have read, when its session keeps what it reads.</summary>
@@ -247,12 +238,13 @@ internal sealed class EngineCall : KeyspaceCall
     {
         Session = session;
         _swapped = null;
-        _outOfReach = null;
+        _leases.Begin();
         Reach.KeepTo(ticket);
         Flushes.Begin();
         Database = session?.Database;
         _effects.Room = session is null ? null : _data.Room;
-        _noTouch = _sessionNoTouch = noTouch;
+        _sessionNoTouch = noTouch;
+        Keys.Begin(noTouch);
         _runsCommands = runsCommands;
         if (runsCommands)
         {
@@ -265,7 +257,7 @@ internal sealed class EngineCall : KeyspaceCall
         _isFirstStep = true;
         _moment = moment;
         _now = moment.Now;
-        _nextDeadline = Cell.NoDeadline;
+        Expiry.Begin();
         _readOnly = readOnly;
         _ticket = ticket;
         Pages.Begin(ticket, readOnly, runsCommands);
@@ -273,10 +265,6 @@ internal sealed class EngineCall : KeyspaceCall
         Found = null;
         AwaitsArrivals = false;
         AwaitedMilliseconds = long.MaxValue;
-        _absentUsed = 0;
-        _resting.Clear();
-        Hits = 0;
-        Misses = 0;
         _deltas.Begin(dot);
         _elements.AreValuesRead = false;
         Needs.Clear();
@@ -357,11 +345,11 @@ internal sealed class EngineCall : KeyspaceCall
             return true;
         }
 
-        (CallSavepoint began, bool readOnly, bool noTouch) = (_began, _readOnly, _noTouch);
+        (CallSavepoint began, bool readOnly, bool noTouch) = (_began, _readOnly, Keys.NoTouch);
         int database = _database;
         bool areValuesRead = _elements.AreValuesRead;
         _readOnly = command.Has(CommandFlags.ReadOnly);
-        _noTouch = _sessionNoTouch || command.Has(CommandFlags.NoTouch);
+        Keys.NoTouch = _sessionNoTouch || command.Has(CommandFlags.NoTouch);
         if (!_isFirstStep && command.Has(CommandFlags.Write))
         {
             _deltas.NextCommand();
@@ -370,9 +358,9 @@ internal sealed class EngineCall : KeyspaceCall
         _isFirstStep = false;
         _began = _kept = Save();
         _depth++;
-        int resting = _resting.Count;
+        int resting = Keys.Resting.Count;
         int mark = writer.Length;
-        (long step, int hits, int misses) = (_repeated.Step++, Hits, Misses);
+        (long step, int hits, int misses) = (_repeated.Step++, Keys.Hits, Keys.Misses);
 
         // What would wait does not: in Redis's words, it behaves as if its timeout had passed.
         CallRetry retry = command.Has(CommandFlags.Blocking) ? CallRetry.TimedOut : CallRetry.None;
@@ -387,7 +375,7 @@ internal sealed class EngineCall : KeyspaceCall
         {
             TakeBackTo(_began);
             writer.RollBackTo(mark);
-            (Hits, Misses) = (hits, misses);
+            (Keys.Hits, Keys.Misses) = (hits, misses);
         }
         else if (reply.IsError)
         {
@@ -406,8 +394,8 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         _depth--;
-        _resting.Count = resting;
-        (_began, _kept, _readOnly, _noTouch) = (began, Save(), readOnly, noTouch);
+        Keys.Resting.Count = resting;
+        (_began, _kept, _readOnly, Keys.NoTouch) = (began, Save(), readOnly, noTouch);
         _elements.AreValuesRead = areValuesRead;
         if (isDone && session.TracksReads)
         {
@@ -425,11 +413,7 @@ internal sealed class EngineCall : KeyspaceCall
             return;
         }
 
-        if (_outOfReach is { } keys)
-        {
-            _outOfReach = null;
-            RequireBlindWrites(keys, command, args);
-        }
+        _leases.EndCommand(command, args);
 
         // Who has found nothing to take, and waits or gives up, keeps nobody else from anything.
         if (_runsCommands || _effects.Records > 0 || !command.Has(CommandFlags.Blocking))
@@ -484,17 +468,9 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
-    /// <summary>Whether nobody needs a copy to be told of changes, or of what a write has replaced.</summary>
-    public bool MayGlance(GlanceUse use) => use switch
-    {
-        GlanceUse.Read => Session is { TracksReads: false },
-        GlanceUse.Replace => !Notifies(KeyspaceEvents.New | KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged),
-        _ => false,
-    };
-
     /// <summary>Notes a key that cannot be answered from here yet.</summary>
     /// <param name="stored">The name under which it is stored.</param>
-    public void RequireLease(ReadOnlySpan<byte> stored) => RequireLease(_data.Identify(stored));
+    public void RequireLease(ReadOnlySpan<byte> stored) => _leases.Require(_data.Identify(stored));
 
     /// <summary>The name under which a key of the database is stored; good until the next one is asked for.</summary>
     /// <param name="name">What clients call it.</param>
@@ -503,73 +479,11 @@ internal sealed class EngineCall : KeyspaceCall
     public override void RenewDot() => _deltas.Renew();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public override Key Open(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space);
+    public override Key Open(ReadOnlySpan<byte> name) => Keys.Open(name, Names.Identify(_space, name), _space);
 
     /// <summary>Opens a key by the name under which it is stored.</summary>
     public Key OpenStored(ReadOnlySpan<byte> stored) =>
-        Open(StoredName.ForClients(stored), _data.Identify(stored), StoredName.SpaceOf(stored));
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space)
-    {
-        (ushort partition, ulong hash) = (key.Partition, key.Hash);
-        Shard shard = _data.ShardOf(partition);
-        Invariant.That(shard.Lock.IsHeldByCurrentThread, "a call opens only keys its command row names");
-        if (_context.Cluster.UsesFences)
-        {
-            if (GlanceUse != GlanceUse.None && OpenGlanced(shard, key, space) is { } glanced)
-            {
-                return new Key(this, name, glanced);
-            }
-
-            RequireLease(key);
-        }
-
-        KeyEntry? entry = shard.Table.Find(hash, key.Name);
-        if (entry is null && !Flushes.IsInPlace)
-        {
-            entry = shard.Resting.Find(hash, key.Name) is not 0 and uint block
-                ? OpenResting(shard, hash, block)
-                : shard.WakeRemoved(hash, key.Name);
-        }
-
-        if (entry is null)
-        {
-            if (!Flushes.IsInPlace && shard.MayHaveCold(hash))
-            {
-                Needs.Add(new ColdKey(hash, partition, key.Name.ToArray()));
-            }
-
-            CountMiss(key.Name);
-            return new Key(this, name, TakeAbsent(hash, partition, space));
-        }
-
-        if (entry.Elements is { } elements && elements.NextDeadline <= _moment.Passed &&
-            !_moment.IsPast(entry.Deadline))
-        {
-            ReapElements(entry, ReapedPerCallMax);
-        }
-
-        entry.IsHollow = entry.IsAllDue(_moment);
-        bool exists = entry.HasContent && !_moment.IsPast(entry.Deadline) && !entry.IsHollow;
-        if (_readOnly)
-        {
-            Hits += exists ? 1 : 0;
-        }
-        else if (exists)
-        {
-            _nextDeadline = Math.Min(_nextDeadline, entry.Attention);
-        }
-
-        if (!exists)
-        {
-            CountMiss(key.Name);
-        }
-
-        Use(entry);
-
-        return new Key(this, name, entry);
-    }
+        Keys.Open(StoredName.ForClients(stored), _data.Identify(stored), StoredName.SpaceOf(stored));
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override KeyType? TypeOf(Key key) => Seen(key) is { } entry ? _types.TypeOf(entry) : null;
@@ -631,7 +545,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override bool Put(
         Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
     {
-        KeyEntry entry = ForWrite(key);
+        KeyEntry entry = Keys.ForWrite(key);
         if (!IsSingle(kind))
         {
             return _elements.Put(entry, kind, element, payload, options);
@@ -657,7 +571,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {
         Invariant.That(kind.Merge is null, "only dotted cells count");
-        KeyEntry entry = ForWrite(key);
+        KeyEntry entry = Keys.ForWrite(key);
         if (IsSingle(kind))
         {
             _values.Increment(entry, kind, amount);
@@ -696,7 +610,7 @@ internal sealed class EngineCall : KeyspaceCall
         if (Seen(key) is { Value: { Payload: byte[] payload, Patched: null } } entry)
         {
             derived.CopyTo(payload.AsSpan(0, entry.Value.Length)[at..]);
-            if (_resting.BlockOf(entry) is not 0 and uint block &&
+            if (Keys.Resting.BlockOf(entry) is not 0 and uint block &&
                 _data.ShardOf(entry.Partition).Resting.At(block) is var bytes && RestingForm.IsPlain(bytes))
             {
                 derived.CopyTo(RestingForm.PayloadIn(bytes, entry.Value.Length)[at..]);
@@ -714,7 +628,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         bool existed = !_moment.IsPast(entry.Deadline) && !entry.IsHollow;
-        DeleteExpired(entry);
+        Expiry.DeleteExpired(entry);
         return existed;
     }
 
@@ -729,7 +643,7 @@ internal sealed class EngineCall : KeyspaceCall
             return;
         }
 
-        SetDeadline(entry, deadline);
+        Expiry.SetDeadline(entry, deadline);
     }
 
     public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline)
@@ -780,7 +694,7 @@ internal sealed class EngineCall : KeyspaceCall
 
         if (elements.NextDeadline <= _moment.Passed)
         {
-            ReapElements(entry, int.MaxValue);
+            Expiry.ReapElements(entry, int.MaxValue);
         }
 
         if (!mayFollow || _runsCommands || !entry.Elements!.IsPaged || range.Count <= _data.Runs.Length ||
@@ -863,17 +777,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void FlushAll() => Flushes.FlushAll();
 
-    public override byte[] StoredNameOf(Key key)
-    {
-        if (key.Handle is not KeyEntry entry)
-        {
-            return Names.In(((AbsentKey)key.Handle).Space, key.Name).ToArray();
-        }
-
-        return _resting.BlockOf(entry) is not 0 and uint block
-            ? RestingForm.NameIn(_data.ShardOf(entry.Partition).Resting.At(block)).ToArray()
-            : entry.Name;
-    }
+    public override byte[] StoredNameOf(Key key) => Keys.StoredNameOf(key);
 
     public override KeyWatch? Watch(Key key)
     {
@@ -899,7 +803,7 @@ internal sealed class EngineCall : KeyspaceCall
             return 0;
         }
 
-        if (entry.Elements is { } elements && _resting.BlockOf(entry) != 0)
+        if (entry.Elements is { } elements && Keys.Resting.BlockOf(entry) != 0)
         {
             elements.DigestSum = new RecordDigests(_types).SumOf(entry);
         }
@@ -930,7 +834,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         KeyEntry? entry = Find(key);
         return entry is null ? 0
-            : _resting.BlockOf(entry) is not 0 and uint block ? _data.ShardOf(entry.Partition).Resting.CostOf(block)
+            : Keys.Resting.BlockOf(entry) is not 0 and uint block ? _data.ShardOf(entry.Partition).Resting.CostOf(block)
             : entry.Cost;
     }
 
@@ -941,38 +845,11 @@ internal sealed class EngineCall : KeyspaceCall
     public override long IdleMilliseconds(Key key) =>
         Find(key) is { } entry ? Math.Max(0, (_now / 1000) - entry.LastUsedSeconds) * 1000 : 0;
 
-    public override void Touch(Key key, long idleMilliseconds)
-    {
-        if (Find(key) is not { } entry)
-        {
-            return;
-        }
-
-        entry.LastUsedSeconds = (uint)(Math.Max(0, _now - idleMilliseconds) / 1000);
-        if (_data.Ledger is { Marks.Order: EvictionOrder.LeastRecentlyUsed } ledger)
-        {
-            Mark(ledger, entry.Partition, entry.Hash, ledger.Marks.OfIdleTime(idleMilliseconds));
-        }
-
-        if (_resting.BlockOf(entry) is not 0 and uint block)
-        {
-            RestingForm.SetLastUsed(_data.ShardOf(entry.Partition).Resting.At(block), entry.LastUsedSeconds);
-        }
-    }
+    public override void Touch(Key key, long idleMilliseconds) => Keys.Touch(key, idleMilliseconds);
 
     public override int? FrequencyOf(Key key) => Find(key) is { } entry ? _data.Ledger?.FrequencyOf(entry) : null;
 
-    public override void SetFrequency(Key key, byte frequency)
-    {
-        if (_data.Ledger is { Marks.Order: EvictionOrder.LeastFrequentlyUsed } ledger && Find(key) is { } entry)
-        {
-            Mark(ledger, entry.Partition, entry.Hash, ledger.Marks.OfFrequency(frequency));
-        }
-    }
-
-    /// <summary>A key that the call has made is in the ledger only after the commit.</summary>
-    private void Mark(KeyLedger ledger, ushort partition, ulong hash, uint mark) =>
-        AfterCommit(() => ledger[partition].Find(hash).Mark = mark);
+    public override void SetFrequency(Key key, byte frequency) => Keys.SetFrequency(key, frequency);
 
     /// <summary>The kind with a tag, or null.</summary>
     public RecordKind? KindOf(byte tag) => _types.KindOf(tag);
@@ -982,25 +859,6 @@ internal sealed class EngineCall : KeyspaceCall
 
     /// <summary>Whether readers see an element.</summary>
     public bool IsSeen(ElementTree.Position at) => at.IsPacked || IsSeen(at.Unpacked);
-
-    /// <summary>Removes elements whose own deadline has passed, oldest first, and the key with the last. One that
-    /// another node may have prolonged unheard is only hidden: what is applied and not there counts as removed,
-    /// everywhere. Of a paged collection what has to be read first is noted as missing.</summary>
-    public void ReapElements(KeyEntry entry, int atMost)
-    {
-        long through = Math.Min(_moment.Passed, _context.ReapedThroughOf(entry));
-        if (entry.Elements!.NextDeadline > through)
-        {
-            return;
-        }
-
-        _context.NoteReaped(entry.Partition);
-        List<byte[]>? subkeys = Notifies(KeyspaceEvents.Subkeys) ? _elements.NamesDue(entry, through, atMost) : null;
-        if (_types.TypeOf(_elements.ReapDue(entry, through, atMost)) is { } type)
-        {
-            Notices.AddExpiredElements(entry, type, subkeys);
-        }
-    }
 
     /// <summary>Key rows of the store for walks; null when the store counts for nothing.</summary>
     public KeyPageCache? KeyPages => Flushes.IsInPlace ? null : _ticket!.Supplies.KeyPages;
@@ -1049,143 +907,6 @@ internal sealed class EngineCall : KeyspaceCall
 
     private bool IsSingle(RecordKind kind) => ReferenceEquals(kind, _types.Single?.Kind);
 
-    private void RequireLease(scoped in KeyIdentity used)
-    {
-        if (Reach.IsFollowing)
-        {
-            Reach.Add(used.Partition, used.Hash);
-        }
-
-        if (_presence.IsHere(used.Partition, used.Name, Reach.Mark))
-        {
-            return;
-        }
-
-        var key = new KeyName(used.Partition, used.Name.ToArray());
-        if (_presence.IsOutOfReach(used.Name))
-        {
-            (_outOfReach ??= []).Add(key);
-        }
-        else
-        {
-            Needs.Add(key);
-        }
-    }
-
-    /// <summary>Keys for which no owner answers may be written blindly. Who looks first, or leaves nothing in one, has
-    /// taken it for what is here.</summary>
-    private void RequireBlindWrites(List<KeyName> keys, CommandSpec command, CommandArgs args)
-    {
-        bool isBlind = command.Has(CommandFlags.Write) && command.Routing?.AppliesTo(args) != true &&
-            keys.TrueForAll(key => _data.ShardOf(key.Partition).Table.Find(_data.HashOf(key.Name), key.Name) is
-            { IsTouched: true, HasContent: true });
-        if (!isBlind && Needs.IsEmpty)
-        {
-            keys.ForEach(Needs.Add);
-            Needs.IsOutOfReach = true;
-        }
-    }
-
-    private AbsentKey TakeAbsent(ulong hash, ushort partition, int space)
-    {
-        if (_absentUsed == _absent.Count)
-        {
-            _absent.Add(new AbsentKey());
-        }
-
-        AbsentKey absent = _absent[_absentUsed++];
-        absent.Hash = hash;
-        absent.Partition = partition;
-        absent.Space = space;
-        absent.Entry = null;
-        absent.Replaced = null;
-        return absent;
-    }
-
-    private void CountMiss(ReadOnlySpan<byte> stored)
-    {
-        if (_readOnly)
-        {
-            Misses++;
-            Notices.Add(KeyspaceEvents.KeyMiss, "keymiss", stored);
-        }
-    }
-
-    /// <summary>Marks a key as used. Written only when it changes, so that reads leave its memory alone.</summary>
-    private void Use(KeyEntry entry)
-    {
-        if (!entry.IsUsed)
-        {
-            entry.IsUsed = true;
-        }
-
-        uint seconds = (uint)(_now / 1000);
-        if (!_noTouch && entry.LastUsedSeconds != seconds)
-        {
-            entry.LastUsedSeconds = seconds;
-        }
-
-        if (_data.Ledger is { } ledger && !_noTouch)
-        {
-            ledger.Use(entry, _random);
-        }
-    }
-
-    /// <summary>Opens a key as its owner has told of it. To a command that replaces it, it seems absent.</summary>
-    /// <returns>Null when it is held, or has to be copied.</returns>
-    private KeyHandle? OpenGlanced(Shard shard, scoped in KeyIdentity key, int space)
-    {
-        if (!Reach.IsFollowing || _presence.IsHere(key.Partition) ||
-            !_ticket!.Glances!.TryTake(shard, key, GlanceUse, _now, out RecordState state) || !MayGlance(GlanceUse))
-        {
-            return null;
-        }
-
-        Reach.Add(key.Partition, key.Hash);
-        if (_readOnly && state.IsVisible)
-        {
-            Hits++;
-            _glanced.StandFor(key.Hash, key.Partition, digestSeed: 0);
-            _glanced.Value = state;
-            return _glanced;
-        }
-
-        CountMiss(key.Name);
-        AbsentKey absent = TakeAbsent(key.Hash, key.Partition, space);
-        if (!_readOnly && !state.IsEmpty)
-        {
-            _nextDeadline = Math.Min(_nextDeadline, state.Deadline);
-            absent.Replaced = state.ToCell();
-            _context.Mention(key.Partition, absent.Replaced, except: default);
-        }
-
-        return absent;
-    }
-
-    /// <summary>Opens a key at rest. It is woken unless the command only reads, and time has not come for it.</summary>
-    private KeyEntry OpenResting(Shard shard, ulong hash, uint block)
-    {
-        Span<byte> bytes = shard.Resting.At(block);
-        if (!_readOnly || RestingForm.DeadlineIn(bytes) <= _now)
-        {
-            return shard.Wake(hash, block);
-        }
-
-        if (!RestingForm.IsUsed(bytes))
-        {
-            RestingForm.SetUsed(bytes, isUsed: true);
-        }
-
-        KeyEntry entry = _resting.Open(shard.Resting, hash, block);
-        uint seconds = (uint)(_now / 1000);
-        if (!_noTouch && entry.LastUsedSeconds != seconds)
-        {
-            RestingForm.SetLastUsed(bytes, seconds);
-        }
-
-        return entry;
-    }
-
     /// <summary>The key's entry, or null when the table has none.</summary>
     public static KeyEntry? Find(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
 
@@ -1205,163 +926,5 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         return entry.IsHollow ? null : entry;
-    }
-
-    /// <summary>The key's entry, ready to be written: what is past its deadline is cleared first, as an observed
-    /// removal, so that an old time to live cannot attach to the new content.</summary>
-    private KeyEntry ForWrite(Key key)
-    {
-        KeyEntry? entry = Find(key);
-        if (entry is null)
-        {
-            var absent = (AbsentKey)key.Handle;
-            Shard shard = _data.ShardOf(absent.Partition);
-            ReadOnlySpan<byte> stored = Names.In(absent.Space, key.Name);
-            entry = shard.Table.Find(absent.Hash, stored);
-            if (entry is null)
-            {
-                entry = new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition)
-                {
-                    IsUsed = true,
-                    IsUnwritten = true,
-                    LastUsedSeconds = (uint)(_now / 1000),
-                };
-                if (Needs.IsEmpty)
-                {
-                    shard.Add(entry);
-                    Flushes.NoteMade(entry);
-                }
-
-                // Else the call will be taken back, and an entry in the table would say that the key is absent.
-            }
-
-            absent.Entry = entry;
-        }
-
-        if (entry.HasContent && (_moment.IsPast(entry.Deadline) || entry.IsHollow))
-        {
-            DeleteExpired(entry);
-        }
-
-        return entry;
-    }
-
-    /// <summary>Deletes the content of a key, and tells of what had expired.</summary>
-    private void DeleteExpired(KeyEntry entry)
-    {
-        bool isExpired = _moment.IsPast(entry.Deadline);
-        KeyType? due = !isExpired && entry.IsHollow ? _types.TypeOf(entry) : null;
-        List<byte[]>? subkeys = due is not null && Notifies(KeyspaceEvents.Subkeys)
-            ? _elements.NamesDue(entry, _now, int.MaxValue)
-            : null;
-        DeleteContent(entry);
-        entry.IsHollow = false;
-        if (isExpired)
-        {
-            CountExpired(entry);
-        }
-        else if (due is not null)
-        {
-            Notices.AddExpiredElements(entry, due, subkeys);
-        }
-    }
-
-    /// <summary>
-    /// Lets nobody take for expired what the call saw alive. Stamps may be ahead of the clock that deadlines go by,
-    /// since they are later than all that peers have sent: then what is written here looks as if it came after a
-    /// deadline that has yet to pass. The entry says what time it was, and the deadline is given again, later than what
-    /// was written.
-    /// </summary>
-    public void TellMoment()
-    {
-        if (IsOfMaster)
-        {
-            // It also gives deadlines that have passed.
-            foreach (KeyEntry entry in _effects.Touched)
-            {
-                _nextDeadline = Math.Min(_nextDeadline, entry.Attention);
-            }
-        }
-
-        if (_nextDeadline > Dot.Stamp.UnixMilliseconds || _effects.Touched.Count == 0 ||
-            _context.Faults.HasFlag(ReplicationFault.ForgetMoment))
-        {
-            return;
-        }
-
-        foreach (KeyEntry entry in _effects.Touched.ToArray())
-        {
-            if (entry.HasContent && !_moment.IsPast(entry.Deadline) && entry.Deadline <= Dot.Stamp.UnixMilliseconds)
-            {
-                _deltas.Renew();
-                SetDeadline(entry, entry.Deadline);
-            }
-        }
-
-        _deltas.TellMoment(_effects.Touched[0], _moment.Passed);
-    }
-
-    private void SetDeadline(KeyEntry entry, long deadline)
-    {
-        if (entry.HasDoubtedDeadline)
-        {
-            // What ended and is hidden would live on with what is seen.
-            RemoveHidden(entry);
-        }
-
-        if (entry.Value.IsVisible)
-        {
-            _values.Expire(entry, _types.Single!.Kind, deadline);
-        }
-
-        if (entry.Elements is { IsVisible: true })
-        {
-            _elements.Expire(entry, deadline);
-        }
-    }
-
-    private void RemoveHidden(KeyEntry entry)
-    {
-        if (_types.Single is { } single)
-        {
-            _values.RemoveHidden(entry, single.Kind);
-        }
-
-        if (entry.Elements is not null)
-        {
-            _elements.RemoveHidden(entry);
-        }
-    }
-
-    private void CountExpired(KeyEntry entry)
-    {
-        _data.ShardOf(entry.Partition).Expired++;
-        Notices.Add(KeyspaceEvents.Expired, "expired", entry.Name);
-    }
-
-    /// <summary>Deletes all that a key shows.</summary>
-    public void DeleteContent(KeyEntry entry)
-    {
-        if (entry.Value.IsVisible)
-        {
-            _values.Remove(entry, _types.Single!.Kind);
-        }
-
-        if (entry.Elements is { IsVisible: true } or { Register.IsEmpty: false })
-        {
-            _elements.Clear(entry);
-        }
-    }
-
-    /// <summary>Stands for a key the table does not have, until the call writes it.</summary>
-    private sealed class AbsentKey : KeyHandle
-    {
-        public ulong Hash;
-        public ushort Partition;
-        public int Space;
-        public KeyEntry? Entry;
-
-        /// <summary>The writes that an owner has of it, perhaps without their values.</summary>
-        public Cell? Replaced;
     }
 }

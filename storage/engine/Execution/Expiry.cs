@@ -51,7 +51,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
             return true;
         }
 
-        call.ReapElements(entry, ElementsMax);
+        call.Expiry.ReapElements(entry, ElementsMax);
         if (call.Needs.IsEmpty)
         {
             call.Effects.Touch(entry);

@@ -136,7 +136,7 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
     {
         foreach (KeyWatch watch in transaction.Watches)
         {
-            if (watch.HasChangedBy(call.Passed))
+            if (watch.HasChangedBy(call.Moment.Passed))
             {
                 return false;
             }

@@ -1,0 +1,17 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>Stands for a key the table does not have, until the call writes it.</summary>
+internal sealed class AbsentKey : KeyHandle
+{
+    public ulong Hash;
+    public ushort Partition;
+    public int Space;
+    public KeyEntry? Entry;
+
+    /// <summary>The writes that an owner has of it, perhaps without their values.</summary>
+    public Cell? Replaced;
+}

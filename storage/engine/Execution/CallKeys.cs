@@ -1,0 +1,297 @@
+using System.Runtime.CompilerServices;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Eviction;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>The keys that a call opens: awake, at rest, glanced at or absent. Their use is noted for eviction and statistics.
+/// </summary>
+internal sealed class CallKeys(
+    EngineCall call, KeyspaceData data, CausalContext context, CallLeases leases, CallExpiry expiry, Random random)
+{
+    /// <summary>Elements past their deadline that one call removes. What is left is hidden but counted until the
+    /// background, or the next call, gets to it.</summary>
+    private const int ReapedPerCallMax = 10_000;
+
+    private readonly List<AbsentKey> _absent = [];
+    private readonly KeyEntry _glanced = new([], 0, 0);
+    private int _absentUsed;
+
+    /// <summary>Those that are read where they rest.</summary>
+    public RestingReads Resting { get; } = new();
+
+    /// <summary>Whether the running command leaves idle times and frequencies as they are.</summary>
+    public bool NoTouch { get; set; }
+
+    /// <summary>Keys a reading call found.</summary>
+    public int Hits { get; set; }
+
+    /// <summary>Keys it did not find.</summary>
+    public int Misses { get; set; }
+
+    /// <summary>Another call begins.</summary>
+    public void Begin(bool noTouch)
+    {
+        (NoTouch, Hits, Misses, _absentUsed) = (noTouch, 0, 0, 0);
+        Resting.Clear();
+    }
+
+    /// <summary>Finds a key wherever it is in memory, or notes from where it has to be brought.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space)
+    {
+        (ushort partition, ulong hash) = (key.Partition, key.Hash);
+        Shard shard = data.ShardOf(partition);
+        Invariant.That(shard.Lock.IsHeldByCurrentThread, "a call opens only keys its command row names");
+        if (context.Cluster.UsesFences)
+        {
+            if (call.GlanceUse != GlanceUse.None && OpenGlanced(shard, key, space) is { } glanced)
+            {
+                return new Key(call, name, glanced);
+            }
+
+            leases.Require(key);
+        }
+
+        KeyEntry? entry = shard.Table.Find(hash, key.Name);
+        if (entry is null && !call.Flushes.IsInPlace)
+        {
+            entry = shard.Resting.Find(hash, key.Name) is not 0 and uint block
+                ? OpenResting(shard, hash, block)
+                : shard.WakeRemoved(hash, key.Name);
+        }
+
+        if (entry is null)
+        {
+            if (!call.Flushes.IsInPlace && shard.MayHaveCold(hash))
+            {
+                call.Needs.Add(new ColdKey(hash, partition, key.Name.ToArray()));
+            }
+
+            CountMiss(key.Name);
+            return new Key(call, name, TakeAbsent(hash, partition, space));
+        }
+
+        if (entry.Elements is { } elements && elements.NextDeadline <= call.Moment.Passed &&
+            !call.Moment.IsPast(entry.Deadline))
+        {
+            expiry.ReapElements(entry, ReapedPerCallMax);
+        }
+
+        entry.IsHollow = entry.IsAllDue(call.Moment);
+        bool exists = entry.HasContent && !call.Moment.IsPast(entry.Deadline) && !entry.IsHollow;
+        if (call.IsReading)
+        {
+            Hits += exists ? 1 : 0;
+        }
+        else if (exists)
+        {
+            expiry.NoteAlive(entry.Attention);
+        }
+
+        if (!exists)
+        {
+            CountMiss(key.Name);
+        }
+
+        Use(entry);
+
+        return new Key(call, name, entry);
+    }
+
+    /// <summary>The key's entry, ready to be written: what is past its deadline is cleared first, as an observed
+    /// removal, so that an old time to live cannot attach to the new content.</summary>
+    public KeyEntry ForWrite(Key key)
+    {
+        KeyEntry? entry = EngineCall.Find(key);
+        if (entry is null)
+        {
+            var absent = (AbsentKey)key.Handle;
+            Shard shard = data.ShardOf(absent.Partition);
+            ReadOnlySpan<byte> stored = call.Names.In(absent.Space, key.Name);
+            entry = shard.Table.Find(absent.Hash, stored);
+            if (entry is null)
+            {
+                entry = new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition)
+                {
+                    IsUsed = true,
+                    IsUnwritten = true,
+                    LastUsedSeconds = (uint)(call.Now / 1000),
+                };
+                if (call.Needs.IsEmpty)
+                {
+                    shard.Add(entry);
+                    call.Flushes.NoteMade(entry);
+                }
+
+                // Else the call will be taken back, and an entry in the table would say that the key is absent.
+            }
+
+            absent.Entry = entry;
+        }
+
+        if (entry.HasContent && (call.Moment.IsPast(entry.Deadline) || entry.IsHollow))
+        {
+            expiry.DeleteExpired(entry);
+        }
+
+        return entry;
+    }
+
+    /// <summary>See <see cref="KeyspaceCall.StoredNameOf"/>.</summary>
+    public byte[] StoredNameOf(Key key)
+    {
+        if (key.Handle is not KeyEntry entry)
+        {
+            return call.Names.In(((AbsentKey)key.Handle).Space, key.Name).ToArray();
+        }
+
+        return Resting.BlockOf(entry) is not 0 and uint block
+            ? RestingForm.NameIn(data.ShardOf(entry.Partition).Resting.At(block)).ToArray()
+            : entry.Name;
+    }
+
+    /// <summary>See <see cref="KeyspaceCall.Touch"/>.</summary>
+    public void Touch(Key key, long idleMilliseconds)
+    {
+        if (EngineCall.Find(key) is not { } entry)
+        {
+            return;
+        }
+
+        entry.LastUsedSeconds = (uint)(Math.Max(0, call.Now - idleMilliseconds) / 1000);
+        if (data.Ledger is { Marks.Order: EvictionOrder.LeastRecentlyUsed } ledger)
+        {
+            Mark(ledger, entry.Partition, entry.Hash, ledger.Marks.OfIdleTime(idleMilliseconds));
+        }
+
+        if (Resting.BlockOf(entry) is not 0 and uint block)
+        {
+            RestingForm.SetLastUsed(data.ShardOf(entry.Partition).Resting.At(block), entry.LastUsedSeconds);
+        }
+    }
+
+    /// <summary>See <see cref="KeyspaceCall.SetFrequency"/>.</summary>
+    public void SetFrequency(Key key, byte frequency)
+    {
+        if (data.Ledger is { Marks.Order: EvictionOrder.LeastFrequentlyUsed } ledger && EngineCall.Find(key) is { } entry)
+        {
+            Mark(ledger, entry.Partition, entry.Hash, ledger.Marks.OfFrequency(frequency));
+        }
+    }
+
+    /// <summary>Whether nobody needs a copy to be told of changes, or of what a write has replaced.</summary>
+    public bool MayGlance(GlanceUse use) => use switch
+    {
+        GlanceUse.Read => call.Session is { TracksReads: false },
+        GlanceUse.Replace => !call.Notifies(KeyspaceEvents.New | KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged),
+        _ => false,
+    };
+
+    /// <summary>Opens a key as its owner has told of it. To a command that replaces it, it seems absent.</summary>
+    /// <returns>Null when it is held, or has to be copied.</returns>
+    private KeyHandle? OpenGlanced(Shard shard, scoped in KeyIdentity key, int space)
+    {
+        if (!call.Reach.IsFollowing || context.Presence.IsHere(key.Partition) ||
+            !call.Ticket!.Glances!.TryTake(shard, key, call.GlanceUse, call.Now, out RecordState state) || !MayGlance(call.GlanceUse))
+        {
+            return null;
+        }
+
+        call.Reach.Add(key.Partition, key.Hash);
+        if (call.IsReading && state.IsVisible)
+        {
+            Hits++;
+            _glanced.StandFor(key.Hash, key.Partition, digestSeed: 0);
+            _glanced.Value = state;
+            return _glanced;
+        }
+
+        CountMiss(key.Name);
+        AbsentKey absent = TakeAbsent(key.Hash, key.Partition, space);
+        if (!call.IsReading && !state.IsEmpty)
+        {
+            expiry.NoteAlive(state.Deadline);
+            absent.Replaced = state.ToCell();
+            context.Mention(key.Partition, absent.Replaced, except: default);
+        }
+
+        return absent;
+    }
+
+    /// <summary>Opens a key at rest. It is woken unless the command only reads, and time has not come for it.</summary>
+    private KeyEntry OpenResting(Shard shard, ulong hash, uint block)
+    {
+        Span<byte> bytes = shard.Resting.At(block);
+        if (!call.IsReading || RestingForm.DeadlineIn(bytes) <= call.Now)
+        {
+            return shard.Wake(hash, block);
+        }
+
+        if (!RestingForm.IsUsed(bytes))
+        {
+            RestingForm.SetUsed(bytes, isUsed: true);
+        }
+
+        KeyEntry entry = Resting.Open(shard.Resting, hash, block);
+        uint seconds = (uint)(call.Now / 1000);
+        if (!NoTouch && entry.LastUsedSeconds != seconds)
+        {
+            RestingForm.SetLastUsed(bytes, seconds);
+        }
+
+        return entry;
+    }
+
+    private AbsentKey TakeAbsent(ulong hash, ushort partition, int space)
+    {
+        if (_absentUsed == _absent.Count)
+        {
+            _absent.Add(new AbsentKey());
+        }
+
+        AbsentKey absent = _absent[_absentUsed++];
+        absent.Hash = hash;
+        absent.Partition = partition;
+        absent.Space = space;
+        absent.Entry = null;
+        absent.Replaced = null;
+        return absent;
+    }
+
+    private void CountMiss(ReadOnlySpan<byte> stored)
+    {
+        if (call.IsReading)
+        {
+            Misses++;
+            call.Notices.Add(KeyspaceEvents.KeyMiss, "keymiss", stored);
+        }
+    }
+
+    /// <summary>Marks a key as used. Written only when it changes, so that reads leave its memory alone.</summary>
+    private void Use(KeyEntry entry)
+    {
+        if (!entry.IsUsed)
+        {
+            entry.IsUsed = true;
+        }
+
+        uint seconds = (uint)(call.Now / 1000);
+        if (!NoTouch && entry.LastUsedSeconds != seconds)
+        {
+            entry.LastUsedSeconds = seconds;
+        }
+
+        if (data.Ledger is { } ledger && !NoTouch)
+        {
+            ledger.Use(entry, random);
+        }
+    }
+
+    /// <summary>A key that the call has made is in the ledger only after the commit.</summary>
+    private void Mark(KeyLedger ledger, ushort partition, ulong hash, uint mark) =>
+        call.AfterCommit(() => ledger[partition].Find(hash).Mark = mark);
+}

@@ -1,0 +1,60 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>The keys of a call that lie elsewhere: each needs a copy that is current, or an owner to get one from.</summary>
+internal sealed class CallLeases(EngineCall call, KeyspaceData data, CausalContext context)
+{
+    /// <summary>Keys that the running command has opened and for which no owner answers; null for none.</summary>
+    private List<KeyName>? _outOfReach;
+
+    /// <summary>Another call begins.</summary>
+    public void Begin() => _outOfReach = null;
+
+    /// <summary>Notes a key that cannot be answered from here yet.</summary>
+    public void Require(scoped in KeyIdentity used)
+    {
+        if (call.Reach.IsFollowing)
+        {
+            call.Reach.Add(used.Partition, used.Hash);
+        }
+
+        if (context.Presence.IsHere(used.Partition, used.Name, call.Reach.Mark))
+        {
+            return;
+        }
+
+        var key = new KeyName(used.Partition, used.Name.ToArray());
+        if (context.Presence.IsOutOfReach(used.Name))
+        {
+            (_outOfReach ??= []).Add(key);
+        }
+        else
+        {
+            call.Needs.Add(key);
+        }
+    }
+
+    /// <summary>Keys for which no owner answers may be written blindly. Who looks first, or leaves nothing in one, has
+    /// taken it for what is here.</summary>
+    public void EndCommand(CommandSpec command, CommandArgs args)
+    {
+        if (_outOfReach is not { } keys)
+        {
+            return;
+        }
+
+        _outOfReach = null;
+        bool isBlind = command.Has(CommandFlags.Write) && command.Routing?.AppliesTo(args) != true &&
+            keys.TrueForAll(key => data.ShardOf(key.Partition).Table.Find(data.HashOf(key.Name), key.Name) is
+            { IsTouched: true, HasContent: true });
+        if (!isBlind && call.Needs.IsEmpty)
+        {
+            keys.ForEach(call.Needs.Add);
+            call.Needs.IsOutOfReach = true;
+        }
+    }
+}
