@@ -27,6 +27,8 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
         int count = _body.Length;
         ushort chunks = 0;
         _body.WriteUInt16(0);
+
+        // Half of what can be counted is left for the deletes of the last key.
         foreach (ChangedCopy copy in copies)
         {
             while (!copy.IsTold && (chunks == 0 || (_body.Length - start < options.TogetherBytes && chunks < short.MaxValue)))

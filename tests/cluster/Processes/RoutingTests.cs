@@ -445,6 +445,22 @@ public sealed class RoutingTests
         }
     }
 
+    [TestMethod]
+    [Timeout(120_000)]
+    public void Transaction_AtAnotherNode_ReadsNoKeyThatItsUserMayNot()
+    {
+        using RespClient client = Cluster.Nodes[0].Connect();
+        Assert.AreEqual("OK", client.Call("ACL", "SETUSER", "sorter", "on", ">secret", "~sorted:*", "+@all").Text);
+        Assert.AreEqual("OK", client.Call("AUTH", "sorter", "secret").Text);
+        for (int i = 0; i < 20; i++)
+        {
+            client.Call("MULTI");
+            client.Call("INCR", $"sorted:{i}");
+            client.Call("SORT_RO", "sorted:list", "GET", "hidden:*");
+            Assert.Contains("insufficient ACL permissions", client.Call("EXEC").Items[1].ToString());
+        }
+    }
+
     private static string Raise(RespClient client, string[] command, bool isInTransaction, bool publishes = false)
     {
         if (!isInTransaction)
