@@ -91,6 +91,35 @@ public sealed class RoutingFailureTests
         }
     }
 
+    /// <summary>The owner of the second list has much to take in before the move, and nothing before the request.</summary>
+    [TestMethod]
+    [Timeout(180_000)]
+    public async Task Job_MovedAtOneOwner_IsRemovedAtAnotherThatLags()
+    {
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(3, isPatient: true);
+        (NodeProcess entry, NodeProcess lagging) = (cluster.Nodes[0], cluster.Nodes[2]);
+        (string jobs, string work) = (KeyLedBy(cluster.Nodes[1]), KeyLedBy(lagging));
+        using RespClient client = entry.Connect();
+        using RespClient other = cluster.Nodes[1].Connect();
+
+        // Owners that run their first command ask all nodes.
+        Assert.IsNull(client.Call("LPOP", jobs).TextOrNull ?? client.Call("LPOP", work).TextOrNull);
+        client.Call("RPUSH", jobs, "job");
+        Assert.AreEqual(2, client.Call("WAIT", "2", "0").Integer);
+        Signal.Send(lagging.Id, Signal.Stop);
+        for (int i = 0; i < 16; i++)
+        {
+            other.Call("SET", "ballast", new string('x', 1 << 20));
+        }
+
+        Assert.AreEqual("job", client.Call("BLMOVE", jobs, work, "LEFT", "RIGHT", "0").Text);
+        long sent = ProcessCluster.Figure(entry, "cluster_routed_calls_total");
+        client.Send("LREM", work, "1", "job");
+        await Eventually.HoldsAsync("it is sent", () => ProcessCluster.Figure(entry, "cluster_routed_calls_total") > sent);
+        Signal.Send(lagging.Id, Signal.Continue);
+        Assert.AreEqual(1, client.Read().Integer);
+    }
+
     private static string KeyLedBy(NodeProcess node)
     {
         using RespClient client = node.Connect();
