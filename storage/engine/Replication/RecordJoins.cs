@@ -232,7 +232,7 @@ internal sealed class RecordJoins(
         if (tag == JournalEntry.ClearTag)
         {
             VersionVector clear = VersionVector.Read(delta, out _);
-            if (!context.Faults.HasFlag(ReplicationFault.ForgetClear) && !IsOwnInCopy(entry.Partition, clear))
+            if (!context.Faults.HasFlag(ReplicationFault.ForgetClear))
             {
                 context.Clears.Add(new PendingClear(entry.Partition, entry.Name, new ClearVector(clear), stamp));
             }
@@ -283,11 +283,6 @@ internal sealed class RecordJoins(
             Put(entry, _suffix.Written, joined);
         }
     }
-
-    /// <summary>Whether a delete is one of this node in a partition that it does not hold. That has removed by name what may come
-    /// again, and no vector here would ever cover it.</summary>
-    private bool IsOwnInCopy(ushort partition, VersionVector clear) => _isReplay && !_isOfComparison &&
-        !context.Presence.IsHeld(partition) && clear.Entries.All(entry => entry.Key.Node == context.Origin.Node);
 
     /// <summary>Whether a delta is the commonest of all: a plain value that takes the place of nothing, or of the plain one
     /// that its origin wrote before.</summary>

@@ -43,29 +43,6 @@ public sealed class KeyCopiesTests
         CollectionAssert.AreEquivalent(new[] { "a", "b", "c" }, leases.LastAsked.ToArray());
     }
 
-    /// <summary>It would wait for a vector that covers it, and where the partition is not held none ever does.</summary>
-    [TestMethod]
-    public async Task Delete_OfACopy_IsNotRememberedAfterACrash()
-    {
-        await using var sites = new Sites(2);
-        var leases = new FakeLeases(sites.B, sites.A);
-        leases.Run("SET {bag}other v");
-        leases.Ship();
-        leases.Lapse();
-        Assert.IsTrue(Sites.Of(sites.B).Copies.TryDrop(KeyAddress.PartitionOf("bag"u8), "{bag}other"u8));
-        await sites.B.Keyspace.CheckpointAsync();
-        sites.A.Run("BAG.PUT bag x 1");
-        leases.Run("BAG.PUT bag y 2");
-        Assert.AreEqual(":1\r\n", leases.Run("DEL bag"));
-        await sites.B.CrashAsync();
-        sites.B.Cluster.Leases = leases;
-        sites.B.Keyspace.Context.Forget();
-        Assert.IsTrue(sites.B.Keyspace.Context.Clears.IsEmpty);
-
-        leases.Lapse();
-        Assert.AreEqual(":0\r\n", leases.Run("EXISTS bag"), "though the owner has not heard of the delete");
-    }
-
     [TestMethod]
     public async Task Write_UponACopy_CountsAndReplacesWhatTheOwnerHas()
     {
