@@ -6,7 +6,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>The keys of a call that lie elsewhere: each needs a copy that is current, or an owner to get one from.</summary>
-internal sealed class CallLeases(EngineCall call, KeyspaceData data, CausalContext context)
+internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallReach reach, ColdNeeds needs)
 {
     /// <summary>Keys that the running command has opened and for which no owner answers; null for none.</summary>
     private List<KeyName>? _outOfReach;
@@ -17,12 +17,12 @@ internal sealed class CallLeases(EngineCall call, KeyspaceData data, CausalConte
     /// <summary>Notes a key that cannot be answered from here yet.</summary>
     public void Require(scoped in KeyIdentity used)
     {
-        if (call.Reach.IsFollowing)
+        if (reach.IsFollowing)
         {
-            call.Reach.Add(used.Partition, used.Hash);
+            reach.Add(used.Partition, used.Hash);
         }
 
-        if (context.Presence.IsHere(used.Partition, used.Name, call.Reach.Mark))
+        if (context.Presence.IsHere(used.Partition, used.Name, reach.Mark))
         {
             return;
         }
@@ -34,7 +34,7 @@ internal sealed class CallLeases(EngineCall call, KeyspaceData data, CausalConte
         }
         else
         {
-            call.Needs.Add(key);
+            needs.Add(key);
         }
     }
 
@@ -51,10 +51,10 @@ internal sealed class CallLeases(EngineCall call, KeyspaceData data, CausalConte
         bool isBlind = command.Has(CommandFlags.Write) && command.Routing?.AppliesTo(args) != true &&
             keys.TrueForAll(key => data.ShardOf(key.Partition).Table.Find(data.HashOf(key.Name), key.Name) is
             { IsTouched: true, HasContent: true });
-        if (!isBlind && call.Needs.IsEmpty)
+        if (!isBlind && needs.IsEmpty)
         {
-            keys.ForEach(call.Needs.Add);
-            call.Needs.IsOutOfReach = true;
+            keys.ForEach(needs.Add);
+            needs.IsOutOfReach = true;
         }
     }
 }

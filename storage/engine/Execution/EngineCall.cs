@@ -77,7 +77,7 @@ internal sealed class EngineCall : KeyspaceCall
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types);
-        _leases = new CallLeases(this, data, context);
+        _leases = new CallLeases(data, context, Reach, Needs);
         Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
         Keys = new CallKeys(this, data, context, _leases, Expiry, random);
         Names = new CallNames(data);
