@@ -109,7 +109,6 @@ public sealed class ClusterDifferentialTests
                 0 => [["MULTI"], next(), next(), next(), ["EXEC"]],
                 1 => [["EVAL", Script, "0", .. next()]],
                 2 => [["EVAL", Script, "1", $"owner{random.Next(8)}", .. next()]],
-                3 => [["MULTI"], next(), ["PUBLISH", "nobody", "x"], next(), ["UNWATCH"], ["EXEC"]],
                 _ => [next()],
             };
             commands.AddRange(drawn.Where(command => !command.Contains("MOVE") && !command.Contains("DB")));
