@@ -58,6 +58,12 @@ internal static class RoutingRules
             return;
         }
 
+        AddAll(command, args, ref looked);
+    }
+
+    /// <summary>Adds the partitions of all keys of a command; none when they cannot be told.</summary>
+    private static void AddAll(CommandSpec command, CommandArgs args, ref LookedAt looked)
+    {
         var keys = new List<int>();
         if (!command.Keys.TryFind(args, keys))
         {
@@ -168,19 +174,14 @@ internal static class RoutingRules
         if (OnlyPartitionOf(command, args) is { } only)
         {
             used.Add(only);
-            return;
         }
-
-        var keys = new List<int>();
-        command.Keys.TryFind(args, keys);
-        foreach (int key in keys)
-        {
-            used.Add(KeyAddress.PartitionOf(args[key]));
-        }
-
-        if (command.Has(CommandFlags.WholeKeyspace) || command.Keys.HasUnnamed?.Invoke(args) == true)
+        else if (command.Has(CommandFlags.WholeKeyspace))
         {
             used.AddUnknown();
+        }
+        else
+        {
+            AddAll(command, args, ref used);
         }
     }
 
