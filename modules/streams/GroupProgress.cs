@@ -94,6 +94,9 @@ internal sealed class GroupProgress
         return false;
     }
 
+    /// <summary>Whether an entry is yet to be given.</summary>
+    internal bool Awaits(uint origin, StreamId id) => id > ReachedOf(origin) && !Has(origin, id);
+
     /// <summary>Whether an entry was given before XGROUP SETID let the group begin anew, as far as that had not been heard
     /// of then.</summary>
     internal bool HadBefore(uint origin, StreamId id)

@@ -190,6 +190,13 @@ internal sealed class StreamGroup
         List<byte[]> pending = PendingWith(key, id);
         foreach (byte[] name in pending)
         {
+            if (IsAhead(key, name))
+            {
+                // It is still to be given, and a final removal would say that it was.
+                key.Remove(StreamRecords.Pending, name);
+                continue;
+            }
+
             // A claim elsewhere that has not heard of it comes too late.
             key.RemoveFinally(StreamRecords.Pending, name);
             if (!call.IsAlone)
@@ -204,8 +211,7 @@ internal sealed class StreamGroup
     /// <summary>Whether an entry is yet to be given to the group, or to be acknowledged. One that came late from
     /// another node is, whatever was given after its id.</summary>
     internal bool Needs(Key key, uint origin, StreamId id) =>
-        (id > Progress.ReachedOf(origin) && !Progress.Has(origin, id)) ||
-        key.TryGet(StreamRecords.Pending, StreamRecords.PendingName(Prefix, id, origin), out _);
+        Progress.Awaits(origin, id) || key.TryGet(StreamRecords.Pending, StreamRecords.PendingName(Prefix, id, origin), out _);
 
     /// <summary>The names pending records of the entries with an id would have.</summary>
     internal List<byte[]> PendingNamesOf(Key key, StreamId id)
@@ -235,6 +241,26 @@ internal sealed class StreamGroup
         }
 
         return [.. released.Order().Select(entry => entry.Id)];
+    }
+
+    /// <summary>Whether an entry is pending that the group has not reached, as after XGROUP SETID or XCLAIM with FORCE. A claim that
+    /// has overtaken the delivery looks the same, but speaks of a write that has not arrived.</summary>
+    private bool IsAhead(Key key, byte[] pending)
+    {
+        if (!Progress.Awaits(StreamRecords.PendingOrigin(pending), StreamRecords.PendingId(pending)))
+        {
+            return false;
+        }
+
+        foreach (CellDot dot in key.DotsOf(StreamRecords.Pending, pending))
+        {
+            if (!key.HasAllUpTo(dot.Dot))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private void RemoveAll(Key key, RecordKind kind) => StreamRecords.RemoveWith(key, kind, Prefix);

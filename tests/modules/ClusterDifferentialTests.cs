@@ -29,7 +29,7 @@ public sealed class ClusterDifferentialTests
         $"XGROUP (CREATE {Stream} (g|h) (0|$) MKSTREAM|CREATE {Stream} g 0|SETID {Stream} g %)",
         $"XREADGROUP GROUP (g|h) (c|d) (|COUNT 1) STREAMS ({Stream} (>|>|0)|x y > >)",
         $"(XACK {Stream} (g|h)|XDEL {Stream}|XACKDEL {Stream} g IDS 2|XSETID {Stream} #) % %",
-        $"XCLAIM {Stream} (g|h) (c|d) 0 % % (|LASTID %)",
+        $"XCLAIM {Stream} (g|h) (c|d) 0 % % (|FORCE|LASTID %)",
         $"(XINFO STREAM {Stream}|XINFO GROUPS {Stream}|XPENDING {Stream} g|XREAD STREAMS x y 0 %)",
         $"(RENAME {Stream} {Stream}|COPY {Stream} {Stream} REPLACE|XSETID {Stream} #)",
     ];
@@ -109,6 +109,7 @@ public sealed class ClusterDifferentialTests
                 0 => [["MULTI"], next(), next(), next(), ["EXEC"]],
                 1 => [["EVAL", Script, "0", .. next()]],
                 2 => [["EVAL", Script, "1", $"owner{random.Next(8)}", .. next()]],
+                3 => [["MULTI"], next(), ["PUBLISH", "nobody", "x"], next(), ["UNWATCH"], ["EXEC"]],
                 _ => [next()],
             };
             commands.AddRange(drawn.Where(command => !command.Contains("MOVE") && !command.Contains("DB")));

@@ -42,6 +42,23 @@ public sealed class OvertakingTests
         cluster.Check();
     }
 
+    [TestMethod]
+    public void Entry_AcknowledgedWhereItsClaimOvertookItsDelivery_IsNotGivenAgain()
+    {
+        using var cluster = new ScenarioCluster(Delivery.Stream, OnlyStreams);
+        cluster.Run(cluster.A, "XADD s 1-1 f a", "XGROUP CREATE s g 0");
+        cluster.Agree();
+        cluster.Cut(cluster.A, cluster.C);
+        cluster.Wait(1000);
+        cluster.Run(cluster.A, "XREADGROUP GROUP g a STREAMS s >");
+        cluster.Wait(300);
+        cluster.Run(cluster.B, "XCLAIM s g b 0 1-1");
+        cluster.Wait(300);
+        Assert.AreEqual("1", ScenarioCluster.Answer(cluster.C, "XACK s g 1-1"));
+        cluster.Run(cluster.C, "XREADGROUP GROUP g c STREAMS s >");
+        Assert.AreEqual("", ScenarioCluster.Answer(cluster.C, "XPENDING s g - + 10"));
+    }
+
     /// <summary>A comparison brings C a key before the stream does, and C flushes everything.</summary>
     [TestMethod]
     [DataRow(Delivery.Stream)]

@@ -227,6 +227,18 @@ public sealed class ScenarioTests
             Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0"], A = ["XREADGROUP GROUP g c1 STREAMS s >", "XACK s g 1-1"],
             B = ["XREADGROUP GROUP g c2 STREAMS s >"], After = [("XPENDING s g - + 10", "")],
         },
+        new("what was acknowledged ahead of a group that was set back is given again")
+        {
+            Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c1 STREAMS s >"],
+            A = ["XGROUP SETID s g 0", "XACK s g 1-1", "XREADGROUP GROUP g c2 STREAMS s >"],
+            After = [("XPENDING s g", "1 1-1 1-1 c2 1")],
+        },
+        new("what was claimed by force and acknowledged is given in its turn")
+        {
+            Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0"],
+            A = ["XCLAIM s g c1 0 1-1 FORCE", "XACK s g 1-1", "XREADGROUP GROUP g c2 STREAMS s >"],
+            After = [("XPENDING s g", "1 1-1 1-1 c2 1")],
+        },
         new("claimed on both sides, by one in the end")
         {
             Before = ["XADD s 1-1 f a", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c0 STREAMS s >"],
