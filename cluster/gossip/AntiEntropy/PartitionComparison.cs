@@ -414,8 +414,10 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _partitions.Adopt([buckets.Partition], buckets.Applied);
         }
 
-        _listing = background(() =>
-            _listed = new KeysMessage(buckets.Round, buckets.Partition, differing, _partitions.ListKeys(buckets.Partition, differing)));
+        // A vector that covers nothing deletes nothing here, and who gives such a partition up has few keys of it.
+        bool needsKeys = buckets.Applied.Newest > Stamp.Zero || !shared.IsGivenUp(buckets.Partition);
+        _listing = background(() => _listed = new KeysMessage(
+            buckets.Round, buckets.Partition, differing, needsKeys ? _partitions.ListKeys(buckets.Partition, differing) : []));
     }
 
     /// <summary>A partition that is written all the time differs by what is on its way. Where it has no hole, streams get

@@ -24,6 +24,9 @@ internal sealed class HandOver(IReplica replica, OwnershipOptions options)
     /// <summary>Whether this node has a copy of a partition that waits for its owners.</summary>
     public bool Keeps(ushort partition) => _leftOver[partition] is not null;
 
+    /// <summary>Whether a partition that waits has never been complete here.</summary>
+    public bool WasNeverHeld(ushort partition) => _leftOver[partition] is { WasNeverHeld: true };
+
     /// <summary>How often a partition was dropped since the start.</summary>
     public int DropsOf(ushort partition) => _drops[partition];
 
@@ -35,13 +38,13 @@ internal sealed class HandOver(IReplica replica, OwnershipOptions options)
             (replica.Partitions.AppliedIn(partition).Count > 0 || _holdings.KeysIn(partition) > 0)));
     }
 
-    public void Add(IEnumerable<ushort> partitions)
+    public void Add(IEnumerable<ushort> partitions, bool wereNeverHeld = false)
     {
         PartitionSet added = PartitionSet.Of(partitions).Intersect(options.Partitions);
         VersionVector? past = null;
         foreach (ushort partition in added.Members)
         {
-            _leftOver[partition] = new LeftOver { Applied = Capture(partition, past ??= OwnPast(replica)) };
+            _leftOver[partition] = new LeftOver { Applied = Capture(partition, past ??= OwnPast(replica)), WasNeverHeld = wereNeverHeld };
         }
 
         Kept = Kept.Union(added);
@@ -192,6 +195,8 @@ internal sealed class HandOver(IReplica replica, OwnershipOptions options)
 
     private sealed class LeftOver
     {
+        public bool WasNeverHeld { get; init; }
+
         /// <summary>Null until all owners had it all.</summary>
         public Parting? Parting { get; set; }
 

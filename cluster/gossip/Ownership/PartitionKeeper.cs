@@ -270,6 +270,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool HasCopies(ushort partition) => IsPartial && !_holdings.IsHeld(partition) && !_wanted.Contains(partition) &&
         !_takeOver.Contains(partition) && !_handOver.Keeps(partition) && !_holdings.IsDropping(partition);
 
+    /// <summary>Whether all that is here of a partition was streamed before this node knew that it is not its own.</summary>
+    public bool HasOnlyOverheard(ushort partition) =>
+        _replica.Start == ReplicaStart.New && _view?.Self.State == MemberState.Joining && _handOver.WasNeverHeld(partition);
+
     /// <summary>How often a partition was dropped since the start.</summary>
     public int DropsOf(ushort partition) => _handOver.DropsOf(partition);
 
@@ -596,7 +600,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
         ushort[] unwanted = [.. due.Union(neverHeld).Members];
         if (unwanted.Length > 0 && _holdings.Detach(unwanted))
         {
-            _handOver.Add(unwanted);
+            _handOver.Add(due.Members);
+            _handOver.Add(neverHeld.Members, wereNeverHeld: true);
         }
     }
 

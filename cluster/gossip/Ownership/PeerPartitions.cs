@@ -34,6 +34,10 @@ internal sealed class PeerPartitions(
     /// <summary>Whether this node answers the peer's questions about a partition.</summary>
     public bool Serves(ushort partition) => keeper.Holding.Kept.Contains(partition);
 
+    /// <summary>Whether the peer is told what is applied in a partition. For that it looks at each key that is missing here, which
+    /// may have been deleted; but a node that has only overheard a partition has forgotten no removal.</summary>
+    public bool TellsVector(ushort partition) => !keeper.HasOnlyOverheard(partition);
+
     /// <summary>Whether this node gives a partition up, or offers it, and the peer, which keeps it, has not got all of it.
     /// </summary>
     /// <param name="partition">The partition.</param>

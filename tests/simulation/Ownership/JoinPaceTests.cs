@@ -28,6 +28,26 @@ public sealed class JoinPaceTests
         Assert.AreEqual(0, cluster.Nodes.Take(2).SelectMany(node => node.Replicator.Sessions).Sum(peer => peer.Comparison.Joined));
     }
 
+    /// <summary>Streams bring it all partitions until it knows which are its own, and it hands the others over.</summary>
+    [TestMethod]
+    public void Newcomer_InABusyCluster_CostsTheOwnersOfOtherPartitionsNothingForEachKey()
+    {
+        using var cluster = new MovingCluster(With(new ReplicationOptions { BulkBytesPerSecond = 20 * ValueBytes }), replicas: 2);
+        SimulatedNode[] owners = cluster.Form(2);
+        Fill(cluster);
+        string[] written = [.. cluster.Keys("k").Take(Keys).DistinctBy(MovingCluster.PartitionOf)];
+        SimulatedNode newcomer = cluster.Add();
+        cluster.Stepped = () => newcomer.Keeper.IsSettled = false;
+        cluster.Run(2000);
+        Array.ForEach(written, key => cluster.Run(owners[0], "SET", key, "new"));
+        cluster.Await(() => written.All(key => newcomer.Replica.Holdings.KeysIn(MovingCluster.PartitionOf(key)) == 1));
+        cluster.Stepped = static () => { };
+
+        cluster.Settle();
+        long joined = owners[1].Replicator.Sessions.Single(peer => peer.Node == newcomer.Number).Comparison.Joined;
+        Assert.IsLessThanOrEqualTo(written.Length, joined);
+    }
+
     [TestMethod]
     [DataRow(Keeping.All)]
     [DataRow(Keeping.Part)]
