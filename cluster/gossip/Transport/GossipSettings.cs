@@ -84,9 +84,10 @@ internal sealed record GossipSettings
             Variable = "MAREKVS_ZONE",
             Form = new("at most 64 bytes", text => text.Length <= 64 && text.All(char.IsAscii)),
         },
-        new("compression", SettingKind.Text, "zstd", "How repair and bootstrap travel between nodes: zstd or none.")
+        new("compression", SettingKind.Text, "auto",
+            "How repair and bootstrap travel between nodes: zstd, none, or auto, which on Linux is zstd only while the link does not keep up.")
         {
-            Form = new("zstd or none", text => text is "zstd" or "none"),
+            Form = new("auto, zstd or none", text => text is "auto" or "zstd" or "none"),
         },
         new("gossipIntervalMs", SettingKind.Number, "500", "Time between rounds of gossip.")
         {
@@ -129,8 +130,11 @@ internal sealed record GossipSettings
 
     public required string Zone { get; init; }
 
-    /// <summary>Whether repair and bootstrap are compressed.</summary>
+    /// <summary>Whether repair and bootstrap may be compressed.</summary>
     public required bool Compresses { get; init; }
+
+    /// <summary>Whether they are only while a link does not keep up.</summary>
+    public required bool CompressesOnDemand { get; init; }
 
     public required TimeSpan Interval { get; init; }
 
@@ -163,7 +167,8 @@ internal sealed record GossipSettings
             BulkBytesPerSecond = settings.Number("bulkMiBPerSecond") * 1024 * 1024,
             Secret = settings.Text("secret"),
             Zone = settings.Text("zone"),
-            Compresses = settings.Text("compression") == "zstd",
+            Compresses = settings.Text("compression") != "none",
+            CompressesOnDemand = settings.Text("compression") == "auto",
             Interval = TimeSpan.FromMilliseconds(settings.Number("gossipIntervalMs")),
             DownAfter = TimeSpan.FromMilliseconds(settings.Number("downMs")),
             ForgetAfter = TimeSpan.FromHours(settings.Number("forgetHours")),

@@ -117,6 +117,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         {
             Tls = context.Tls,
             DeadAfter = settings.DisconnectAfter,
+            CompressesOnDemand = settings.CompressesOnDemand,
         };
         _thread = new Thread(Run) { IsBackground = true, Name = "replication" };
     }

@@ -174,14 +174,14 @@ public sealed class MeshFrameTests
 
     private static byte[] Pack(bool compresses, params byte[][] messages)
     {
-        using var writer = new FrameWriter(compresses);
+        using var writer = new FrameWriter();
         var stream = new MemoryStream();
         foreach (byte[] message in messages)
         {
             int at = 0;
             do
             {
-                at += writer.Add(message.AsSpan(at));
+                at += writer.Add(message.AsSpan(at), compresses);
                 stream.Write(writer.Frames.Span);
                 writer.Clear();
             }

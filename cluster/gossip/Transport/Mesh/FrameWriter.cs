@@ -4,10 +4,8 @@ using ZstdSharp;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 
-/// <summary>Packs messages into frames. What is long enough to gain by it is compressed, if the peer understands that.
-/// </summary>
-/// <param name="compresses">Whether to compress.</param>
-internal sealed class FrameWriter(bool compresses) : IDisposable
+/// <summary>Packs messages into frames.</summary>
+internal sealed class FrameWriter : IDisposable
 {
     /// <summary>Frames worth one call to the system.</summary>
     private const int FullBytes = 64 * 1024;
@@ -20,8 +18,8 @@ internal sealed class FrameWriter(bool compresses) : IDisposable
 
     private static readonly int FrameBound = Compressor.GetCompressBound(MeshFrames.FrameBytesMax) + LengthBytes;
 
-    private readonly Compressor? _compressor = compresses ? new Compressor(Level) : null;
     private readonly RecordWriter _frames = new(FullBytes, FullBytes + MeshFrames.HeaderBytes + FrameBound);
+    private Compressor? _compressor;
 
     /// <summary>Frames that wait to be sent.</summary>
     public ReadOnlyMemory<byte> Frames => _frames.WrittenMemory;
@@ -31,13 +29,14 @@ internal sealed class FrameWriter(bool compresses) : IDisposable
 
     /// <summary>Packs the next frame of a message.</summary>
     /// <param name="rest">What is left of the message.</param>
+    /// <param name="compresses">Whether to compress what is long enough to gain by it.</param>
     /// <returns>How much of it went into the frame.</returns>
-    public int Add(ReadOnlySpan<byte> rest)
+    public int Add(ReadOnlySpan<byte> rest, bool compresses)
     {
         ReadOnlySpan<byte> part = rest[..Math.Min(rest.Length, MeshFrames.FrameBytesMax)];
         int start = _frames.Length;
         _frames.Reserve(MeshFrames.HeaderBytes);
-        bool isCompressed = part.Length >= CompressedBytesMin && TryCompress(part);
+        bool isCompressed = compresses && part.Length >= CompressedBytesMin && TryCompress(part);
         if (!isCompressed)
         {
             _frames.WriteBytes(part);
@@ -55,11 +54,7 @@ internal sealed class FrameWriter(bool compresses) : IDisposable
 
     private bool TryCompress(ReadOnlySpan<byte> part)
     {
-        if (_compressor is null)
-        {
-            return false;
-        }
-
+        _compressor ??= new Compressor(Level);
         int start = _frames.Length;
         Span<byte> room = _frames.Reserve(LengthBytes + Compressor.GetCompressBound(part.Length));
         BinaryPrimitives.WriteInt32LittleEndian(room, part.Length);

@@ -21,7 +21,11 @@ internal sealed class MeshConnection : IDisposable
     private readonly MeshStream _stream;
     private readonly MeshTraffic _traffic;
     private readonly FrameReader _reader;
-    private readonly FrameWriter _writer;
+    private readonly FrameWriter _writer = new();
+    private readonly bool _compresses;
+
+    // Null where all frames are compressed, or none.
+    private readonly CompressionCredit? _credit;
     private readonly TimeProvider _time;
     private readonly Channel<byte[][]> _queue;
     private readonly CancellationTokenSource _end = new();
@@ -34,10 +38,11 @@ internal sealed class MeshConnection : IDisposable
     /// <param name="stream">The stream, after the handshake.</param>
     /// <param name="peer">Who is at the other end, and what both ends can do.</param>
     /// <param name="isOutgoing">Whether this end connected.</param>
+    /// <param name="compressesOnDemand">See <see cref="MeshTransport.CompressesOnDemand"/>.</param>
     /// <param name="traffic">Counts what is sent.</param>
     /// <param name="time">The clock.</param>
     public MeshConnection(
-        MeshStream stream, MeshHello peer, bool isOutgoing, MeshTraffic traffic, TimeProvider time)
+        MeshStream stream, MeshHello peer, bool isOutgoing, bool compressesOnDemand, MeshTraffic traffic, TimeProvider time)
     {
         (_stream, Node, Lane, IsOutgoing, _traffic, _time) = (stream, peer.Node, peer.Lane, isOutgoing, traffic, time);
         Version = peer.Version;
@@ -45,7 +50,8 @@ internal sealed class MeshConnection : IDisposable
         {
             OnFrame = () => Volatile.Write(ref _heardAt, _time.GetTimestamp()),
         };
-        _writer = new FrameWriter(peer.Compresses);
+        _compresses = peer.Compresses;
+        _credit = _compresses && compressesOnDemand && stream.TryBoundUnsent() ? new CompressionCredit() : null;
 
         // Whoever has a message to send sends it himself as far as the socket takes it, which costs less than waking a thread
         // for that. Compressing is left to other threads.
@@ -225,7 +231,7 @@ internal sealed class MeshConnection : IDisposable
         int at = 0;
         do
         {
-            at += _writer.Add(message.AsSpan(at));
+            at += AddFrame(message.AsSpan(at));
             if (_writer.IsFull)
             {
                 await FlushAsync();
@@ -238,10 +244,30 @@ internal sealed class MeshConnection : IDisposable
         _traffic.Count(plain: message.Length, sent: 0);
     }
 
+    private int AddFrame(ReadOnlySpan<byte> rest)
+    {
+        if (!_compresses || _credit is { IsLeft: false })
+        {
+            return _writer.Add(rest, compresses: false);
+        }
+
+        long began = _time.GetTimestamp();
+        int added = _writer.Add(rest, compresses: true);
+        _credit?.NoteCompressed(_time.GetElapsedTime(began));
+        return added;
+    }
+
     private async ValueTask FlushAsync()
     {
         _traffic.Count(plain: 0, _writer.Frames.Length);
-        await _stream.Stream.WriteAsync(_writer.Frames, _end.Token);
+        ValueTask write = _stream.Stream.WriteAsync(_writer.Frames, _end.Token);
+        long? waitsSince = write.IsCompleted ? null : _time.GetTimestamp();
+        await write;
+        if (waitsSince is { } since)
+        {
+            _credit?.NoteWaited(_time.GetElapsedTime(since));
+        }
+
         _writer.Clear();
     }
 

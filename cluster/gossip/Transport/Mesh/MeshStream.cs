@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Cluster;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
@@ -14,6 +15,10 @@ internal sealed class MeshStream(NetworkStream network, PeerTls? tls) : IDisposa
 {
     private const byte HandshakeRecord = 22;
 
+    /// <summary>TCP_NOTSENT_LOWAT of Linux.</summary>
+    private const int UnsentOption = 25;
+    private const int UnsentBytesMax = 256 * 1024;
+
     public Stream Stream { get; private set; } = network;
 
     public bool IsEncrypted => Stream is SslStream;
@@ -25,6 +30,27 @@ internal sealed class MeshStream(NetworkStream network, PeerTls? tls) : IDisposa
 
     /// <summary>Whether it is to make way, now that this node asks for more than it did.</summary>
     public bool IsOutdatedBy(PeerTls? now) => !IsEncrypted && now is not null && (now.IsRequired || tls is null);
+
+    /// <summary>Makes writes wait when the link does not keep up. Else the system takes megabytes, more than is ever under way.
+    /// </summary>
+    /// <returns>False where it cannot be told to.</returns>
+    public bool TryBoundUnsent()
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            return false;
+        }
+
+        try
+        {
+            network.Socket.SetRawSocketOption((int)ProtocolType.Tcp, UnsentOption, MemoryMarshal.AsBytes<int>([UnsentBytesMax]));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Begins TLS as the end that has connected.</summary>
     public Task CallAsync(string host, CancellationToken cancellation) =>

@@ -112,6 +112,9 @@ internal sealed class MeshTransport : IAsyncDisposable
     /// <summary>How long the other end of a connection may be silent.</summary>
     public required TimeSpan DeadAfter { get; init; }
 
+    /// <summary>Whether frames that may be compressed are so only while their link does not keep up.</summary>
+    public bool CompressesOnDemand { get; init; }
+
     /// <summary>Where it listens.</summary>
     public ushort Port { get; }
 
@@ -279,7 +282,7 @@ internal sealed class MeshTransport : IAsyncDisposable
             MeshHello other = await _handshake.AnswerAsync(
                 stream.Stream, _hello, hello => stream.Refusal ?? WhyNot(hello), within.Token);
             _introductions.Remove(within);
-            await ServeAsync(new MeshConnection(stream, other, isOutgoing: false, _traffic[other.Lane], _time));
+            await ServeAsync(new MeshConnection(stream, other, isOutgoing: false, CompressesOnDemand, _traffic[other.Lane], _time));
         }
         catch (Exception e) when (IsFailure(e))
         {
@@ -405,7 +408,7 @@ internal sealed class MeshTransport : IAsyncDisposable
         }
 
         MeshHello other = await _handshake.CallAsync(stream.Stream, _hello(lane), node, within.Token);
-        var connection = new MeshConnection(stream, other, isOutgoing: true, _traffic[lane], _time);
+        var connection = new MeshConnection(stream, other, isOutgoing: true, CompressesOnDemand, _traffic[lane], _time);
         await using CancellationTokenRegistration end = dialer.End.Token.Register(connection.Close);
         await ServeAsync(connection);
     }
