@@ -55,6 +55,10 @@ public interface IStore : IDisposable
     /// <exception cref="StorageException">The store failed.</exception>
     IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false);
 
+    /// <summary>Opens a scan of rows that are read to the end, and not again soon: a cache need not keep them.</summary>
+    /// <inheritdoc cref="Scan"/>
+    IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Scan(from, to);
+
     /// <summary>Applies a batch whole or not at all, in its order, with its watermark.</summary>
     /// <param name="batch">The batch; not kept.</param>
     /// <exception cref="StorageException">The store failed; nothing was applied.</exception>

@@ -44,19 +44,9 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         }
     }
 
-    public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false)
-    {
-        long started = meters.Start();
-        try
-        {
-            return new MeteredScan(inner.Scan(from, to, reverse), meters, started);
-        }
-        catch (StorageException)
-        {
-            meters.Scan.Failures.Inc();
-            throw;
-        }
-    }
+    public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) => Open(from, to, reverse, isOnce: false);
+
+    public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Open(from, to, reverse: false, isOnce: true);
 
     public void Commit(WriteBatch batch)
     {
@@ -100,6 +90,20 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
     public void ClearCache() => inner.ClearCache();
 
     public void Dispose() => inner.Dispose();
+
+    private MeteredScan Open(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse, bool isOnce)
+    {
+        long started = meters.Start();
+        try
+        {
+            return new MeteredScan(isOnce ? inner.ScanOnce(from, to) : inner.Scan(from, to, reverse), meters, started);
+        }
+        catch (StorageException)
+        {
+            meters.Scan.Failures.Inc();
+            throw;
+        }
+    }
 
     private sealed class MeteredScan(IStoreScan inner, StorageMeters meters, long started) : IStoreScan
     {

@@ -122,12 +122,10 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
-    public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false)
-    {
-        ObjectDisposedException.ThrowIf(_isDisposed, this);
-        byte[] end = to.Length == 0 ? RowKey.End : RowKey.ToArray(to);
-        return new RocksDbScan(_db, _path, RowKey.ToArray(from), end, reverse);
-    }
+    public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) =>
+        Open(from, to, reverse ? ScanKind.Reverse : ScanKind.Forward);
+
+    public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Open(from, to, ScanKind.Once);
 
     public void Commit(WriteBatch batch)
     {
@@ -214,6 +212,13 @@ internal sealed class RocksDbStore : IStore
                 _db.Dispose();
             }
         }
+    }
+
+    private RocksDbScan Open(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, ScanKind kind)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        byte[] end = to.Length == 0 ? RowKey.End : RowKey.ToArray(to);
+        return new RocksDbScan(_db, _path, RowKey.ToArray(from), end, kind);
     }
 
     private static List<(byte[] From, byte[] To)> RangesOf(WriteBatch batch)

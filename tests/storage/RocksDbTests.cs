@@ -210,6 +210,27 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
     }
 
     [TestMethod]
+    [OSCondition(OperatingSystems.Linux)]
+    public void ScanOnce_OfMoreThanTheCacheHolds_PushesNothingOut()
+    {
+        const int ValueBytes = 20_000;
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path, ("compression", "none"), ("blockCache", "2mb"));
+        byte[][] keys = [.. Enumerable.Range(0, 1000).Select(i => new[] { (byte)(i >> 8), (byte)i })];
+        Commit(store, batch => Array.ForEach(keys, key => batch.Put(key, new byte[ValueBytes])));
+        store.Flush();
+        Assert.IsNotNull(store.Get(keys[0]));
+        using (IStoreScan scan = store.ScanOnce(keys[1], keys[^1]))
+        {
+            Assert.AreEqual(Keys(keys[1..^1]), Keys(Rest(scan)));
+        }
+
+        long before = BytesReadByThread();
+        Assert.IsNotNull(store.Get(keys[0]));
+        Assert.IsLessThan(ValueBytes, BytesReadByThread() - before);
+    }
+
+    [TestMethod]
     public void Scan_BetweenShortKeysOfSeveralFiles_MissesNothing()
     {
         byte[] digits = [0, 1, 255];

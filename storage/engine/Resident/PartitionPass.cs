@@ -66,7 +66,7 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
         _page.Clear();
         byte[]? last = null;
         bool isListed = false;
-        using IStoreScan scan = store.Scan(from, StorageKeys.RecordsOf(partition + 1));
+        using IStoreScan scan = store.ScanOnce(from, StorageKeys.RecordsOf(partition + 1));
         for (long bytes = 0; scan.MoveNext();)
         {
             ReadOnlySpan<byte> row = scan.Key;

@@ -66,6 +66,9 @@ internal static unsafe partial class CApi
     public static partial void rocksdb_readoptions_set_read_tier(Handle options, int tier);
 
     [LibraryImport(Library.Name)]
+    public static partial void rocksdb_readoptions_set_fill_cache(Handle options, byte isOn);
+
+    [LibraryImport(Library.Name)]
     public static partial void rocksdb_readoptions_set_total_order_seek(Handle options, byte isOn);
 
     [LibraryImport(Library.Name)]

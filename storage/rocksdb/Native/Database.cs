@@ -34,7 +34,7 @@ internal sealed unsafe class Database : IDisposable
     /// <summary>Reads files only, never what is still in memory.</summary>
     public byte[]? GetPersisted(ReadOnlySpan<byte> key) => Get(key, _readingFiles);
 
-    public Iterator Iterate(byte[] from, byte[] to, bool reverse, bool byPrefix) => new(_db, from, to, reverse, byPrefix);
+    public Iterator Iterate(byte[] from, byte[] to, ScanKind kind, bool byPrefix) => new(_db, from, to, kind, byPrefix);
 
     /// <summary>Fails where it would wait while much is on its way to files: on a full disk that is until somebody makes
     /// room.</summary>

@@ -3,6 +3,16 @@ using static Marekvs.Storage.RocksDb.Native.CApi;
 
 namespace Marekvs.Storage.RocksDb.Native;
 
+/// <summary>How an <see cref="Iterator"/> reads.</summary>
+internal enum ScanKind
+{
+    Forward,
+    Reverse,
+
+    /// <summary>Forward, and past the block cache.</summary>
+    Once,
+}
+
 /// <summary>The rows between two bounds, as they were when it was made. It is disposed once, and before its database.</summary>
 internal sealed unsafe class Iterator : IDisposable
 {
@@ -14,15 +24,16 @@ internal sealed unsafe class Iterator : IDisposable
     private bool _started;
     private bool _isAtRow;
 
-    public Iterator(Handle db, byte[] from, byte[] to, bool reverse, bool byPrefix)
+    public Iterator(Handle db, byte[] from, byte[] to, ScanKind kind, bool byPrefix)
     {
-        _reverse = reverse;
+        _reverse = kind == ScanKind.Reverse;
         _bounds = Marshal.AllocHGlobal(from.Length + to.Length);
         Marshal.Copy(from, 0, _bounds, from.Length);
         Marshal.Copy(to, 0, _bounds + from.Length, to.Length);
         rocksdb_readoptions_set_iterate_lower_bound(_options, _bounds, (nuint)from.Length);
         rocksdb_readoptions_set_iterate_upper_bound(_options, _bounds + from.Length, (nuint)to.Length);
         rocksdb_readoptions_set_total_order_seek(_options, Convert.ToByte(!byPrefix));
+        rocksdb_readoptions_set_fill_cache(_options, Convert.ToByte(kind != ScanKind.Once));
 
         // Files that only this iterator still needed are deleted in the background, not on the reader's time.
         rocksdb_readoptions_set_background_purge_on_iterator_cleanup(_options, 1);
