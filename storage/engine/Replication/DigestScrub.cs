@@ -149,12 +149,20 @@ internal sealed class DigestScrub(
 
             long epoch = Volatile.Read(ref shard.StoreVersion);
             Array.Clear(sums);
-            var loneValues = new HashSet<byte[]>(SuffixComparer.Instance);
-            List<ColdKey> keys = reader.Keys.KeysOf(partition, loneValues: loneValues);
-            yield return keys.Count;
-            foreach (ColdKey key in keys)
+            List<ColdKey> keys = [];
+            foreach (PassedKey passed in reader.Keys.Pass(partition))
             {
-                foreach (int looked in Add(key, loneValues.Contains(key.Name), sums))
+                var key = new ColdKey(data.HashOf(passed.Name), partition, passed.Name);
+                keys.Add(key);
+                yield return 1;
+                if (passed.Value is not null)
+                {
+                    var entry = new KeyEntry(key.Name, key.Hash, partition) { Value = RecordState.Read(passed.Value) };
+                    sums[BucketOf(entry)] ^= _digests.Of(entry);
+                    continue;
+                }
+
+                foreach (int looked in Add(key, sums))
                 {
                     yield return looked;
                 }
@@ -168,7 +176,7 @@ internal sealed class DigestScrub(
     }
 
     /// <summary>Checks a key, and adds what it contributes.</summary>
-    private IEnumerable<int> Add(ColdKey key, bool isLoneValue, ulong[] sums)
+    private IEnumerable<int> Add(ColdKey key, ulong[] sums)
     {
         Shard shard = data.ShardOf(key.Partition);
         var supplies = new CallSupplies();
@@ -186,7 +194,7 @@ internal sealed class DigestScrub(
 
             if (entry is null)
             {
-                KeyEntry stored = reader.Keys.Peek(key, isLoneValue);
+                KeyEntry stored = reader.Keys.Peek(key);
                 if (stored.Elements is not { } elements ||
                     (!elements.IsPaged && elements.DigestSum == _digests.SumOf(stored)))
                 {

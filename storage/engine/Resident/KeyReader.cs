@@ -59,13 +59,11 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     }
 
     /// <summary>As <see cref="Read"/>, with the records that no reader sees.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="isLoneValue">Whether the store was seen to have nothing of it but a value.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry Peek(in ColdKey key, bool isLoneValue = false)
+    public KeyEntry Peek(in ColdKey key)
     {
         KeyEntry entry = Read(key);
-        if (entry.Elements is null && !isLoneValue && ReadHidden(entry) is { IsBlank: false } hidden)
+        if (entry.Elements is null && ReadHidden(entry) is { IsBlank: false } hidden)
         {
             entry.Elements = hidden;
             hidden.DigestSum = _digests.SumOf(entry);
@@ -131,11 +129,10 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="withBlank">Those as well of which memory only knows that they have none.</param>
-    /// <param name="loneValues">Receives the names of those of which the store has nothing but a value.</param>
     /// <remarks>Memory is asked first: a key leaves it only when the store has it, so one that is on its way is seen.
     /// </remarks>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false, ISet<byte[]>? loneValues = null)
+    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false)
     {
         Shard shard = data.ShardOf(partition);
         List<ColdKey> resident;
@@ -150,7 +147,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             ];
         }
 
-        return [.. StoredKeysOf(partition, loneValues).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
+        return [.. StoredKeysOf(partition).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
     }
 
     /// <summary>See <see cref="PartitionPass.Read"/>.</summary>
@@ -164,27 +161,26 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         row[2],
         BinaryPrimitives.ReadInt64LittleEndian(row[3..]));
 
-    private List<ColdKey> StoredKeysOf(ushort partition, ISet<byte[]>? loneValues)
+    private List<ColdKey> StoredKeysOf(ushort partition)
     {
         var keys = new List<ColdKey>();
         for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && !data.Purge.IsPending;)
         {
-            from = AddStoredKeys(partition, from, keys, loneValues);
+            from = AddStoredKeys(partition, from, keys);
         }
 
         return keys;
     }
 
     /// <returns>Where to go on behind a key with many rows; null at the end.</returns>
-    private byte[]? AddStoredKeys(ushort partition, byte[] from, List<ColdKey> keys, ISet<byte[]>? loneValues)
+    private byte[]? AddStoredKeys(ushort partition, byte[] from, List<ColdKey> keys)
     {
         using IStoreScan scan = store.Scan(from, StorageKeys.RecordsOf(partition + 1));
         for (int rows = 0; scan.MoveNext(); rows++)
         {
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key, out ReadOnlySpan<byte> suffix);
+            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key);
             if (rows > 0 && name.SequenceEqual(keys[^1].Name))
             {
-                loneValues?.Remove(keys[^1].Name);
                 if (rows >= RowsPassedMax)
                 {
                     return StorageKeys.BehindKeyOf(scan.Key);
@@ -195,10 +191,6 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
 
             rows = 0;
             keys.Add(new ColdKey(data.HashOf(name), partition, name.ToArray()));
-            if (suffix is [byte tag] && tag == data.Types.Single?.Kind.Tag)
-            {
-                loneValues?.Add(keys[^1].Name);
-            }
         }
 
         return null;
