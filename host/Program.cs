@@ -65,6 +65,7 @@ async Task<int?> LaunchAsync(LaunchOptions options)
     try
     {
         SocketEngine.Tune(environment, settings.SocketThreads);
+        PoolThreads.AddForBackground();
         blueprint.Server.Lifetime.ListenForSignals(time);
         await using (Node node = await Node.StartAsync(blueprint, options.RepairJournal))
         {
