@@ -31,6 +31,9 @@ internal sealed class ConnectionLoop
     private int _foreseen;
     private bool _isTrusted;
 
+    // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
+    private bool _hasGlanced;
+
     // Next: none. Parked, Away or Held: the reader's last command has not ended.
     private Step _unfinished = Step.Next;
 
@@ -247,11 +250,12 @@ internal sealed class ConnectionLoop
             ReadStatus status = _reader.Read(span, ref offset);
             if (status is ReadStatus.Command or ReadStatus.Dropped)
             {
-                if (offset >= _foreseen && offset < span.Length && !_session.Ticket.HasGlances && _dispatcher.Keyspace is { } keyspace)
+                if (offset >= _foreseen && offset < span.Length && !_hasGlanced && !_session.Ticket.HasGlances && _dispatcher.Keyspace is { } keyspace)
                 {
                     _foreseen = PipelineKeys.Fetch(keyspace, _session, span, offset);
                 }
 
+                _hasGlanced = _session.Ticket.HasGlances;
                 step = status == ReadStatus.Command
                     ? _dispatcher.Dispatch(_session, _reader.Args(span))
                     : _dispatcher.RejectUnread(_session);

@@ -29,7 +29,7 @@ internal sealed class DetachedPartitions(Func<Origin, Stamp> streamed)
 
     public IEnumerable<ushort> All => _own.All.Select(own => own.Partition);
 
-    public bool Contains(ushort partition) => _own[partition] is not null;
+    public bool Contains(ushort partition) => _own.Contains(partition);
 
     /// <summary>The origins listed for a partition.</summary>
     public IEnumerable<Origin> OriginsOf(ushort partition)

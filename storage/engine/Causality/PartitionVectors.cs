@@ -15,7 +15,9 @@ internal sealed class PartitionVectors
     public int Count { get; private set; }
 
     /// <summary>The vector of a partition, or null.</summary>
-    public VersionVector? this[ushort partition] => _vectors[partition];
+    public VersionVector? this[ushort partition] => _has[partition] ? _vectors[partition] : null;
+
+    public bool Contains(ushort partition) => _has[partition];
 
     /// <summary>All of them.</summary>
     public IEnumerable<(ushort Partition, VersionVector Vector)> All

@@ -18,6 +18,7 @@ internal sealed class CallKeys(
 
     private readonly List<AbsentKey> _absent = [];
     private readonly KeyEntry _glanced = new([], 0, 0);
+    private byte[]? _glancedValue;
     private int _absentUsed;
 
     /// <summary>Those that are read where they rest.</summary>
@@ -195,8 +196,10 @@ internal sealed class CallKeys(
     /// <returns>Null when it is held, or has to be copied.</returns>
     private KeyHandle? OpenGlanced(Shard shard, scoped in KeyIdentity key, int space)
     {
+        _glancedValue ??= new byte[Limits.GlancedBytesMax];
         if (!call.Reach.IsFollowing || context.Presence.IsHere(key.Partition) ||
-            !call.Ticket!.Glances!.TryTake(shard, key, call.GlanceUse, call.Now, out RecordState state) || !MayGlance(call.GlanceUse))
+            !call.Ticket!.Glances!.TryTake(shard, key, call.GlanceUse, call.Now, _glancedValue, out RecordState state) ||
+            !MayGlance(call.GlanceUse))
         {
             return null;
         }

@@ -75,7 +75,7 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
 
     /// <summary>Finds what the running call may take a key for; the lock of its shard is held.</summary>
     /// <returns>False when it needs a copy.</returns>
-    public bool TryTake(Shard shard, scoped in KeyIdentity key, GlanceUse use, long now, out RecordState state)
+    public bool TryTake(Shard shard, scoped in KeyIdentity key, GlanceUse use, long now, byte[] room, out RecordState state)
     {
         state = default;
         if (Find(key) is not { Record: { } record } glance)
@@ -83,7 +83,7 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
             return false;
         }
 
-        state = record.IsEmpty ? default : RecordState.Read(record.Span);
+        state = record.IsEmpty ? default : RecordState.Read(record.Span, room);
         bool isGood = glance.Replaces == (use == GlanceUse.Replace) && ticket.Mark == _mark && state.Deadline > now &&
             !KnowsMore(shard, key, glance.Applied, state);
         _hasFailed |= !isGood;

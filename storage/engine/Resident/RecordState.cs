@@ -287,7 +287,9 @@ internal struct RecordState
     }
 
     /// <summary>Decodes a stored record.</summary>
-    public static RecordState Read(ReadOnlySpan<byte> bytes)
+    /// <param name="bytes">The record.</param>
+    /// <param name="room">Where the payload of a plain one may lie, for who keeps the state only for a moment.</param>
+    public static RecordState Read(ReadOnlySpan<byte> bytes, byte[]? room = null)
     {
         if (!CellCodec.TryReadSimple(bytes, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload))
         {
@@ -296,7 +298,7 @@ internal struct RecordState
 
         return new RecordState
         {
-            Payload = payload.ToArray(),
+            Payload = room is not null && payload.TryCopyTo(room) ? room : payload.ToArray(),
             Length = payload.Length,
             Origin = dot.Origin,
             Stamp = dot.Stamp,
