@@ -136,7 +136,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     {
         PartitionContext context = _partitions.Read(partition, _sums);
         var read = new ReadPartition(
-            version, written, shared.DropsOf(partition), shared.TellsVector(partition) ? context.Applied : new VersionVector(),
+            version, written, shared.DropsOf(partition), shared.VectorToTell(partition, context.Applied),
             options.Fault == ExchangeFault.WithholdRemovals ? [] : context.Removals);
         _read[partition] = read;
 

@@ -270,9 +270,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool HasCopies(ushort partition) => IsPartial && !_holdings.IsHeld(partition) && !_wanted.Contains(partition) &&
         !_takeOver.Contains(partition) && !_handOver.Keeps(partition) && !_holdings.IsDropping(partition);
 
-    /// <summary>Whether all that is here of a partition was streamed before this node knew that it is not its own.</summary>
-    public bool HasOnlyOverheard(ushort partition) =>
-        _replica.Start == ReplicaStart.New && _view?.Self.State == MemberState.Joining && _handOver.WasNeverHeld(partition);
+    /// <summary>Whether only stray keys of a partition are here: copies, whose vector speaks of no other node, or what was streamed
+    /// to a new node before it knew its part.</summary>
+    public bool HasOnlyStrays(ushort partition, VersionVector applied) => !_holdings.IsHeld(partition) &&
+        (applied.Entries.All(entry => entry.Key.Node == _replica.Origin.Node) ||
+            (_replica.Start == ReplicaStart.New && _view?.Self.State == MemberState.Joining && _handOver.WasNeverHeld(partition)));
 
     /// <summary>How often a partition was dropped since the start.</summary>
     public int DropsOf(ushort partition) => _handOver.DropsOf(partition);

@@ -34,9 +34,10 @@ internal sealed class PeerPartitions(
     /// <summary>Whether this node answers the peer's questions about a partition.</summary>
     public bool Serves(ushort partition) => keeper.Holding.Kept.Contains(partition);
 
-    /// <summary>Whether the peer is told what is applied in a partition. For that it looks at each key that is missing here, which
-    /// may have been deleted; but a node that has only overheard a partition has forgotten no removal.</summary>
-    public bool TellsVector(ushort partition) => !keeper.HasOnlyOverheard(partition);
+    /// <summary>What the peer is told to be applied in a partition. For any vector it has to look at each key that is missing here,
+    /// which may have been deleted. Stray keys need none: they keep their removals.</summary>
+    public VersionVector VectorToTell(ushort partition, VersionVector applied) =>
+        keeper.HasOnlyStrays(partition, applied) ? new VersionVector() : applied;
 
     /// <summary>Whether this node gives a partition up, or offers it, and the peer, which keeps it, has not got all of it.
     /// </summary>

@@ -233,7 +233,7 @@ internal sealed class CausalContext
     public void Forget()
     {
         Applied.Fold();
-        Clears.Forget(IsApplied, StableIn(JournalEntry.EveryPartition), IsActive);
+        Clears.Forget(Presence.IsHeld, IsApplied, StableIn(JournalEntry.EveryPartition), IsActive);
     }
 
     /// <summary>See <see cref="Abstractions.Records.KeyspaceCall.ArrivedThrough"/>.</summary>

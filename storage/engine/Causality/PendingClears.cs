@@ -150,10 +150,12 @@ internal sealed class PendingClears
     }
 
     /// <summary>Forgets what no longer says anything new.</summary>
+    /// <param name="isHeld">Whether a partition is held. Of others the owners may be told no vector, so deletes stay as tombstones do.
+    /// </param>
     /// <param name="isApplied">Whether a dot is applied in a partition, or in all.</param>
     /// <param name="stable">Everything up to here is applied everywhere.</param>
     /// <param name="isActive">Whether an origin writes among the active replicas of a partition, or of all.</param>
-    public void Forget(Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive)
+    public void Forget(Func<ushort, bool> isHeld, Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive)
     {
         if (IsEmpty)
         {
@@ -162,7 +164,8 @@ internal sealed class PendingClears
 
         lock (_lock)
         {
-            foreach ((ushort partition, List<PendingClear> clears) in _clears.ToArray())
+            foreach ((ushort partition, List<PendingClear> clears) in
+                _clears.Where(of => of.Key == JournalEntry.EveryPartition || isHeld(of.Key)).ToArray())
             {
                 clears.RemoveAll(clear => clear.SaysNothing(isApplied, stable, isActive));
                 Tidy(partition, clears);

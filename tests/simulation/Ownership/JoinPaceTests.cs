@@ -44,8 +44,24 @@ public sealed class JoinPaceTests
         cluster.Stepped = static () => { };
 
         cluster.Settle();
-        long joined = owners[1].Replicator.Sessions.Single(peer => peer.Node == newcomer.Number).Comparison.Joined;
-        Assert.IsLessThanOrEqualTo(written.Length, joined);
+        Assert.IsLessThanOrEqualTo(written.Length, JoinedFrom(newcomer, owners[1]));
+    }
+
+    [TestMethod]
+    public void Node_ThatCrashedWithCopies_CostsTheirOwnersNothingForEachOtherKey()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode[] nodes = cluster.Form(3);
+        Write(cluster);
+        cluster.Settle();
+        (SimulatedNode owner, SimulatedNode user) = (nodes[0], nodes[2]);
+        string[] copied = [.. cluster.Keys("k").Take(Keys).Where(key => !MovingCluster.Holds(user, key)).DistinctBy(MovingCluster.PartitionOf)];
+        Assert.AreEqual(copied.Length, cluster.Run(user, ["EXISTS", .. copied]).Number);
+        long before = JoinedFrom(user, owner);
+        cluster.Kill(user, backAfter: 10);
+
+        cluster.Settle();
+        Assert.IsLessThanOrEqualTo(2 * copied.Length, JoinedFrom(user, owner) - before);
     }
 
     [TestMethod]
@@ -87,6 +103,9 @@ public sealed class JoinPaceTests
         using MovingCluster cluster = Form(keeps, NarrowWindows);
         await StallStoreAsync(cluster, cluster.Nodes[1], meanwhile: () => Write(cluster));
     }
+
+    private static long JoinedFrom(SimulatedNode giver, SimulatedNode taker) =>
+        taker.Replicator.Sessions.Single(peer => peer.Node == giver.Number).Comparison.Joined;
 
     private static async Task StallStoreAsync(MovingCluster cluster, SimulatedNode node, Action meanwhile)
     {
