@@ -224,7 +224,11 @@ internal sealed class PartitionSweeper(
             return false;
         }
 
-        Cell cell = state.ToCell();
+        if (state.Cell is not { } cell)
+        {
+            return IsNew(new Dot(Stamp.Max(state.Stamp, state.DeadlineStamp), state.Origin));
+        }
+
         bool hasRemovals = cell.HasMarkers || cell.Slots.Any(static slot => slot.ResetAt > Stamp.Zero);
         return (hasRemovals && entry.WrittenThrough > _written) || cell.Dots.Any(dot => IsNew(dot.Dot)) ||
             cell.Deadlines.Any(deadline => IsNew(new Dot(deadline.Stamp, deadline.Origin))) ||
