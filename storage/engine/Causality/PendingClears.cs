@@ -28,6 +28,32 @@ internal sealed class PendingClears
     /// as long as a node is away, and what is written meanwhile shall not take longer.</summary>
     public bool Spares(Dot dot) => _isEmpty || dot.Stamp.Value > Volatile.Read(ref _newest);
 
+    /// <summary>The newest stamp that a delete of a key, or of everything, has seen: what is newer is spared. While a busy
+    /// cluster fills a node, all it is sent is older than some delete of another key.</summary>
+    public Stamp NewestOf(ushort partition, ReadOnlySpan<byte> name)
+    {
+        Stamp newest = Stamp.Zero;
+        if (IsEmpty)
+        {
+            return newest;
+        }
+
+        lock (_lock)
+        {
+            foreach (PendingClear clear in Of(JournalEntry.EveryPartition))
+            {
+                newest = clear.Vector.Reaches(name) ? Stamp.Max(newest, clear.Vector.In(partition).Newest) : newest;
+            }
+
+            foreach (PendingClear clear in Of(partition))
+            {
+                newest = name.SequenceEqual(clear.Name) ? Stamp.Max(newest, clear.Vector.Common.Newest) : newest;
+            }
+        }
+
+        return newest;
+    }
+
     /// <summary>Remembers a delete.</summary>
     public void Add(PendingClear clear)
     {

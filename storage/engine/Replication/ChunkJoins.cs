@@ -24,6 +24,9 @@ internal sealed class ChunkJoins(
     private readonly List<StoredElement> _changes = [];
     private Stamp _newest;
 
+    // Of the chunk's key, nothing newer has been deleted ahead of its arrival.
+    private Stamp _cleared;
+
     private bool HasContext => !context.Faults.HasFlag(ReplicationFault.JoinWithoutContext);
 
     /// <summary>See <see cref="IPartitionStore.Join"/>.</summary>
@@ -181,6 +184,7 @@ internal sealed class ChunkJoins(
     /// <summary>Walks the records of both sides in the order of their suffixes.</summary>
     private void FindChanges(ushort partition, in KeyChunk chunk, List<StoredElement> mine, VersionVector theirs)
     {
+        _cleared = context.Clears.NewestOf(partition, chunk.Name);
         KeyChunk.Records records = chunk.Walk();
         bool hasMore = records.MoveNext();
         for (int at = 0; at < mine.Count || hasMore;)
@@ -214,7 +218,7 @@ internal sealed class ChunkJoins(
             first = new Dot(state.DeadlineStamp, state.Origin);
         }
 
-        if (state.Cell is not null || state.IsEmpty || !context.Clears.Spares(first) || IsMine(partition, first))
+        if (state.Cell is not null || state.IsEmpty || first.Stamp <= _cleared || IsMine(partition, first))
         {
             return false;
         }
@@ -287,7 +291,7 @@ internal sealed class ChunkJoins(
     /// </summary>
     private bool IsSame(in RecordState left, ReadOnlySpan<byte> right)
     {
-        if (left.Cell is not null || !context.Clears.IsEmpty)
+        if (left.Cell is not null || _cleared > Stamp.Zero)
         {
             return false;
         }
