@@ -28,12 +28,14 @@ internal sealed class Checkpointer
     private readonly WriteBatch _batch = new();
     private readonly KeyRows _rows;
     private readonly CollectionWriter _collections;
-    private readonly RecordWriter _staged = new();
     private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
     private readonly List<Taken> _taken = [];
     private readonly List<KeyEntry> _large = [];
     private readonly byte[] _row = new byte[PartitionTable.RowBytes];
+
+    // Keeps its size for one round: it grows while a shard waits, and a node that is filled stages whole partitions.
+    private RecordWriter _staged = new(kept: int.MaxValue);
 
     // The partitions that the batch still lacks to go with its purge.
     private SortedSet<ushort> _refilled = [];
@@ -81,6 +83,10 @@ internal sealed class Checkpointer
         {
             GiveBack();
             throw;
+        }
+        finally
+        {
+            _staged = new RecordWriter(kept: int.MaxValue);
         }
     }
 
@@ -359,7 +365,6 @@ internal sealed class Checkpointer
 
         _taken.Clear();
         _collections.GiveBack();
-        _staged.Clear();
         _refilled.Clear();
         _batch.Clear();
         _data.Purge.Failed();
