@@ -18,7 +18,7 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
         var records = new List<StoredElement>();
         long bytes = 0;
         next = null;
-        foreach (StoredElement record in From(entry, from))
+        foreach (StoredElement record in From(entry, from, to: null))
         {
             if (bytes >= bytesMax)
             {
@@ -35,11 +35,11 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
 
     /// <summary>Records from a suffix on and before another.</summary>
     public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to) =>
-        [.. From(entry, from).TakeWhile(record => to is null || record.Suffix.AsSpan().SequenceCompareTo(to) < 0)];
+        [.. From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to))];
 
-    private IEnumerable<StoredElement> From(KeyEntry entry, byte[] from)
+    private IEnumerable<StoredElement> From(KeyEntry entry, byte[] from, byte[]? to)
     {
-        IEnumerable<StoredElement> records = entry.Elements is { } elements ? ElementsFrom(entry, elements, from) : [];
+        IEnumerable<StoredElement> records = entry.Elements is { } elements ? ElementsIn(entry, elements, from, to) : [];
         if (entry.Elements is { Register.IsEmpty: false } collection)
         {
             records = Insert(records, new StoredElement([StorageKeys.RegisterTag], collection.Register), from);
@@ -72,51 +72,64 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
         }
     }
 
-    private IEnumerable<StoredElement> ElementsFrom(KeyEntry entry, Collection elements, byte[] from)
+    /// <summary>Memory and store are walked in step, so that neither is searched far for a record that counts.</summary>
+    private IEnumerable<StoredElement> ElementsIn(KeyEntry entry, Collection elements, byte[] from, byte[]? to)
     {
-        IEnumerable<StoredElement> resident = Resident(elements, from);
-        if (!elements.IsPaged)
+        using IEnumerator<StoredElement> resident = Walk(at => Resident(elements, at), from, to);
+        using IEnumerator<StoredElement> stored = Walk(at => elements.IsPaged ? reader.ReadFrom(entry, at) : [], from, to);
+        (bool hasResident, bool hasStored) = (resident.MoveNext(), stored.MoveNext());
+        while (hasResident || hasStored)
         {
-            return resident;
-        }
+            if (!hasStored || (hasResident && IsBefore(resident.Current.Suffix, stored.Current.Suffix)))
+            {
+                if (!resident.Current.State.IsEmpty)
+                {
+                    yield return resident.Current;
+                }
 
-        IEnumerable<StoredElement> stored = reader.ReadFrom(entry, from).Where(
-            record => !IsOther(record.Suffix) && !elements.Knows(record.Suffix));
-        return Merge(resident, stored);
+                hasResident = resident.MoveNext();
+            }
+            else
+            {
+                if (!elements.Knows(stored.Current.Suffix))
+                {
+                    yield return stored.Current;
+                }
+
+                hasStored = stored.MoveNext();
+            }
+        }
     }
 
-    private IEnumerable<StoredElement> Resident(Collection elements, byte[] from)
+    /// <summary>The elements among some records. Other kinds are jumped over: an index is as long as its collection.</summary>
+    private IEnumerator<StoredElement> Walk(Func<byte[], IEnumerable<StoredElement>> readFrom, byte[]? from, byte[]? to)
     {
-        for (ElementTree.Position at = elements.Tree.Seek(from); at.IsValid; at = at.Next())
+        while (from is not null)
         {
-            var record = new StoredElement(at.Suffix, at.State);
-            if (!record.State.IsEmpty && !IsOther(record.Suffix))
+            IEnumerable<StoredElement> records = readFrom(from).TakeWhile(record => IsBefore(record.Suffix, to));
+            from = null;
+            foreach (StoredElement record in records)
             {
+                if (IsOther(record.Suffix))
+                {
+                    from = [(byte)(record.Suffix[0] + 1)];
+                    break;
+                }
+
                 yield return record;
             }
         }
     }
 
-    private static IEnumerable<StoredElement> Merge(IEnumerable<StoredElement> left, IEnumerable<StoredElement> right)
+    private static IEnumerable<StoredElement> Resident(Collection elements, byte[] from)
     {
-        using IEnumerator<StoredElement> l = left.GetEnumerator();
-        using IEnumerator<StoredElement> r = right.GetEnumerator();
-        bool hasLeft = l.MoveNext();
-        bool hasRight = r.MoveNext();
-        while (hasLeft || hasRight)
+        for (ElementTree.Position at = elements.Tree.Seek(from); at.IsValid; at = at.Next())
         {
-            if (!hasRight || (hasLeft && l.Current.Suffix.AsSpan().SequenceCompareTo(r.Current.Suffix) < 0))
-            {
-                yield return l.Current;
-                hasLeft = l.MoveNext();
-            }
-            else
-            {
-                yield return r.Current;
-                hasRight = r.MoveNext();
-            }
+            yield return new StoredElement(at.Suffix, at.State);
         }
     }
+
+    private static bool IsBefore(byte[] suffix, byte[]? end) => end is null || suffix.AsSpan().SequenceCompareTo(end) < 0;
 
     /// <summary>Whether a record is none of the elements: derived, the register or the value.</summary>
     private bool IsOther(byte[] suffix) => data.Types.IsDerived(suffix[0]) ||

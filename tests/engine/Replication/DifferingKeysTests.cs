@@ -79,6 +79,25 @@ public sealed class DifferingKeysTests : IAsyncDisposable
         Assert.IsLessThan(2000, _store.RowsRead - before);
     }
 
+    /// <summary>Clients of the shard wait while a chunk is read.</summary>
+    [TestMethod]
+    public async Task Chunk_OfALargeSortedSet_IsReadWithoutItsIndex()
+    {
+        _runner.Run("ZADD {p}z " + string.Join(' ', Enumerable.Range(0, 20_000).Select(i => $"{i} m{i}")));
+        await _runner.Keyspace.ReloadAsync();
+        AssertChunksReadLittle("{p}z"u8.ToArray(), records: 20_000);
+    }
+
+    [TestMethod]
+    public async Task Chunk_OfALargeCollectionThatIsBackInMemory_IsReadWithoutTheRest()
+    {
+        string[] fields = [.. Enumerable.Range(0, 20_000).Select(i => $"f{i}")];
+        _runner.Run($"HSET {{p}}h {string.Join(" v ", fields)} v");
+        await _runner.Keyspace.ReloadAsync();
+        _runner.Run($"HMGET {{p}}h {string.Join(' ', fields)}");
+        AssertChunksReadLittle("{p}h"u8.ToArray(), fields.Length);
+    }
+
     [TestMethod]
     public async Task Values_OnDisk_AreNotBroughtIntoMemory_WhateverThePeerHasBesideThem()
     {
@@ -126,6 +145,18 @@ public sealed class DifferingKeysTests : IAsyncDisposable
         await _runner.Keyspace.CheckpointAsync();
         Assert.IsTrue(chunks.MoveNext());
         Assert.AreEqual("{p}b", NameIn(chunks.Current));
+    }
+
+    private void AssertChunksReadLittle(byte[] name, int records)
+    {
+        long before = _store.RowsRead;
+        foreach (byte[] chunk in ReadOne(name))
+        {
+            Assert.IsLessThan(2000, _store.RowsRead - before);
+            (before, records) = (_store.RowsRead, records - KeyChunk.Read(chunk).Count);
+        }
+
+        Assert.AreEqual(0, records);
     }
 
     private static string NameIn(byte[] chunk) => Encoding.ASCII.GetString(KeyChunk.Read(chunk).Name);
