@@ -105,7 +105,7 @@ internal sealed class Upkeep : IDisposable
     {
         long end = _journal.End;
         if (!Volatile.Read(ref _isQuiet) && end == _tickedEnd && _data.DirtyKeys == 0 && !_collection.IsDue &&
-            !Array.Exists(_data.Shards, static shard => shard.CanExpire))
+            !_tasks.Partitions.IsBusy && !Array.Exists(_data.Shards, static shard => shard.CanExpire))
         {
             Volatile.Write(ref _isQuiet, true);
             _tick?.Change(QuietTickInterval, QuietTickInterval);

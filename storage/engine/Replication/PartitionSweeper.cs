@@ -19,16 +19,25 @@ internal sealed class PartitionSweeper(
 {
     private const int KeysPerTick = 4096;
 
+    /// <summary>So much of a large collection is read at once, which takes as long as so many small keys.</summary>
+    private const int StepBytes = 16 * 1024;
+    private const int KeysPerStep = 16;
+
     private readonly CallEffects _effects = new(data, tombstones);
     private readonly RecordDigests _digests = new(data.Types);
+    private readonly KeyRange _ranges = new(data, reader);
 
     private IEnumerator<PassedKey>? _keys;
+    private IEnumerator<int>? _steps;
     private ushort _partition = ushort.MaxValue;
     private Stamp _written;
     private bool _hasFailed;
 
     /// <summary>Keys removed since the start.</summary>
     public long Removed { get; private set; }
+
+    /// <summary>Whether the next round has something to go on with.</summary>
+    public bool IsBusy => _keys is not null;
 
     /// <summary>One round.</summary>
     /// <remarks>After a failure the next round goes on behind what could not be read. That partition has another turn when all
@@ -40,9 +49,9 @@ internal sealed class PartitionSweeper(
         try
         {
             int left = KeysPerTick;
-            while (left > 0 && TryStep())
+            while (left > 0 && Step() is { } cost)
             {
-                left--;
+                left -= cost;
             }
         }
         catch
@@ -58,25 +67,35 @@ internal sealed class PartitionSweeper(
         (_partition, _written) = (partition, written);
         foreach (PassedKey key in reader.Keys.Pass(partition))
         {
-            Sweep(key);
+            using IEnumerator<int> steps = Sweep(key);
+            while (steps.MoveNext())
+            {
+            }
         }
 
         ForgetIfEmpty();
     }
 
-    /// <returns>False when nothing is left to do.</returns>
-    private bool TryStep()
+    /// <returns>For how many small keys it counts; null when nothing is left to do.</returns>
+    private int? Step()
     {
         if (_keys is null)
         {
-            return Next();
+            return Next() ? 1 : null;
         }
 
         bool isBack = held.Contains(_partition);
+        if (!isBack && _steps?.MoveNext() == true)
+        {
+            return _steps.Current;
+        }
+
+        _steps?.Dispose();
+        _steps = null;
         if (!isBack && _keys.MoveNext())
         {
-            Sweep(_keys.Current);
-            return true;
+            _steps = Sweep(_keys.Current);
+            return 1;
         }
 
         if (isBack || !_hasFailed)
@@ -86,7 +105,7 @@ internal sealed class PartitionSweeper(
         }
 
         _keys = null;
-        return true;
+        return 1;
     }
 
     private bool Next()
@@ -112,31 +131,50 @@ internal sealed class PartitionSweeper(
         }
     }
 
-    private void Sweep(in PassedKey passed)
+    /// <summary>Sees to a key. A large one is looked through in steps, between which its shard is free.</summary>
+    /// <returns>For how many small keys each step counts.</returns>
+    private IEnumerator<int> Sweep(PassedKey passed)
     {
         // Before it is loaded, which counts as use.
         var key = new ColdKey(data.HashOf(passed.Name), _partition, passed.Name);
         if (IsInUse(key) || TrySweepCold(key, passed))
         {
-            return;
+            yield break;
         }
 
         var supplies = new CallSupplies();
         try
         {
-            reader.Load(key, supplies);
-            Shard shard = data.ShardOf(key.Partition);
-            lock (shard.Lock)
+            KeyEntry entry = reader.Load(key, supplies);
+            long version = Volatile.Read(ref entry.Version);
+            for (byte[] from = []; SweepFrom(entry, version, from) is { } next; from = next)
             {
-                if (shard.Find(key.Hash, key.Name) is { IsBlank: false } entry && !IsKept(entry))
-                {
-                    Remove(shard, entry);
-                }
+                yield return KeysPerStep;
             }
         }
         finally
         {
             supplies.Release();
+        }
+    }
+
+    /// <returns>Where to go on; null when the key is gone, or stays. So does one that has changed since the first step.</returns>
+    private byte[]? SweepFrom(KeyEntry entry, long version, byte[] from)
+    {
+        Shard shard = data.ShardOf(entry.Partition);
+        lock (shard.Lock)
+        {
+            if (entry.IsDropped || entry.IsBlank || entry.Version != version || IsKept(entry, from, StepBytes, out byte[]? next))
+            {
+                return null;
+            }
+
+            if (next is null)
+            {
+                Remove(shard, entry);
+            }
+
+            return next;
         }
     }
 
@@ -153,7 +191,7 @@ internal sealed class PartitionSweeper(
                 return false;
             }
 
-            if (!IsKept(entry))
+            if (!IsKept(entry, from: [], int.MaxValue, out _))
             {
                 data.Resident.Admit(shard, entry, mayEvict: false);
                 Remove(shard, entry);
@@ -210,20 +248,14 @@ internal sealed class PartitionSweeper(
         }
     }
 
-    private bool IsKept(KeyEntry entry) =>
-        context.Cluster.Leases?.KeepsCopy(entry.Partition, entry.Name) == true || IsNew(entry, entry.Value) ||
-        (entry.Elements is { } elements &&
-            (IsNew(entry, elements.Register) || reader.ElementsOf(entry).Any(element => IsNew(entry, element.State))));
+    private bool IsKept(KeyEntry entry, byte[] from, int bytesMax, out byte[]? next) =>
+        _ranges.Read(entry, from, bytesMax, out next).Exists(record => IsNew(entry, record.State)) ||
+        context.Cluster.Leases?.KeepsCopy(entry.Partition, entry.Name) == true;
 
     /// <summary>Whether this node wrote something of a record later than the owners are known to have. A removal does not say
     /// who made it or when, so the last write to its key stands for that.</summary>
     private bool IsNew(KeyEntry entry, in RecordState state)
     {
-        if (state.IsEmpty)
-        {
-            return false;
-        }
-
         if (state.Cell is not { } cell)
         {
             return IsNew(new Dot(Stamp.Max(state.Stamp, state.DeadlineStamp), state.Origin));

@@ -16,6 +16,8 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 [TestClass]
 public sealed class PartitionSweepTests : IAsyncDisposable
 {
+    private const int LargeElements = 60_000;
+
     private static readonly ushort Partition = KeyAddress.PartitionOf("p"u8);
 
     private readonly SortedStore _store = new();
@@ -95,6 +97,37 @@ public sealed class PartitionSweepTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task LargeCollection_IsLookedThroughInSteps_AndGoes(bool isOnDisk)
+    {
+        await FillLargeAsync(isOnDisk);
+        Drop();
+        await _runner.Keyspace.TickAsync();
+        Assert.AreEqual(1, Replica.Holdings.KeysIn(Partition));
+        await SweepAsync();
+        await AssertGoneAsync();
+    }
+
+    [TestMethod]
+    [DataRow(false, DisplayName = "before the sweep")]
+    [DataRow(true, DisplayName = "where it has passed")]
+    public async Task LargeCollection_WithOneNewElement_Stays(bool isMeanwhile)
+    {
+        await FillLargeAsync(isOnDisk: true);
+        string first = _runner.Run("HSCAN {p}large 0 COUNT 1").Split("\r\n")[5];
+        Drop(Replica.Applied[Replica.Origin]);
+        if (isMeanwhile)
+        {
+            await _runner.Keyspace.TickAsync();
+        }
+
+        _runner.Run($"HSET {{p}}large {first} new");
+        await SweepAsync();
+        Assert.AreEqual($":{LargeElements}\r\n", _runner.Run("HLEN {p}large"));
+    }
+
+    [TestMethod]
     public async Task Sweep_WhenTheStoreHasFailed_LeavesNothingOut()
     {
         await FillAsync(["SET {p}# v"]);
@@ -151,6 +184,22 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         }
 
         return _runner.Keyspace.ReloadAsync();
+    }
+
+    private Task FillLargeAsync(bool isOnDisk)
+    {
+        _runner.Run("HSET {p}large " + string.Join(' ', Enumerable.Range(0, LargeElements).Select(i => $"f{i} v")));
+        return isOnDisk ? _runner.Keyspace.ReloadAsync() : Task.CompletedTask;
+    }
+
+    private async Task SweepAsync()
+    {
+        for (int round = 0; round < 10 && Replica.Holdings.IsDropping(Partition); round++)
+        {
+            await _runner.Keyspace.TickAsync();
+        }
+
+        Assert.IsFalse(Replica.Holdings.IsDropping(Partition));
     }
 
     private void Drop(Stamp? written = null)
