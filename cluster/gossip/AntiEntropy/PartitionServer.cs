@@ -9,8 +9,8 @@ namespace Marekvs.Cluster.Gossip.AntiEntropy;
 /// Answers one peer that compares its partitions with this node's. What it sends goes out piece by piece, as the peer
 /// takes it in; nothing is promised, a question that is asked again is answered again.
 /// </summary>
-/// <remarks>A comparison with copies ends when one of them goes: the owner would take the key for deleted, and delete
-/// what was written there.</remarks>
+/// <remarks>A comparison ends when something goes that the told vector covers: the owner would take it for deleted. Copies go one
+/// by one, and are told of without a vector.</remarks>
 internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, ReplicationOptions options, BackgroundReader background)
 {
     private readonly IPartitionStore _partitions = replica.Partitions;
