@@ -70,30 +70,15 @@ public sealed class LiteDbTests : StorageContract<LiteDbProvider>
     [DataRow(500_000)]
     public void Open_LogCutShort_HoldsAWholePrefixOfTheBatches(int cut)
     {
-        for (int i = 1; i <= 20; i++)
+        LogBatches(20, 0);
+        using (FileStream log = File.OpenWrite(Folder.Combine("rows-log.db")))
         {
-            Commit(Store, batch =>
-            {
-                batch.Put([(byte)i, 0], new byte[60_000]);
-                batch.Put([(byte)i, 1], []);
-                batch.Watermark = (ulong)i;
-            });
+            log.SetLength(log.Length - cut);
         }
 
-        using TemporaryDirectory copy = Folder.Copy();
-        using (FileStream log = File.OpenWrite(copy.Combine("rows-log.db")))
-        {
-            log.SetLength(Math.Max(0, log.Length - cut));
-        }
-
-        using IStore crashed = Open(copy.Path);
-        TestContext.WriteLine($"after the crash {crashed.Watermark}");
+        using IStore crashed = Open(Folder.Path);
         Assert.IsLessThan(20UL, crashed.Watermark);
-        for (int i = 1; i <= 20; i++)
-        {
-            Assert.AreEqual((ulong)i <= crashed.Watermark, crashed.Get([(byte)i, 0]) is not null, $"batch {i}");
-            Assert.AreEqual((ulong)i <= crashed.Watermark, crashed.Get([(byte)i, 1]) is not null, $"batch {i}");
-        }
+        AssertWholePrefix(crashed, flushed: 0);
 
         Commit(crashed, batch => batch.Watermark = 99);
         crashed.Flush();
@@ -106,42 +91,47 @@ public sealed class LiteDbTests : StorageContract<LiteDbProvider>
     [DataRow(0.9)]
     public void Open_LogLacksPagesInTheMiddle_HoldsAWholePrefixOfTheBatches(double where)
     {
-        CommitBatches(10, 0);
-        Store.Flush();
-        CommitBatches(10, 10);
+        LogBatches(10, 0, isFlushed: true);
+        LogBatches(10, 10);
 
         // What a power loss may leave: pages reach the disk in any order.
-        using TemporaryDirectory copy = Folder.Copy();
-        using (FileStream log = File.OpenWrite(copy.Combine("rows-log.db")))
+        using (FileStream log = File.OpenWrite(Folder.Combine("rows-log.db")))
         {
             log.Position = (long)(where * log.Length) / 8192 * 8192;
             log.Write(new byte[4 * 8192]);
         }
 
-        using IStore crashed = Open(copy.Path);
-        AssertWholePrefix(crashed, flushed: 10);
+        AssertWholePrefix(Store, flushed: 10);
     }
 
     [TestMethod]
     public void Open_StoppedWhileTheLogWasMoved_HoldsAllOfIt()
     {
-        CommitBatches(20, 0);
-        using TemporaryDirectory copy = Folder.Copy();
-        File.Delete(copy.Combine("rows-log.unsure"));
-        using IStore crashed = Open(copy.Path);
-        AssertWholePrefix(crashed, flushed: 20);
+        LogBatches(20, 0);
+        Assert.IsGreaterThan(20 * 60_000, new FileInfo(Folder.Combine("rows-log.db")).Length);
+        File.Delete(Folder.Combine("rows-log.unsure"));
+        AssertWholePrefix(Store, flushed: 20);
     }
 
-    private void CommitBatches(int count, int after)
+    /// <summary>Leaves batches in the log. LiteDB writes it in the background, so only that of a closed file is sure to have them.
+    /// </summary>
+    private void LogBatches(int count, int after, bool isFlushed = false)
     {
+        using var file = new LiteDbFile(Folder.Combine("rows.db"), isRepair: false);
         for (int i = after + 1; i <= after + count; i++)
         {
-            Commit(Store, batch =>
-            {
-                batch.Put([(byte)i, 0], new byte[60_000]);
-                batch.Put([(byte)i, 1], []);
-                batch.Watermark = (ulong)i;
-            });
+            file.Commit(
+                rows =>
+                {
+                    rows.Put([(byte)i, 0], new byte[60_000]);
+                    rows.Put([(byte)i, 1], []);
+                },
+                (ulong)i);
+        }
+
+        if (isFlushed)
+        {
+            file.Checkpoint();
         }
     }
 
