@@ -52,13 +52,6 @@ public interface IKeyCopies
     /// <param name="name">The key.</param>
     IReadOnlyList<byte[]> ReadEarlyDeletes(ushort partition, ReadOnlySpan<byte> name) => [];
 
-    /// <summary>Joins such a chunk into a copy.</summary>
-    /// <param name="partition">0 to 4095.</param>
-    /// <param name="chunk">A chunk of any kind.</param>
-    /// <returns>Null when it tells of records.</returns>
-    /// <exception cref="RecordFormatException">It does not decode.</exception>
-    ApplyOutcome? JoinEarlyDelete(ushort partition, ReadOnlySpan<byte> chunk) => null;
-
     /// <summary>Has the processor fetch keys together that are about to be glanced at; on any thread.</summary>
     /// <param name="bytes">Where their names lie.</param>
     /// <param name="names">Each name.</param>

@@ -306,7 +306,7 @@ internal sealed class LeaseHolder
                 if (_table.Find(NameIn(chunk)) is { } lease && (lease.Grant?.Source == source || _questions.IsAsked(source, lease)))
                 {
                     Told++;
-                    if (!TryJoinChange(partition, chunk, applied))
+                    if (!TryJoin(partition, chunk, applied))
                     {
                         Lapse(lease, now);
                     }
@@ -336,11 +336,6 @@ internal sealed class LeaseHolder
     /// <summary>Joins what an owner has of a key, if it has all that was let go of here.</summary>
     private bool TryJoin(ushort partition, ReadOnlySpan<byte> chunk, VersionVector applied) =>
         IsBelieved(partition, applied) && _replica.Partitions.Join(partition, chunk, applied) == ApplyOutcome.Applied;
-
-    /// <summary>The same for a change, which may be a delete.</summary>
-    private bool TryJoinChange(ushort partition, ReadOnlySpan<byte> chunk, VersionVector applied) =>
-        IsBelieved(partition, applied) &&
-        (_replica.Copies.JoinEarlyDelete(partition, chunk) ?? _replica.Partitions.Join(partition, chunk, applied)) == ApplyOutcome.Applied;
 
     private bool IsBelieved(ushort partition, VersionVector applied) =>
         applied[_replica.Origin] >= _replica.Copies.DroppedThrough(partition);

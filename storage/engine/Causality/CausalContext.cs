@@ -189,6 +189,16 @@ internal sealed class CausalContext
         }
     }
 
+    /// <summary>Keeps the delete of a key for what may still arrive, and notes the writes that it speaks of.</summary>
+    public void Remember(PendingClear clear)
+    {
+        Clears.Add(clear);
+        foreach ((Origin origin, Stamp stamp) in clear.Vector.Common.Entries)
+        {
+            Mention(clear.Partition, new Dot(stamp, origin));
+        }
+    }
+
     /// <summary>Takes out of a record what says nothing any more.</summary>
     public void Prune(Cell cell, ushort partition)
     {
@@ -234,6 +244,16 @@ internal sealed class CausalContext
     {
         Applied.Fold();
         Clears.Forget(Presence.IsHeld, IsApplied, StableIn(JournalEntry.EveryPartition), IsActive);
+        foreach (ushort partition in Clears.Partitions)
+        {
+            lock (_data.ShardOf(partition).Lock)
+            {
+                if (!Presence.IsWhole(partition))
+                {
+                    Clears.Drop(partition, Presence.TryLetGo);
+                }
+            }
+        }
     }
 
     /// <summary>See <see cref="Abstractions.Records.KeyspaceCall.ArrivedThrough"/>.</summary>

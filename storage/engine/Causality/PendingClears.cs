@@ -175,6 +175,18 @@ internal sealed class PendingClears
         }
     }
 
+    /// <summary>The partitions in which keys were deleted.</summary>
+    public IEnumerable<ushort> Partitions
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return IsEmpty ? [] : [.. _clears.Keys.Where(partition => partition != JournalEntry.EveryPartition)];
+            }
+        }
+    }
+
     /// <summary>Forgets what no longer says anything new.</summary>
     /// <param name="isHeld">Whether a partition is held. Of others the owners may be told no vector, so deletes stay as tombstones do.
     /// </param>
@@ -199,12 +211,13 @@ internal sealed class PendingClears
         }
     }
 
-    /// <summary>Nothing of a partition is kept here any more.</summary>
-    public void Drop(ushort partition)
+    /// <summary>Forgets deletes in a partition that is not held; the lock of its shard is held.</summary>
+    public void Drop(ushort partition, Predicate<PendingClear> isWithOwners)
     {
         lock (_lock)
         {
-            Tidy(partition, None);
+            Of(partition).RemoveAll(isWithOwners);
+            Tidy(partition, Of(partition));
         }
     }
 
@@ -266,6 +279,10 @@ internal sealed class PendingClears
 internal sealed record PendingClear(ushort Partition, byte[] Name, ClearVector Vector, Stamp Stamp)
 {
     public bool IsOfEverything => Partition == JournalEntry.EveryPartition;
+
+    /// <summary>How far the delete of a key reaches into the writes of a node; it covers its own.</summary>
+    public Stamp NewestBy(ushort node) =>
+        Vector.Common.Entries.Where(entry => entry.Key.Node == node).Select(entry => entry.Value).DefaultIfEmpty().Max();
 
     /// <summary>Whether it says all that an earlier delete of the same does.</summary>
     public bool Includes(PendingClear earlier) =>

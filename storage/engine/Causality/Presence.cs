@@ -103,6 +103,20 @@ internal sealed class Presence(
     /// <summary>A key went, or what only it could tell.</summary>
     public void NoteDropped(KeyEntry entry) => copies.NoteDropped(entry.Partition, entry.WrittenThrough);
 
+    /// <summary>Lets go of the delete of a copy, if the owners have what it says of this node's writes; the lock of its shard
+    /// is held.</summary>
+    public bool TryLetGo(PendingClear clear)
+    {
+        var written = new Stamp(Math.Min(clear.NewestBy(node).Value, copies.WrittenIn(clear.Partition).Newest.Value));
+        if (written > cluster.Leases!.SeenThrough(clear.Partition))
+        {
+            return false;
+        }
+
+        copies.NoteDropped(clear.Partition, written);
+        return true;
+    }
+
     /// <summary>How many keys there are, copies of others left out.</summary>
     public long CountKeys(KeyspaceData data) =>
         Count(data, static shard => Volatile.Read(ref shard.Keys), data.Partitions.Keys);

@@ -52,27 +52,8 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     }
 
     /// <summary>Whether a record holds something that the vector of a delete would not cover, or not for good.</summary>
-    public bool IsBeyondVector(KeyEntry entry, in RecordState state)
-    {
-        Cell cell = state.ToCell();
-        foreach (CellDot dot in cell.Dots)
-        {
-            if (dot.IsLive && !context.IsSettled(entry.Partition, dot.Dot))
-            {
-                return true;
-            }
-        }
-
-        foreach (CellDeadline deadline in cell.Deadlines)
-        {
-            if (deadline.IsLive && !context.IsSettled(entry.Partition, new Dot(deadline.Stamp, deadline.Origin)))
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    public bool IsBeyondVector(KeyEntry entry, in RecordState state) =>
+        !state.LiveDots().All(dot => context.IsSettled(entry.Partition, dot));
 
     /// <summary>Whether the vector of a delete covers all there is in a key's partition. A copy's holds next to nothing,
     /// and that of a detached partition may lack what this node wrote there before a start.</summary>
@@ -242,13 +223,22 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 
     /// <summary>Deletes a collection as one vector: everything this node has applied, up to and with this write.
     /// </summary>
-    public void Clear(KeyEntry entry)
+    /// <param name="entry">The key.</param>
+    /// <param name="beyond">What is deleted beyond that.</param>
+    /// <returns>The vector.</returns>
+    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null)
     {
         VersionVector clear = context.AppliedWith(entry.Partition, Dot);
+        if (beyond is not null)
+        {
+            clear.Join(beyond);
+        }
+
         int token = BeginRecord(entry, JournalEntry.ClearTag, default);
         clear.Write(effects.Body.Reserve(clear.EncodedLength));
         EndRecord(token);
         _hasRemoved = true;
+        return clear;
     }
 
     /// <summary>Deletes everything this node has applied, up to and with this write.</summary>

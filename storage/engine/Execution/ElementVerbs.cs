@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// What a call does to the elements of a key. Of a paged collection an element may be in the store alone: it is noted
 /// as missing and treated as absent, for the call will be taken back and run again.
 /// </summary>
-internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffects effects, KeyTypeCatalog types)
+internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffects effects, KeyTypeCatalog types, CollectionDeletes deletes)
 {
     /// <summary>Draws of elements past their deadline until those within theirs are looked for.</summary>
     private const int DrawsMax = 32;
@@ -206,29 +206,8 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return true;
     }
 
-    /// <summary>Deletes the collection, whatever its size in one step; first, one by one, what the vector cannot say:
-    /// counters, and what came here before the writes of its origin that precede it.</summary>
-    public void Clear(KeyEntry entry)
-    {
-        Collection elements = entry.Elements!;
-        bool isTidy = deltas.IsTidy(entry);
-        if (isTidy && elements is { HasCounters: true, IsPaged: false, Tree.IsPacked: true })
-        {
-            ResetCounters(entry);
-        }
-        else if (elements.HasCounters || !isTidy)
-        {
-            RemoveByName(entry, isTidy);
-        }
-
-        deltas.Clear(entry);
-        if (!elements.Register.IsEmpty && deltas.IsBeyondVector(entry, elements.Register))
-        {
-            effects.SetRegister(entry, deltas.RemoveRegister(entry));
-        }
-
-        effects.EmptyElements(entry);
-    }
+    /// <summary>Deletes the collection.</summary>
+    public void Clear(KeyEntry entry) => deletes.Delete(entry, ElementsOf(entry), call);
 
     /// <summary>Removes elements whose own deadline has passed, the key with the last of them.</summary>
     /// <returns>The tag of one that was removed, 0 when none was.</returns>
@@ -468,58 +447,14 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return drawn;
     }
 
-    /// <summary>The same as <see cref="RemoveByName"/> for one block that is about to be emptied: nothing is copied.</summary>
-    private void ResetCounters(KeyEntry entry)
+    private IEnumerable<StoredElement> ElementsOf(KeyEntry entry)
     {
-        ReadOnlySpan<byte> block = entry.Elements!.Tree.Packed;
-        for (int at = PackedElements.First; at < block.Length; at = PackedElements.Next(block, at))
+        foreach (RecordKind kind in types.ElementKinds.Where(kind => entry.Elements!.CountOf(kind.Tag) > 0))
         {
-            if (!PackedElements.IsCounterAt(block, at))
+            for (RecordCursor walk = Scan(entry, kind, default, reverse: false); walk.Step();)
             {
-                continue;
+                yield return new StoredElement(walk.Suffix, walk.State);
             }
-
-            ReadOnlySpan<byte> suffix = PackedElements.SuffixAt(block, at);
-            RecordKind kind = types.KindOf(suffix[0])!;
-            RecordState left = deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), PackedElements.StateAt(block, at));
-            if (!left.IsEmpty)
-            {
-                effects.SetElement(entry, suffix, left);
-            }
-        }
-    }
-
-    private void RemoveByName(KeyEntry entry, bool isTidy)
-    {
-        var named = new List<StoredElement>();
-        foreach (RecordKind kind in types.ElementKinds)
-        {
-            if (entry.Elements!.CountOf(kind.Tag) == 0)
-            {
-                continue;
-            }
-
-            RecordCursor walk = Scan(entry, kind, default, reverse: false);
-            while (walk.Step())
-            {
-                RecordState state = walk.State;
-                if (state.HasCounter || (!isTidy && deltas.IsBeyondVector(entry, state)))
-                {
-                    named.Add(new StoredElement(walk.Suffix, state));
-                }
-            }
-        }
-
-        foreach ((byte[] suffix, RecordState state) in named)
-        {
-            if (!entry.Elements!.Knows(suffix))
-            {
-                entry.Elements.Load(suffix, state);
-            }
-
-            RecordKind kind = types.KindOf(suffix[0])!;
-            effects.SetElement(
-                entry, suffix, deltas.Remove(entry, kind, ElementSuffix.NameIn(kind, suffix), state));
         }
     }
 

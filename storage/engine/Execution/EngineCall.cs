@@ -76,7 +76,7 @@ internal sealed class EngineCall : KeyspaceCall
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);
-        _elements = new ElementVerbs(this, _deltas, _effects, _types);
+        _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
         _leases = new CallLeases(data, context, Reach, Needs);
         Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
         Keys = new CallKeys(this, data, context, _leases, Expiry, random);

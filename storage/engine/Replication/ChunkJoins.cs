@@ -85,18 +85,6 @@ internal sealed class ChunkJoins(
             return ApplyOutcome.Applied;
         }
 
-        context.Origins.Admit(clear.Vector.Largest);
-        int token = JournalEntry.BeginRecord(_body, clear.Partition, clear.Name, JournalEntry.ClearTag, default);
-        if (clear.IsOfEverything)
-        {
-            clear.Vector.Write(_body);
-        }
-        else
-        {
-            clear.Vector.Common.Write(_body.Reserve(clear.Vector.Common.EncodedLength));
-        }
-
-        JournalEntry.EndRecord(_body, token);
         var supplies = new CallSupplies();
         ulong mask = clear.IsOfEverything ? locks.All : locks.Of(clear.Name);
         try
@@ -109,15 +97,7 @@ internal sealed class ChunkJoins(
             locks.Enter(mask);
             try
             {
-                if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default) < 0)
-                {
-                    return ApplyOutcome.NoRoom;
-                }
-
-                context.Clock.Observe(clear.Stamp);
-                _joins.Clear(clear);
-                commit.Conclude(_joins.Effects, ChangeCause.Peer);
-                return ApplyOutcome.Applied;
+                return TryClear(clear) ? ApplyOutcome.Applied : ApplyOutcome.NoRoom;
             }
             finally
             {
@@ -129,6 +109,69 @@ internal sealed class ChunkJoins(
             supplies.Release();
             _body.Clear();
         }
+    }
+
+    /// <summary>The locks are held, and a key that there is is in memory.</summary>
+    /// <returns>False when the journal cannot take it.</returns>
+    private bool TryClear(PendingClear clear)
+    {
+        context.Origins.Admit(clear.Vector.Largest);
+        int token = JournalEntry.BeginRecord(_body, clear.Partition, clear.Name, JournalEntry.ClearTag, default);
+        if (clear.IsOfEverything)
+        {
+            clear.Vector.Write(_body);
+        }
+        else
+        {
+            clear.Vector.Common.Write(_body.Reserve(clear.Vector.Common.EncodedLength));
+        }
+
+        JournalEntry.EndRecord(_body, token);
+        if (journal.TryAppend(_body.Written, 1, clear.Stamp, Stamp.Zero, default) < 0)
+        {
+            return false;
+        }
+
+        _body.Clear();
+        context.Clock.Observe(clear.Stamp);
+        _joins.Clear(clear);
+        commit.Conclude(_joins.Effects, ChangeCause.Peer);
+        return true;
+    }
+
+    /// <summary>Where a peer has little left of a large collection, finds the delete that says so in one record: of all that
+    /// the peer has seen, up to the oldest that it still has of each origin.</summary>
+    private PendingClear? FindLargeDelete(in KeyChunk chunk, KeyEntry? entry, VersionVector theirs)
+    {
+        if (entry?.Elements is not { } elements || !chunk.From.IsEmpty || !chunk.IsLast || !HasContext ||
+            elements.Counts.Total - chunk.Count <= data.NamedRemovalsMax)
+        {
+            return null;
+        }
+
+        List<Dot> left = [];
+        for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
+        {
+            left.AddRange(RecordState.Read(records.Record).LiveDots());
+        }
+
+        ILookup<Origin, ulong> before = left.ToLookup(static dot => dot.Origin, static dot => dot.Stamp.Value - 1);
+        var seen = new VersionVector();
+        foreach ((Origin origin, Stamp stamp) in theirs.Entries)
+        {
+            seen.Raise(origin, new Stamp(before[origin].Append(stamp.Value).Min()));
+        }
+
+        // No further than what is here: a delete is remembered until all that it covers has come.
+        var gone = new VersionVector();
+        int count = 0;
+        foreach (Dot dot in _ranges.ElementsOf(entry).SelectMany(static element => element.State.LiveDots()).Where(seen.Covers))
+        {
+            gone.Raise(dot.Origin, dot.Stamp);
+            count++;
+        }
+
+        return count > data.NamedRemovalsMax ? new PendingClear(entry.Partition, entry.Name, new ClearVector(gone), gone.Newest) : null;
     }
 
     /// <summary>Decodes everything before anything is done.</summary>
@@ -150,6 +193,16 @@ internal sealed class ChunkJoins(
     /// <returns>False when the journal cannot take it.</returns>
     private bool TryJoin(ushort partition, in KeyChunk chunk, KeyEntry? entry, VersionVector theirs)
     {
+        if (FindLargeDelete(chunk, entry, theirs) is { } clear)
+        {
+            if (!TryClear(clear))
+            {
+                return false;
+            }
+
+            entry = data.ShardOf(partition).Find(data.HashOf(chunk.Name), chunk.Name);
+        }
+
         byte[]? to = chunk.IsLast ? null : chunk.To.ToArray();
         FindChanges(partition, chunk, entry is null ? Nothing : _ranges.Read(entry, chunk.From.ToArray(), to), theirs);
         if (_changes.Count > 0 && journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default) < 0)

@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>What the cluster asks of this node about single keys.</summary>
 internal sealed class KeyCopies(
     KeyspaceData data, CausalContext context, JournalLog journal, ColdReader reader, ChunkReader chunks, Tombstones tombstones,
-    IPartitionStore partitions, ChangeCommit changes, CopyStamps stamps, PeerEvents events, Lock peerLock)
+    ChangeCommit changes, CopyStamps stamps, PeerEvents events, Lock peerLock)
     : IKeyCopies
 {
     private readonly CallEffects _effects = new(data, tombstones);
@@ -93,27 +93,6 @@ internal sealed class KeyCopies(
     public IReadOnlyList<byte[]> ReadEarlyDeletes(ushort partition, ReadOnlySpan<byte> name) => context.Clears.HasIn(partition)
         ? context.Clears.Awaited(partition, name.ToArray(), context.IsApplied).ConvertAll(RemovalChunks.Write)
         : Array.Empty<byte[]>();
-
-    /// <inheritdoc/>
-    /// <remarks>As a delete it would be remembered until all that it covers has come, and streams bring nothing to copies. So it is
-    /// joined as what its writer had afterwards: its vector, and no element. A value is not its business.</remarks>
-    public ApplyOutcome? JoinEarlyDelete(ushort partition, ReadOnlySpan<byte> chunk)
-    {
-        if (RemovalChunks.ClearIn(partition, KeyChunk.Read(chunk)) is not { IsOfEverything: false } clear)
-        {
-            return null;
-        }
-
-        byte value = data.Types.Single?.Kind.Tag ?? JournalEntry.ClearTag;
-        return JoinNothing([], [value]) is not ApplyOutcome.Applied and var refusal ? refusal : JoinNothing([(byte)(value + 1)], null);
-
-        ApplyOutcome JoinNothing(byte[] from, byte[]? to)
-        {
-            var empty = new RecordWriter();
-            KeyChunk.Write(empty, clear.Name, from, to, []);
-            return partitions.Join(partition, empty.Written, clear.Vector.Common);
-        }
-    }
 
     public void FetchGlanced(ReadOnlySpan<byte> bytes, ReadOnlySpan<Range> names)
     {

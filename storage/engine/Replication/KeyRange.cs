@@ -37,6 +37,9 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to) =>
         [.. From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to))];
 
+    /// <summary>The elements of a collection, which must not change meanwhile.</summary>
+    public IEnumerable<StoredElement> ElementsOf(KeyEntry entry) => ElementsIn(entry, entry.Elements!, [], to: null);
+
     private IEnumerable<StoredElement> From(KeyEntry entry, byte[] from, byte[]? to)
     {
         IEnumerable<StoredElement> records = entry.Elements is { } elements ? ElementsIn(entry, elements, from, to) : [];

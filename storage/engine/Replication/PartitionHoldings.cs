@@ -97,7 +97,7 @@ internal sealed class PartitionHoldings(
                 lock (data.ShardOf(partition).Lock)
                 {
                     context.Applied.Reset(partition, Own);
-                    context.Clears.Drop(partition);
+                    DropClears(partition, written);
                 }
 
                 copies.NoteDropped(partition, context.Clock.Last);
@@ -132,7 +132,7 @@ internal sealed class PartitionHoldings(
                 break;
             case HoldingEvent.Dropped:
                 context.Applied.Reset(partition, own);
-                context.Clears.Drop(partition);
+                DropClears(partition, change.Written);
                 sweeper.SweepNow(partition, change.Written);
                 break;
         }
@@ -140,6 +140,10 @@ internal sealed class PartitionHoldings(
 
     /// <summary>Own writes up to here are in memory, those of the lock's shard included, which is held.</summary>
     private Dot Own => new(context.ClosedStamp(), context.Origin);
+
+    /// <summary>What this node has deleted since the owners confirmed stays, as what it has written does.</summary>
+    private void DropClears(ushort partition, Stamp written) =>
+        context.Clears.Drop(partition, clear => clear.NewestBy(context.Origin.Node) <= written);
 
     private void TakeOver(IReadOnlyCollection<ushort> partitions)
     {

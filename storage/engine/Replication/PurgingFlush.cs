@@ -76,16 +76,13 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
     {
         if (key.Value is not null)
         {
-            return IsCovered(RecordState.Read(key.Value), vector);
+            return RecordState.Read(key.Value).IsCoveredBy(vector);
         }
 
-        return key.Bundle is not null && (key.Register is null || IsCovered(RecordState.Read(key.Register), vector)) &&
+        return key.Bundle is not null && (key.Register is null || RecordState.Read(key.Register).IsCoveredBy(vector)) &&
             ElementBundle.Read(key.Bundle).TrueForAll(
-                element => data.Types.IsDerived(element.Suffix[0]) || IsCovered(element.State, vector));
+                element => data.Types.IsDerived(element.Suffix[0]) || element.State.IsCoveredBy(vector));
     }
-
-    private static bool IsCovered(in RecordState state, VersionVector vector) =>
-        state.Cell is null && vector.Covers(new Dot(Stamp.Max(state.Stamp, state.DeadlineStamp), state.Origin));
 
     /// <returns>What a vector leaves of a key, or all of it where there is none; null for nothing.</returns>
     private Spared? Spare(ushort partition, byte[] name, VersionVector? vector)

@@ -15,6 +15,7 @@ internal sealed class RecordJoins(
     KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones, ChangeCommit changes)
 {
     private readonly RecordWriter _suffix = new(64);
+    private readonly KeyRange _ranges = new(data, reader);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly PurgingFlush _purge = new(data, context, reader, changes);
     private bool _isReplay;
@@ -121,12 +122,7 @@ internal sealed class RecordJoins(
             return;
         }
 
-        context.Clears.Add(clear);
-        foreach ((Origin origin, Stamp stamp) in clear.Vector.Common.Entries)
-        {
-            context.Mention(clear.Partition, new Dot(stamp, origin));
-        }
-
+        context.Remember(clear);
         Shard shard = data.ShardOf(clear.Partition);
         if (shard.Find(data.HashOf(clear.Name), clear.Name) is { } entry)
         {
@@ -371,23 +367,11 @@ internal sealed class RecordJoins(
     private bool IsKnown(ushort partition, Dot dot) =>
         !context.Faults.HasFlag(ReplicationFault.ApplyTwice) && context.IsApplied(partition, dot);
 
-    /// <summary>Takes out of a collection what a clear vector covers, which nearly always is everything: then in one
-    /// step, without bringing a paged one in.</summary>
+    /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays.</summary>
     private void ClearKey(KeyEntry entry, VersionVector clear, bool withCounters = false)
     {
-        if (entry.Elements is not { } elements)
+        if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, withCounters))
         {
-            return;
-        }
-
-        bool isRegisterKept = !elements.Register.Cleared(clear).IsEmpty;
-        if (!isRegisterKept && reader.ElementsOf(entry).All(element => element.State.Cleared(clear, withCounters).IsEmpty))
-        {
-            if (!elements.IsBlank)
-            {
-                Effects.EmptyElements(entry);
-            }
-
             return;
         }
 
@@ -408,6 +392,44 @@ internal sealed class RecordJoins(
         }
 
         Effects.SetRegister(entry, elements.Register.Cleared(clear));
+    }
+
+    /// <summary>Nearly always a delete leaves nothing, or the little that was written beside it. Then the collection goes in one step,
+    /// without bringing a paged one in, and that little is put back.</summary>
+    private bool TryEmpty(KeyEntry entry, VersionVector clear, bool withCounters)
+    {
+        List<StoredElement> spared = [];
+        long covered = 0;
+        foreach ((byte[] suffix, RecordState state) in _ranges.ElementsOf(entry))
+        {
+            RecordState left = state.Cleared(clear, withCounters);
+            if (left.IsEmpty)
+            {
+                covered++;
+            }
+            else if (spared.Count < data.ResidentElementsMax)
+            {
+                spared.Add(new StoredElement(suffix, IsSame(left, state) ? state : left));
+            }
+            else
+            {
+                return false;
+            }
+        }
+
+        if (entry.Elements!.Register.Cleared(clear) is { IsEmpty: false } register)
+        {
+            spared.Add(new StoredElement([StorageKeys.RegisterTag], register));
+        }
+
+        if (spared.Count > 0 && covered <= data.NamedRemovalsMax)
+        {
+            return false;
+        }
+
+        Effects.EmptyElements(entry);
+        spared.ForEach(record => Effects.Set(entry, record.Suffix, record.State));
+        return true;
     }
 
     /// <summary>Whether a clear vector took nothing away; it can do nothing else.</summary>

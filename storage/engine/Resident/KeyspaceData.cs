@@ -83,6 +83,10 @@ internal sealed class KeyspaceData
     /// <summary>Elements up to which a collection is resident as a whole.</summary>
     public int ResidentElementsMax { get; }
 
+    /// <summary>Elements up to which a delete that no applied vector tells of leaves a tombstone for each. A larger one is
+    /// remembered as a vector, which every record that is joined in its partition has to pass.</summary>
+    public int NamedRemovalsMax => ResidentElementsMax / 16;
+
     /// <summary>How collections larger than memory are divided.</summary>
     public RunRules Runs { get; }
 

@@ -193,9 +193,31 @@ internal struct RecordState
     /// <summary>What a delete leaves of it; see <see cref="Cell.Clear"/>.</summary>
     public readonly RecordState Cleared(VersionVector clear, bool withCounters = false)
     {
+        if (IsCoveredBy(clear) && (withCounters || !IsCounter))
+        {
+            return default;
+        }
+
         Cell cell = ToCell();
         cell.Clear(clear, withCounters);
         return From(cell);
+    }
+
+    /// <summary>Whether it lies in the fields, and a vector covers all of it.</summary>
+    public readonly bool IsCoveredBy(VersionVector vector) =>
+        Cell is null && vector.Covers(new Dot(Stamp.Max(Stamp, DeadlineStamp), Origin));
+
+    /// <summary>The writes of its values and deadlines: what the vector of a delete has to cover.</summary>
+    public readonly IEnumerable<Dot> LiveDots()
+    {
+        if (Cell is not null)
+        {
+            return Cell.Dots.Where(static dot => dot.IsLive).Select(static dot => dot.Dot).Concat(
+                Cell.Deadlines.Where(static entry => entry.IsLive).Select(static entry => new Dot(entry.Stamp, entry.Origin)));
+        }
+
+        IEnumerable<Dot> value = Payload is null ? [] : [Dot];
+        return IsEmpty || Deadline == Cell.NoDeadline ? value : value.Append(new Dot(DeadlineStamp, Origin));
     }
 
     /// <summary>A counter in the fields.</summary>
