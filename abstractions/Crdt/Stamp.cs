@@ -43,4 +43,7 @@ public readonly record struct Stamp(ulong Value) : IComparable<Stamp>
 
     /// <summary>The larger of two stamps.</summary>
     public static Stamp Max(Stamp left, Stamp right) => left.Value >= right.Value ? left : right;
+
+    /// <summary>The earlier of two stamps.</summary>
+    public static Stamp Min(Stamp left, Stamp right) => left.Value <= right.Value ? left : right;
 }

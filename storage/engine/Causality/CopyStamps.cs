@@ -14,6 +14,9 @@ internal sealed class CopyStamps(KeyspaceData data, Stamp opened)
     private readonly Stamp[] _written = new Stamp[Limits.Partitions];
     private readonly Stamp[] _writtenEarlier = new Stamp[Limits.Partitions];
 
+    /// <summary>By partition and hash, for copies that wait to go: a stamp since which they were not written.</summary>
+    private readonly Dictionary<ulong, Stamp>?[] _unwrittenSince = new Dictionary<ulong, Stamp>?[Limits.Partitions];
+
     /// <summary>What was written in a partition; the lock of its shard is held.</summary>
     public CopyWrites WrittenIn(ushort partition) => new(_written[partition], _writtenEarlier[partition]);
 
@@ -34,9 +37,36 @@ internal sealed class CopyStamps(KeyspaceData data, Stamp opened)
         }
     }
 
-    /// <summary>This node has written in a partition that it does not hold; the lock of its shard is held.</summary>
+    /// <summary>This node may have written any key of a partition that it does not hold; the lock of its shard is held.</summary>
     public void NoteWritten(ushort partition, Stamp stamp) =>
-        _written[partition] = Stamp.Max(_written[partition], stamp);
+        (_written[partition], _unwrittenSince[partition]) = (Stamp.Max(_written[partition], stamp), null);
+
+    /// <summary>This node has written a copy; the lock of its shard is held.</summary>
+    public void NoteWritten(KeyEntry copy, Stamp stamp)
+    {
+        _written[copy.Partition] = Stamp.Max(_written[copy.Partition], stamp);
+        Forget(copy.Partition, copy.Hash);
+    }
+
+    /// <summary>A stamp since which a copy was not written: the same one until it is, or until <see cref="Forget"/>. The lock of its
+    /// shard is held.</summary>
+    /// <remarks>The store does not tell when a key was written, so one that is read from it counts as written just then. Its owners would
+    /// never be known to have that, if it left memory between one try to drop it and the next.</remarks>
+    public Stamp UnwrittenSince(KeyEntry copy)
+    {
+        Dictionary<ulong, Stamp> waiting = _unwrittenSince[copy.Partition] ??= [];
+        waiting.TryAdd(copy.Hash, _written[copy.Partition]);
+        return waiting[copy.Hash];
+    }
+
+    /// <summary>A copy waits no more; the lock of its shard is held.</summary>
+    public void Forget(ushort partition, ulong hash)
+    {
+        if (_unwrittenSince[partition] is { } waiting && waiting.Remove(hash) && waiting.Count == 0)
+        {
+            _unwrittenSince[partition] = null;
+        }
+    }
 
     /// <summary>The node was opened: what it wrote before may be anywhere.</summary>
     public void Open(Stamp newest)

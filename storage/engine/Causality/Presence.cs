@@ -96,7 +96,7 @@ internal sealed class Presence(
         entry.WrittenThrough = Stamp.Max(entry.WrittenThrough, stamp);
         if (!IsHere(entry.Partition))
         {
-            copies.NoteWritten(entry.Partition, stamp);
+            copies.NoteWritten(entry, stamp);
         }
     }
 
@@ -107,7 +107,7 @@ internal sealed class Presence(
     /// is held.</summary>
     public bool TryLetGo(PendingClear clear)
     {
-        var written = new Stamp(Math.Min(clear.NewestBy(node).Value, copies.WrittenIn(clear.Partition).Newest.Value));
+        Stamp written = Stamp.Min(clear.NewestBy(node), copies.WrittenIn(clear.Partition).Newest);
         if (written > cluster.Leases!.SeenThrough(clear.Partition))
         {
             return false;

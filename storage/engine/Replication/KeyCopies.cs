@@ -190,7 +190,13 @@ internal sealed class KeyCopies(
             Shard shard = data.ShardOf(partition);
             lock (shard.Lock)
             {
-                return entry is null || TryDrop(shard, entry);
+                if (entry is not null && !TryDrop(shard, entry))
+                {
+                    return false;
+                }
+
+                stamps.Forget(partition, data.HashOf(name));
+                return true;
             }
         }
         finally
@@ -219,6 +225,11 @@ internal sealed class KeyCopies(
     private bool TryDrop(Shard shard, KeyEntry entry)
     {
         ushort partition = entry.Partition;
+        if (!context.Presence.IsSeen(entry))
+        {
+            entry.WrittenThrough = Stamp.Min(entry.WrittenThrough, stamps.UnwrittenSince(entry));
+        }
+
         if (IsAwaited(shard, entry.Name) || !context.Presence.MayGo(entry))
         {
             return false;

@@ -111,6 +111,24 @@ public sealed class KeyCopiesTests
     }
 
     [TestMethod]
+    [DataRow("{k}other", true)]
+    [DataRow("k", false)]
+    public async Task Drop_OfACopyThatLeavesMemory_WaitsOnlyForItsOwnWrites(string writtenLater, bool goes)
+    {
+        await using var sites = new Sites(2);
+        var leases = new FakeLeases(sites.B, sites.A);
+        (ushort partition, byte[] name) = Named("k");
+        leases.Run("SET k v");
+        await sites.B.Keyspace.ReloadAsync();
+        Assert.IsFalse(Sites.Of(sites.B).Copies.TryDrop(partition, name));
+
+        leases.Ship();
+        leases.Run($"SET {writtenLater} w");
+        await sites.B.Keyspace.ReloadAsync();
+        Assert.AreEqual(goes, Sites.Of(sites.B).Copies.TryDrop(partition, name));
+    }
+
+    [TestMethod]
     public async Task Removal_AllOwnersKnow_LeavesNothingBehind()
     {
         await using var sites = new Sites(2);
