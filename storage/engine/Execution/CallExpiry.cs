@@ -17,6 +17,11 @@ internal sealed class CallExpiry(
     /// <summary>A call that writes has seen something alive that ends at a deadline; see <see cref="TellMoment"/>.</summary>
     public void NoteAlive(long deadline) => _nextDeadline = Math.Min(_nextDeadline, deadline);
 
+    /// <summary>See <see cref="KeyEntry.IsAllDue"/>, which cannot tell of a paged collection.</summary>
+    public bool IsAllDue(KeyEntry entry) => entry is { Elements.IsPaged: true, Value.IsVisible: false }
+        ? elements.IsPagedAllDue(entry, call.Moment)
+        : entry.IsAllDue(call.Moment);
+
     /// <summary>Removes elements whose own deadline has passed, oldest first, and the key with the last. One that
     /// another node may have prolonged unheard is only hidden: what is applied and not there counts as removed,
     /// everywhere. Of a paged collection what has to be read first is noted as missing.</summary>

@@ -82,7 +82,7 @@ internal sealed class CallKeys(
             expiry.ReapElements(entry, ReapedPerCallMax);
         }
 
-        entry.IsHollow = entry.IsAllDue(call.Moment);
+        entry.IsHollow = entry.Elements is not null && expiry.IsAllDue(entry);
         bool exists = entry.HasContent && !call.Moment.IsPast(entry.Deadline) && !entry.IsHollow;
         if (call.IsReading)
         {

@@ -256,6 +256,21 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         : !entry.Elements.IsPaged ? entry.Elements.CountDue(now)
         : CountDueOfPaged(entry, now);
 
+    /// <summary>Whether all elements of a paged collection are: each has a deadline, and the latest has passed.</summary>
+    public bool IsPagedAllDue(KeyEntry entry, Moment now)
+    {
+        const byte Tag = StorageKeys.ElementDeadlineTag;
+        Collection elements = entry.Elements!;
+        if (elements.NextDeadline > now.Now || 2 * elements.CountOf(Tag) != elements.Counts.Total)
+        {
+            return false;
+        }
+
+        RecordCursor last = Open(entry, Tag, [Tag], reverse: true, fromEnd: true);
+        long latest = last.StepCounted() ? StorageKeys.DeadlineIn(last.Suffix) : Cell.NoDeadline;
+        return latest <= now.Passed || (now.IsPast(latest) && CountDueOfPaged(entry, now) == elements.CountOf(Tag));
+    }
+
     /// <summary>By itself, for what its lambda needs is allocated when the method begins.</summary>
     private int CountDueOfPaged(KeyEntry entry, Moment now) =>
         FindDue(entry, now.Now, int.MaxValue, out _).Count(derived => now.IsPast(StorageKeys.DeadlineIn(derived)));
