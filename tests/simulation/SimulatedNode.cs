@@ -114,6 +114,7 @@ internal sealed class SimulatedNode : IDisposable
             Shards = 2,
             SegmentBytes = _options.SegmentBytes,
             RetainBytes = _options.RetainBytes,
+            ResidentElementsMax = _options.IsCold ? 1 : 4096,
             ScrubRecordsPerSecond = _options.ScrubRecords,
             ScrubInterval = TimeSpan.FromSeconds(3),
             CheckpointInterval = TimeSpan.FromMilliseconds(_options.CheckpointMilliseconds),
@@ -184,6 +185,10 @@ internal sealed class SimulatedNode : IDisposable
         {
             _tickAt = now + _options.TickMilliseconds;
             Keyspace.TickAsync().GetAwaiter().GetResult();
+            if (_options.IsCold)
+            {
+                Keyspace.Data.Memory.DropClean();
+            }
         }
     }
 

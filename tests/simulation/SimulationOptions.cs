@@ -44,6 +44,10 @@ internal sealed record SimulationOptions
 
     public long RetainBytes { get; init; } = 1L << 30;
 
+    /// <summary>As with data far larger than memory: what the store has leaves memory soon, and every collection counts as large.
+    /// </summary>
+    public bool IsCold { get; init; }
+
     public ReplicationOptions Replication { get; init; } = new();
 
     /// <summary>Records whose digests are checked in a second; enough for some rounds in most runs.</summary>
@@ -127,8 +131,9 @@ internal sealed record SimulationOptions
         var pace = new Pace(new Random(~seed));
         return options with
         {
+            IsCold = seed % 5 == 2,
             Replication = pace.Vary(options.Replication),
-            CheckpointMilliseconds = pace.Time(options.CheckpointMilliseconds),
+            CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 200 : options.CheckpointMilliseconds),
             TickMilliseconds = pace.Time(options.TickMilliseconds),
             SilenceMilliseconds = (int)pace.Time(options.SilenceMilliseconds),
             SettleMilliseconds = (long)(options.SettleMilliseconds * pace.Slowest),

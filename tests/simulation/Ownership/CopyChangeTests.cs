@@ -28,16 +28,17 @@ public sealed class CopyChangeTests
         ("XADD k 1 f v; XADD k 2 f v; XGROUP CREATE k g 0", ["DEL k", "XDEL k 1", "XTRIM k MAXLEN 0", "XGROUP DESTROY k g"]),
     ];
 
-    private static IEnumerable<(string, string, int, bool)> Rows =>
+    private static IEnumerable<(string, string, int, bool, bool)> Rows =>
         from of in Cases
         from change in of.Changes
         from filler in (int[])[Copier, Owner]
         from crashes in (bool[])[false, true]
-        select (of.Fill, change, filler, crashes);
+        from isCold in (bool[])[false, true]
+        select (of.Fill, change, filler, crashes, isCold);
 
     [TestMethod]
     [DynamicData(nameof(Rows))]
-    public void Change_ReachesTheOwners_ThoughNoJournalIsKept(string fill, string change, int filler, bool crashes)
+    public void Change_ReachesTheOwners_ThoughNoJournalIsKept(string fill, string change, int filler, bool crashes, bool isCold)
     {
         string atOwner = Outcome(fill, filler, (cluster, key) => Run(cluster, cluster.Nodes[Owner], change, key));
         string atCopy = Outcome(fill, filler, (cluster, key) =>
@@ -55,7 +56,7 @@ public sealed class CopyChangeTests
             cluster.Run(3000);
             cluster.OutrunJournal(writer);
             cluster.Heal();
-        });
+        }, isCold);
 
         Assert.AreEqual(atOwner, atCopy);
     }
@@ -83,9 +84,9 @@ public sealed class CopyChangeTests
     }
 
     /// <summary>What the owners have in the end of a key that the copier does not hold.</summary>
-    private static string Outcome(string fill, int filler, Action<MovingCluster, string> change)
+    private static string Outcome(string fill, int filler, Action<MovingCluster, string> change, bool isCold = false)
     {
-        using var cluster = new MovingCluster(MovingOptions.Hasty() with { RetainBytes = 0 }, replicas: 2);
+        using var cluster = new MovingCluster(MovingOptions.Hasty() with { RetainBytes = 0, IsCold = isCold }, replicas: 2);
         SimulatedNode[] nodes = cluster.Form(3);
         string key = cluster.KeyOf(nodes[Owner], nodes[2]);
         Run(cluster, nodes[filler], fill, key);

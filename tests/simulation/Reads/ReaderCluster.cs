@@ -45,7 +45,11 @@ internal sealed class ReaderCluster : IDisposable
         _replicas = _random.Next(1, 3);
         int nodes = _replicas + _random.Next(1, 4);
         bool isForgetful = _random.Next(3) == 0;
-        _nodes = [.. Enumerable.Range(1, nodes).Select(n => new ReaderNode((ushort)n, _random, StartMilliseconds, isForgetful))];
+        _nodes =
+        [
+            .. Enumerable.Range(1, nodes)
+                .Select(n => new ReaderNode((ushort)n, _random, StartMilliseconds, isForgetful) { IsCold = seed % 5 == 2 }),
+        ];
     }
 
     public IReadOnlyList<string> History => _trace;

@@ -37,6 +37,9 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
     public FakeTimeProvider Time { get; } =
         new(DateTimeOffset.FromUnixTimeMilliseconds(startMilliseconds + random.Next(-1500, 1500)));
 
+    /// <summary>See <see cref="SimulationOptions.IsCold"/>.</summary>
+    public bool IsCold { get; init; }
+
     public bool IsUp => _keyspace is not null;
 
     public Keyspace Keyspace => _keyspace!;
@@ -70,6 +73,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
                 SegmentBytes = isForgetful ? 4 * 1024 : 64 * 1024,
                 RetainBytes = isForgetful ? 0 : 1L << 30,
                 CheckpointInterval = TimeSpan.FromSeconds(1),
+                ResidentElementsMax = IsCold ? 1 : 4096,
                 ReaderThreads = 1,
                 BackgroundWork = false,
                 RunsInline = true,
@@ -120,6 +124,10 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
         {
             _tickAt = now + 100;
             Keyspace.TickAsync().GetAwaiter().GetResult();
+            if (IsCold)
+            {
+                Keyspace.Data.Memory.DropClean();
+            }
         }
     }
 

@@ -70,7 +70,13 @@ internal sealed class SteppedClient(SimulatedNode node)
 
     private void Execute()
     {
-        if (_execute!() != ExecuteOutcome.Parked)
+        ExecuteOutcome outcome = _execute!();
+        for (bool hasMore = outcome == ExecuteOutcome.Streamed; hasMore;)
+        {
+            hasMore = Ticket.WritePartAsync(_writer).AsTask().GetAwaiter().GetResult();
+        }
+
+        if (outcome != ExecuteOutcome.Parked)
         {
             (Reply, _execute) = (ReplyText.Read(Encoding.Latin1.GetString(_writer.Written)), null);
             _writer.Clear();
