@@ -10,18 +10,17 @@ public sealed class StoredKeyFilterTests
 {
     private static readonly TimeSpan Patience = Eventually.Patience;
 
+    /// <param name="isLearnt">Whether they come in the order of their hashes, as the store lists them after a start.</param>
     [TestMethod]
-    public void MayContain_AddedKeys_AllAffirmedAndFewOthers()
+    [DataRow(false)]
+    [DataRow(true)]
+    public void MayContain_AddedKeys_AllAffirmedAndFewOthers(bool isLearnt)
     {
         const int Keys = 200_000;
         var random = new Random(5);
         var filter = new StoredKeyFilter { IsComplete = true };
-        var added = new ulong[Keys];
-        for (int i = 0; i < Keys; i++)
-        {
-            added[i] = (ulong)random.NextInt64();
-            filter.Add(added[i]);
-        }
+        ulong[] added = [.. Enumerable.Range(0, Keys).Select(_ => (ulong)random.NextInt64())];
+        Array.ForEach(isLearnt ? [.. added.Order()] : added, filter.Add);
 
         Assert.IsTrue(Array.TrueForAll(added, filter.MayContain));
         int wrong = Enumerable.Range(0, Keys).Count(_ => filter.MayContain((ulong)random.NextInt64()));

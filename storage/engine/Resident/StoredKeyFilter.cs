@@ -89,11 +89,12 @@ internal sealed class StoredKeyFilter(int roomAtFirst = 16 * 1024)
     /// <param name="keys">How many there are.</param>
     public bool IsWorn(long keys) => IsComplete && _added > (2 * keys) + GoneAtLeast;
 
-    /// <summary>The block from the high half of the hash, the bits from a remix of all of it.</summary>
+    /// <summary>The block from the low half of the hash, the bits from a remix of all of it. The store lists keys in the order of their
+    /// hashes: by the high half, those of one stage would crowd into a part of it.</summary>
     private static (int Block, ulong Bits) Place(ulong hash, ulong[] words)
     {
         uint blocks = (uint)(words.Length / WordsPerBlock);
-        int block = (int)(((hash >> 31) * blocks) >> 32) * WordsPerBlock;
+        int block = (int)(((hash & uint.MaxValue) * blocks) >> 32) * WordsPerBlock;
         return (block, hash * 0x9E3779B97F4A7C15);
     }
 
