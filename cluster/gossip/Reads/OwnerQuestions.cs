@@ -16,6 +16,7 @@ internal sealed class OwnerQuestions(
     private readonly Dictionary<ushort, KeyFetch> _partitions = [];
     private readonly Dictionary<uint, OwnerQuestion> _asked = [];
     private readonly PriorityQueue<KeyFetch, long> _slow = new();
+    private readonly Queue<KeyFetch> _awaitingStore = new();
     private uint _lastId;
 
     /// <summary>Questions to owners.</summary>
@@ -130,6 +131,11 @@ internal sealed class OwnerQuestions(
 
     public void Tick(long now)
     {
+        for (int left = _awaitingStore.Count; left > 0; left--)
+        {
+            AskNext(_awaitingStore.Dequeue(), now);
+        }
+
         while (_slow.TryPeek(out KeyFetch? slow, out long at) && at <= now)
         {
             _slow.Dequeue();
@@ -166,7 +172,7 @@ internal sealed class OwnerQuestions(
 
         if (fetch.Kept is { IsHere: false })
         {
-            Wait(fetch, now + 1);
+            _awaitingStore.Enqueue(fetch);
             return;
         }
 
