@@ -66,7 +66,7 @@ internal sealed class CopyKeeper(
             // The whole partition is leased, and that longer.
             LookAt(lease, end - options.RenewBeforeMilliseconds);
         }
-        else if ((isValid && grant!.Source is not null && lease.UsedAt > grant.Since) || replica.Copies.IsAwaited(partition, name))
+        else if ((isValid && IsUsedAgain(lease, grant!)) || replica.Copies.IsAwaited(partition, name))
         {
             LookAt(lease, now + options.RenewBeforeMilliseconds);
             renew(lease);
@@ -99,6 +99,10 @@ internal sealed class CopyKeeper(
             }
         }
     }
+
+    /// <summary>The call that has asked for a key runs a moment after it came, and is no reason to ask for it once more.</summary>
+    private bool IsUsedAgain(KeyLease lease, Grant grant) =>
+        grant.Source is not null && lease.UsedAt > grant.Since + (options.RenewBeforeMilliseconds / 10);
 
     private void Adopt(KeyName key, long now)
     {
