@@ -67,6 +67,11 @@ public interface IKeyCopies
     /// <returns>Up to where that origin is applied in the key's partition; null when the key has to be copied.</returns>
     Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record) => null;
 
+    /// <summary>Has other threads bring keys into memory for which there was no such answer; on any thread.</summary>
+    /// <param name="names">The keys. Nothing keeps them there.</param>
+    /// <returns>Completes on one of those threads, whatever came of it; null when nothing is read.</returns>
+    Task? LoadGlanced(IReadOnlyList<byte[]> names) => null;
+
     /// <summary>Checks such an answer, on any thread; what is written here from now on is stamped later.</summary>
     /// <param name="record">The record.</param>
     /// <returns>False when it is stamped too far ahead.</returns>

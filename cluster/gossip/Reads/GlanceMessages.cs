@@ -38,8 +38,28 @@ internal static class GlanceMessages
         return message.ToArray();
     }
 
+    /// <summary>Answers at once, or on a reader of the store when that has brought keys in.</summary>
     /// <exception cref="RecordFormatException">That is no question.</exception>
-    public static byte[] Answer(ReadOnlySpan<byte> question, IKeyCopies copies)
+    public static void Answer(byte[] question, IKeyCopies copies, Action<byte[]> send)
+    {
+        List<byte[]> open = [];
+        byte[] answer = AnswerFromMemory(question, copies, open);
+        if (open.Count == 0 || copies.LoadGlanced(open) is not { } loading)
+        {
+            send(answer);
+            return;
+        }
+
+        _ = loading.ContinueWith(
+            _ => send(AnswerFromMemory(question, copies)), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+    }
+
+    /// <param name="question">The question.</param>
+    /// <param name="copies">What this node has.</param>
+    /// <param name="open">Receives the keys of which it says that they have to be copied.</param>
+    /// <exception cref="RecordFormatException">That is no question.</exception>
+    public static byte[] AnswerFromMemory(ReadOnlySpan<byte> question, IKeyCopies copies, List<byte[]>? open = null)
     {
         var reader = new RecordReader(question);
         reader.ReadByte();
@@ -59,6 +79,10 @@ internal static class GlanceMessages
                 message.WriteUInt64(stamp.Value);
                 message.WriteLength(record.Length);
                 message.WriteBytes(record.Written);
+            }
+            else
+            {
+                open?.Add(name.ToArray());
             }
         }
 

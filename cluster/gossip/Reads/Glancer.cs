@@ -84,6 +84,11 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
         Release(call, mayRunHere: false);
     }
 
+    /// <summary>Answers a peer where the transport does not; it goes out with a tick.</summary>
+    /// <exception cref="RecordFormatException">That is no question.</exception>
+    public void Answer(ushort node, byte[] question) =>
+        GlanceMessages.Answer(question, replica.Copies, answer => _unsent.Enqueue(new Outgoing(node, Lane.Prompt, answer)));
+
     /// <summary>Takes an answer.</summary>
     /// <param name="node">Whose.</param>
     /// <param name="answer">It is kept.</param>

@@ -161,7 +161,7 @@ internal sealed class ReadThrough : IPeerProtocol
                 _listener.Take(node, ref reader);
                 break;
             case MessageKind.Glance:
-                _outbox.Enqueue(new Outgoing(node, Lane.Prompt, GlanceMessages.Answer(message, _copies)));
+                Glancer.Answer(node, message.ToArray());
                 break;
             case MessageKind.Glanced:
                 Glancer.Take(node, message.ToArray(), mayRunHere: false);

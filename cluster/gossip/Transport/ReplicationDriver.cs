@@ -231,7 +231,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         switch ((MessageKind)message[0])
         {
             case MessageKind.Glance:
-                link.Send((byte)Lane.Prompt, GlanceMessages.Answer(message, _context.Replica.Copies));
+                AnswerGlance(link, message);
                 return true;
             case MessageKind.Glanced:
                 // A long script leaves the thread of a socket, but would keep one of the pool, and so the lane.
@@ -270,6 +270,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _arrival.Dispose();
         _end.Dispose();
     }
+
+    /// <summary>On the link that asked, for by the time of the answer the peer may be another process.</summary>
+    private void AnswerGlance(MeshLink link, byte[] question) =>
+        GlanceMessages.Answer(question, _context.Replica.Copies, answer => link.Send((byte)Lane.Prompt, answer));
 
     /// <summary>The time of day, or what this node stamps where that is later than peers can have caused.</summary>
     private long ReadClock()

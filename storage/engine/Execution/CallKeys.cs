@@ -204,6 +204,13 @@ internal sealed class CallKeys(
             return null;
         }
 
+        if (shard.IsCold(key.Hash, key.Name))
+        {
+            // So are all keys of a partition that was given up, and to look costs less than to copy.
+            call.Needs.Add(new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
+            return TakeAbsent(key.Hash, key.Partition, space);
+        }
+
         call.Reach.Add(key.Partition, key.Hash);
         if (call.IsReading && state.IsVisible)
         {

@@ -73,7 +73,8 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
         }
     }
 
-    /// <summary>Finds what the running call may take a key for; the lock of its shard is held.</summary>
+    /// <summary>Finds what the running call may take a key for, if the store has nothing of it; the lock of its shard is held.
+    /// </summary>
     /// <returns>False when it needs a copy.</returns>
     public bool TryTake(Shard shard, scoped in KeyIdentity key, GlanceUse use, long now, byte[] room, out RecordState state)
     {
@@ -138,8 +139,8 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
     /// <summary>Whether this node may know something of a key that its owner did not: only a join tells what comes of both.
     /// </summary>
     private bool KnowsMore(Shard shard, scoped in KeyIdentity key, Dot applied, in RecordState state) =>
-        shard.Has(key.Hash, key.Name) || shard.MayHaveCold(key.Hash) || applied.Origin != context.Origin ||
-        !context.Presence.HasOnlyCopies(key.Partition, applied.Stamp) ||
+        (shard.Has(key.Hash, key.Name) && shard.Table.Find(key.Hash, key.Name) is not { IsBlank: true, IsDirty: false }) ||
+        applied.Origin != context.Origin || !context.Presence.HasOnlyCopies(key.Partition, applied.Stamp) ||
         (!context.Clears.IsEmpty && context.Clears.Filter(key.Partition, key.Name, state.ToCell()));
 
     private void Resume(bool mayRunHere)

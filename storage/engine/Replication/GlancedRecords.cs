@@ -16,14 +16,9 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
     {
         KeyIdentity key = data.Identify(name);
         Shard shard = data.ShardOf(key.Partition);
-        for (int spins = 0; !shard.Lock.TryEnter(); spins++)
+        if (!TryEnter(shard))
         {
-            if (spins == LockSpins)
-            {
-                return null;
-            }
-
-            Thread.SpinWait(spins);
+            return null;
         }
 
         try
@@ -49,6 +44,41 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
         }
 
         return newest <= context.Clock.Last;
+    }
+
+    /// <summary>Whether a key is held, and only the store may tell of it.</summary>
+    public bool IsCold(byte[] name)
+    {
+        KeyIdentity key = data.Identify(name);
+        Shard shard = data.ShardOf(key.Partition);
+        if (!context.Presence.IsHere(key.Partition) || !TryEnter(shard))
+        {
+            return false;
+        }
+
+        try
+        {
+            return shard.IsCold(key.Hash, name);
+        }
+        finally
+        {
+            shard.Lock.Exit();
+        }
+    }
+
+    private static bool TryEnter(Shard shard)
+    {
+        for (int spins = 0; !shard.Lock.TryEnter(); spins++)
+        {
+            if (spins == LockSpins)
+            {
+                return false;
+            }
+
+            Thread.SpinWait(spins);
+        }
+
+        return true;
     }
 
     /// <returns>False when memory does not tell, or the key is more than a value.</returns>

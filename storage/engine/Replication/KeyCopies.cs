@@ -14,6 +14,9 @@ internal sealed class KeyCopies(
     ChangeCommit changes, CopyStamps stamps, PeerEvents events, Lock peerLock)
     : IKeyCopies
 {
+    /// <summary>Behind more reads of the store than these, a glance would be answered too late.</summary>
+    private const int ReadsWaitingMax = 1024;
+
     private readonly CallEffects _effects = new(data, tombstones);
     private readonly KeyRange _ranges = new(data, reader);
     private readonly GlancedRecords _glanced = new(data, context);
@@ -108,6 +111,11 @@ internal sealed class KeyCopies(
 
     public Stamp? ReadGlanced(ReadOnlySpan<byte> name, bool isReplaced, Origin asker, RecordWriter record) =>
         _glanced.Read(name, isReplaced, asker, record);
+
+    public Task? LoadGlanced(IReadOnlyList<byte[]> names) =>
+        reader.Waiting < ReadsWaitingMax && names.Where(_glanced.IsCold).ToArray() is [_, ..] cold
+            ? Task.WhenAll(cold.Chunk(KeysAhead.Together).Select(reader.ReadAhead))
+            : null;
 
     public bool AdmitGlanced(ReadOnlySpan<byte> record) => _glanced.Admit(record);
 

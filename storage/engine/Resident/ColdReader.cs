@@ -367,7 +367,7 @@ internal sealed class ColdReader : IDisposable
 
         try
         {
-            return !shard.Has(key.Hash, key.Name) && shard.MayHaveCold(key.Hash);
+            return shard.IsCold(key.Hash, key.Name);
         }
         finally
         {

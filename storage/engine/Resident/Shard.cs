@@ -472,4 +472,7 @@ internal sealed class Shard
 
     /// <summary>Whether a key that is not in memory may be in the store.</summary>
     public bool MayHaveCold(ulong hash) => HasColdKeys && StoredFilter.MayContain(hash);
+
+    /// <summary>Whether only the store can tell what a key is.</summary>
+    public bool IsCold(ulong hash, ReadOnlySpan<byte> name) => MayHaveCold(hash) && !Has(hash, name);
 }

@@ -153,7 +153,7 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Glance:
                 return GlanceMessages.Ask(id: 1, sender.Replica.Origin, [new(HashKey, replaces: false), new(new(0, [1]), replaces: true)]);
             case MessageKind.Glanced:
-                return GlanceMessages.Answer(Of(MessageKind.Glance), sender.Replica.Copies);
+                return GlanceMessages.AnswerFromMemory(Of(MessageKind.Glance), sender.Replica.Copies);
             case MessageKind.Taken:
                 _message.WriteByte((byte)kind);
                 _message.WriteUInt64(_told);

@@ -24,6 +24,54 @@ public sealed class GlanceTests
     }
 
     [TestMethod]
+    [DataRow("GET {0}", "old")]
+    [DataRow("SET {0} new", "new")]
+    public void Key_ThatOnlyTheStoreOfItsOwnerHas_IsNotCopied(string command, string value)
+    {
+        using var story = new Story();
+        string key = story.KeyOf(1);
+        story.Run(1, $"SET {key} old");
+        story.Cluster.Run(UntilStable);
+        Unload(story, 1);
+
+        AssertGlanced(story, command, key, value);
+    }
+
+    /// <summary>So it is with every key of a partition that the node has given up.</summary>
+    [TestMethod]
+    [DataRow("GET {0}", "old")]
+    [DataRow("SET {0} new", "new")]
+    public void Key_ThatTheOwnStoreOnceHad_IsNotCopied(string command, string value)
+    {
+        using var story = new Story(copiesStay: 1000);
+        string key = story.KeyOf(1);
+        story.Run(1, $"SET {key} old");
+        story.Run(3, $"EXISTS {key}");
+        Unload(story, 3);
+        story.Cluster.Run(UntilStable);
+        story.Run(3, $"SADD {{{key}}}cold m");
+        Unload(story, 3);
+
+        AssertGlanced(story, command, key, value);
+    }
+
+    [TestMethod]
+    [DataRow(false, 1)]
+    [DataRow(true, 2)]
+    public void Lease_IsRenewed_OnlyForMoreThanTheCallThatAskedForIt(bool isUsedAgain, int fetches)
+    {
+        using var story = new Story(copiesStay: 12_000);
+        string exists = $"EXISTS {story.KeyOf(1)}";
+        SteppedClient client = story.Client(3).Send(exists);
+        story.Cluster.Run(100);
+        story.Finish(client);
+        story.Cluster.Run(3000);
+        story.Run(isUsedAgain ? 3 : 1, exists);
+        story.Cluster.Run(8000);
+        Assert.AreEqual(fetches, Fetches(story, 3));
+    }
+
+    [TestMethod]
     public void Set_ReplacesWhateverWasThere_AndNothingComesBackAfterDel()
     {
         (string First, string Second, string Set, bool Expires, int Fetches)[] cases =
@@ -168,6 +216,18 @@ public sealed class GlanceTests
         Assert.AreEqual(0, story.Client(3).Node.Replica.Holdings.KeysIn(MovingCluster.PartitionOf(key)));
         Assert.AreEqual("v", story.Run(3, $"GET {key}").Text);
     }
+
+    private static void AssertGlanced(Story story, string command, string key, string value)
+    {
+        long before = Fetches(story, 3);
+        ReplyText reply = story.Run(3, command.Replace("{0}", key, StringComparison.Ordinal));
+        Assert.AreEqual(before, Fetches(story, 3));
+        Assert.Contains(reply.Text, (string?[])[value, "OK"]);
+        story.Cluster.Run(100);
+        Assert.AreEqual(value, story.Run(1, $"GET {key}").Text);
+    }
+
+    private static void Unload(Story story, int node) => story.Client(node).Node.Keyspace.ReloadAsync().GetAwaiter().GetResult();
 
     private static string KeyOf(Story story, params ushort[] owners) =>
         story.Cluster.Keys("key").First(key => story.Cluster.Owners.Of(MovingCluster.PartitionOf(key)).SequenceEqual(owners));
