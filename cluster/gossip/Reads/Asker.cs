@@ -19,7 +19,7 @@ internal sealed class Asker(
     private readonly Queue<ServedFetch> _served = new();
     private readonly List<ServedFetch> _coming = [];
     private readonly ChangedRecords _changes = new(options.ChangesMax, options.ChangesBytesMax);
-    private readonly Queue<(ulong Number, int Bytes)> _underWay = new();
+    private readonly Queue<(ulong Number, int Bytes, ServedFetch? Fetch)> _underWay = new();
     private readonly RecordWriter _message = new();
     private readonly RecordWriter _chunk = new();
     private readonly ChangeWriter _told = new(replica, options);
@@ -137,10 +137,11 @@ internal sealed class Asker(
     /// <summary>It has heard everything up to a number.</summary>
     public void Taken(ulong number)
     {
-        while (_underWay.TryPeek(out (ulong Number, int Bytes) told) && told.Number <= number)
+        while (_underWay.TryPeek(out (ulong Number, int Bytes, ServedFetch? Fetch) told) && told.Number <= number)
         {
             _underWay.Dequeue();
             _bytesUnderWay -= told.Bytes;
+            told.Fetch?.PiecesTaken += 1;
         }
     }
 
@@ -158,7 +159,7 @@ internal sealed class Asker(
 
             if (_served.TryDequeue(out ServedFetch? fetch))
             {
-                Send(fetch);
+                SendPiece(fetch);
             }
         }
 
@@ -196,13 +197,16 @@ internal sealed class Asker(
 
     private bool TryServe(ServedFetch fetch)
     {
-        if (fetch.IsHere)
+        bool isReady = IsReady(fetch);
+        if (isReady)
         {
             _served.Enqueue(fetch);
         }
 
-        return fetch.IsHere;
+        return isReady;
     }
+
+    private bool IsReady(ServedFetch fetch) => fetch.IsHere && fetch.Pieces - fetch.PiecesTaken < options.PiecesUnderWayMax;
 
     private void TellChanges()
     {
@@ -261,7 +265,7 @@ internal sealed class Asker(
     }
 
     /// <summary>Sends the next piece of a key; the others get their turn before the one after.</summary>
-    private void Send(ServedFetch fetch)
+    private void SendPiece(ServedFetch fetch)
     {
         (ushort partition, byte[] name) = (fetch.Asked.Key.Partition, fetch.Asked.Key.Name);
         if (!replica.Holdings.IsHeld(partition))
@@ -286,7 +290,7 @@ internal sealed class Asker(
         }
 
         fetch.Ahead ??= replica.Copies.ReadAhead(partition, name, fetch.From, options.ChunkBytes, wake);
-        if (!fetch.IsHere)
+        if (!IsReady(fetch))
         {
             _coming.Add(fetch);
             return;
@@ -297,7 +301,7 @@ internal sealed class Asker(
         byte[]? next = replica.Partitions.ReadChunk(partition, name, fetch.From, options.ChunkBytes, _chunk);
         Begin(MessageKind.Fetched);
         new FetchedMessage(fetch.Asked.Id, fetch.Pieces++, next is null, applied).Write(_message, _chunk.Written);
-        Send();
+        Send(fetch);
         if (next is null)
         {
             fetch.Kept.Dispose();
@@ -315,10 +319,10 @@ internal sealed class Asker(
         _message.WriteUInt64(++_number);
     }
 
-    private void Send()
+    private void Send(ServedFetch? fetch = null)
     {
         byte[] bytes = _message.ToArray();
-        _underWay.Enqueue((_number, bytes.Length));
+        _underWay.Enqueue((_number, bytes.Length, fetch));
         _bytesUnderWay += bytes.Length;
         outbox.Enqueue(new Outgoing(node, Lane.Prompt, bytes));
     }
@@ -337,6 +341,8 @@ internal sealed class Asker(
         public bool IsHere => kept.IsHere && Ahead is not { IsCompleted: false };
 
         public uint Pieces { get; set; }
+
+        public uint PiecesTaken { get; set; }
 
         public byte[] From { get; set; } = [];
     }

@@ -62,6 +62,9 @@ internal sealed record ReadOptions
     /// <summary>Bytes under way to one asker.</summary>
     public long WindowBytes { get; init; } = 4 * 1024 * 1024;
 
+    /// <summary>Pieces of one key under way. Each takes milliseconds to join, and what clients wait for stands behind them.</summary>
+    public int PiecesUnderWayMax { get; init; } = 4;
+
     /// <summary>Changed records that may wait for one holder; one that is slower than that loses its leases.</summary>
     public int ChangesMax { get; init; } = 65_536;
 
