@@ -140,6 +140,11 @@ public interface IKeyCopies
     /// that comes or goes as a whole.</returns>
     bool TryDrop(ushort partition, ReadOnlySpan<byte> name);
 
+    /// <summary>Whether it is worth bringing a copy into memory for <see cref="TryDrop"/>; no disk is waited for.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="name">The key.</param>
+    bool MayDrop(ushort partition, ReadOnlySpan<byte> name) => true;
+
     /// <summary>What this node wrote in a partition while it did not hold it, and may still have.</summary>
     /// <param name="partition">A partition that is not held.</param>
     CopyWrites WrittenIn(ushort partition);

@@ -31,7 +31,6 @@ internal sealed class SimulatedNode : IDisposable
     private long _syncAt;
     private CatchUp _catchUp = null!;
     private bool _lacksPast = true;
-    private ClusterView _view = null!;
 
     public SimulatedNode(ushort number, SimulationOptions options, Random random, long startMilliseconds)
     {
@@ -160,16 +159,19 @@ internal sealed class SimulatedNode : IDisposable
         Life++;
     }
 
+    /// <summary>How it sees the members.</summary>
+    public ClusterView View { get; private set; } = null!;
+
     /// <summary>The node sees the members otherwise.</summary>
     public void Follow(ClusterView view, long now)
     {
-        _view = view;
+        View = view;
         Keeper.IsSettled = view.Unmet.Count == 0;
         Conversations.Follow(view, now);
     }
 
     /// <summary>Whether it knows where a node is.</summary>
-    public bool Knows(SimulatedNode other) => _view.Find(other.Number) is not null;
+    public bool Knows(SimulatedNode other) => View.Find(other.Number) is not null;
 
     public void Tick(long now)
     {

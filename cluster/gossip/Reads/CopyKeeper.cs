@@ -9,6 +9,8 @@ internal sealed class CopyKeeper(
     IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, StrayCopies strays, Action wake)
 {
     private readonly PriorityQueue<KeyLease, long> _due = new();
+    private readonly Queue<IdleCopy> _idle = new();
+    private readonly Queue<(IdleCopy Copy, KeptKey Kept)> _coming = new();
 
     /// <summary>Sets when a key is looked at.</summary>
     public void LookAt(KeyLease lease, long at)
@@ -20,7 +22,7 @@ internal sealed class CopyKeeper(
     /// <param name="now">Milliseconds.</param>
     /// <param name="renew">Renews a lease.</param>
     /// <param name="release">Gives up the lease on a copy that was dropped.</param>
-    public void Tick(long now, Action<KeyLease> renew, Action<KeyLease> release)
+    public void Tick(long now, Action<KeyLease> renew, Action<KeyName, Grant?> release)
     {
         while (table.Glancer?.TryTakeWritten(out KeyName written) == true)
         {
@@ -31,9 +33,9 @@ internal sealed class CopyKeeper(
         for (; left > 0 && _due.TryPeek(out KeyLease? lease, out long at) && at <= now; left--)
         {
             _due.Dequeue();
-            if (lease.LookAt == at && table.Find(lease.Key.Name) == lease)
+            if (IsCurrent(lease, at))
             {
-                Look(lease, now, renew, release);
+                Look(lease, now, renew);
             }
         }
 
@@ -42,13 +44,19 @@ internal sealed class CopyKeeper(
             Adopt(stray, now);
         }
 
-        if (left == 0)
+        int drops = options.CopiesPerTurn;
+        while (drops > 0 && TryDropNext(now, release))
+        {
+            drops--;
+        }
+
+        if (left == 0 || drops == 0)
         {
             wake();
         }
     }
 
-    private void Look(KeyLease lease, long now, Action<KeyLease> renew, Action<KeyLease> release)
+    private void Look(KeyLease lease, long now, Action<KeyLease> renew)
     {
         (ushort partition, byte[] name) = (lease.Key.Partition, lease.Key.Name);
         if (replica.Holdings.IsHeld(partition))
@@ -75,30 +83,57 @@ internal sealed class CopyKeeper(
         {
             LookAt(lease, Math.Max(now + 1, lease.UsedAt + options.DropAfterMilliseconds));
         }
-        else if (!partitions.HasCopies(partition))
+        else if (partitions.HasCopies(partition) && replica.Copies.MayDrop(partition, name))
         {
-            LookAt(lease, now + options.RenewBeforeMilliseconds);
-        }
-        else if ((lease.Kept ??= replica.Copies.Keep(partition, name, wake)) is { IsHere: false })
-        {
-            LookAt(lease, now + 1);
+            _idle.Enqueue(new IdleCopy(lease, lease.LookAt, lease.UsedAt));
         }
         else
         {
-            bool isDropped = replica.Copies.TryDrop(partition, name);
-            lease.Kept.Dispose();
-            lease.Kept = null;
-            if (isDropped)
-            {
-                table.Remove(lease);
-                release(lease);
-            }
-            else
-            {
-                LookAt(lease, now + options.RenewBeforeMilliseconds);
-            }
+            LookAt(lease, now + options.RenewBeforeMilliseconds);
         }
     }
+
+    /// <summary>Drops the next idle copy that is in memory, and has a few behind it brought there.</summary>
+    /// <returns>False when there is none, or the store is waited for.</returns>
+    private bool TryDropNext(long now, Action<KeyName, Grant?> release)
+    {
+        while (_coming.Count < options.DropsAheadMax && _idle.TryDequeue(out IdleCopy next))
+        {
+            _coming.Enqueue((next, replica.Copies.Keep(next.Lease.Key.Partition, next.Lease.Key.Name, wake)));
+        }
+
+        if (!_coming.TryPeek(out (IdleCopy Copy, KeptKey Kept) first) || !first.Kept.IsHere)
+        {
+            return false;
+        }
+
+        using KeptKey kept = _coming.Dequeue().Kept;
+        (KeyLease lease, long lookAt, long usedAt) = first.Copy;
+        if (IsCurrent(lease, lookAt) && !(lease.UsedAt == usedAt && partitions.HasCopies(lease.Key.Partition) && TryDrop(lease, release)))
+        {
+            LookAt(lease, now + options.RenewBeforeMilliseconds);
+        }
+
+        return true;
+    }
+
+    /// <summary>The lease ends first: a call that found it without its copy would answer that the key does not exist.</summary>
+    private bool TryDrop(KeyLease lease, Action<KeyName, Grant?> release)
+    {
+        (Grant? grant, lease.Grant) = (lease.Grant, null);
+        if (!replica.Copies.TryDrop(lease.Key.Partition, lease.Key.Name))
+        {
+            lease.Grant = grant;
+            return false;
+        }
+
+        table.Remove(lease);
+        release(lease.Key, grant);
+        return true;
+    }
+
+    /// <summary>Whether a key has not been given another time to be looked at, and has not gone.</summary>
+    private bool IsCurrent(KeyLease lease, long lookAt) => lease.LookAt == lookAt && table.Find(lease.Key.Name) == lease;
 
     /// <summary>The call that has asked for a key runs a moment after it came, and is no reason to ask for it once more.</summary>
     private bool IsUsedAgain(KeyLease lease, Grant grant) =>
@@ -111,4 +146,6 @@ internal sealed class CopyKeeper(
             LookAt(table.GetOrAdd(key), now + options.DropAfterMilliseconds);
         }
     }
+
+    private readonly record struct IdleCopy(KeyLease Lease, long LookAt, long UsedAt);
 }

@@ -101,9 +101,6 @@ internal sealed class KeyLease(KeyName key, long now)
 
     public long UsedAt => Volatile.Read(ref _usedAt);
 
-    /// <summary>Keeps the copy in memory while it is to be dropped.</summary>
-    public KeptKey? Kept { get; set; }
-
     /// <summary>When it is looked at next.</summary>
     public long LookAt { get; set; }
 

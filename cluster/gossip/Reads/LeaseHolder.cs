@@ -154,6 +154,8 @@ internal sealed class LeaseHolder
         lease.Use(now);
         if (!_table.IsValid(lease, now))
         {
+            // Nothing of it goes while it comes: the end of the fetch sets another time.
+            lease.LookAt = long.MaxValue;
             _questions.Ask(lease, now, request);
         }
         else if (lease.Grant!.Source is { } source)
@@ -254,6 +256,12 @@ internal sealed class LeaseHolder
         }
         else
         {
+            if (fetch.Waiting.Count > 0)
+            {
+                // A large key may have been on its way for longer than idle ones stay.
+                lease.Use(now);
+            }
+
             lease.Grant = grant;
             _keeper.LookAt(lease, until - _options.RenewBeforeMilliseconds);
             _wholes.Consider(lease.Key.Partition, now);
@@ -363,13 +371,13 @@ internal sealed class LeaseHolder
         }
     }
 
-    private void Release(KeyLease lease)
+    private void Release(KeyName key, Grant? grant)
     {
-        if (lease.Grant is { Source: { IsConnected: true } source })
+        if (grant is { Source: { IsConnected: true } source })
         {
             _message.Clear();
             _message.WriteByte((byte)MessageKind.Released);
-            KeyNames.Write(_message, [lease.Key]);
+            KeyNames.Write(_message, [key]);
             Send(source.Node);
         }
     }

@@ -120,7 +120,6 @@ internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fenc
         if (_keys.Remove(lease))
         {
             _counts[lease.Key.Partition]--;
-            lease.Kept?.Dispose();
         }
     }
 

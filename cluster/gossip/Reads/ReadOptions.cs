@@ -86,6 +86,9 @@ internal sealed record ReadOptions
     /// <summary>Copies that are renewed, dropped or taken over in one turn: many are due at one time after a hand-over.</summary>
     public int CopiesPerTurn { get; init; } = 128;
 
+    /// <summary>Copies that are read from the store at one time to be dropped; the reads of clients stand behind them.</summary>
+    public int DropsAheadMax { get; init; } = 32;
+
     /// <summary>Time between looks for copies that nobody remembers.</summary>
     public long SweepMilliseconds { get; init; } = 1000;
 

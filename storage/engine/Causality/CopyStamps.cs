@@ -52,11 +52,11 @@ internal sealed class CopyStamps(KeyspaceData data, Stamp opened)
     /// shard is held.</summary>
     /// <remarks>The store does not tell when a key was written, so one that is read from it counts as written just then. Its owners would
     /// never be known to have that, if it left memory between one try to drop it and the next.</remarks>
-    public Stamp UnwrittenSince(KeyEntry copy)
+    public Stamp UnwrittenSince(ushort partition, ulong hash)
     {
-        Dictionary<ulong, Stamp> waiting = _unwrittenSince[copy.Partition] ??= [];
-        waiting.TryAdd(copy.Hash, _written[copy.Partition]);
-        return waiting[copy.Hash];
+        Dictionary<ulong, Stamp> waiting = _unwrittenSince[partition] ??= [];
+        waiting.TryAdd(hash, _written[partition]);
+        return waiting[hash];
     }
 
     /// <summary>A copy waits no more; the lock of its shard is held.</summary>

@@ -88,7 +88,10 @@ internal sealed class Presence(
     public bool MayGo(KeyEntry entry) => !IsWhole(entry.Partition) && IsSeen(entry);
 
     /// <summary>Whether the owners of a copy have all that was written to it here.</summary>
-    public bool IsSeen(KeyEntry entry) => entry.WrittenThrough <= cluster.Leases!.SeenThrough(entry.Partition);
+    public bool IsSeen(KeyEntry entry) => IsSeen(entry.Partition, entry.WrittenThrough);
+
+    /// <summary>Whether the owners of a partition have what was written there at this node up to a stamp.</summary>
+    public bool IsSeen(ushort partition, Stamp written) => written <= cluster.Leases!.SeenThrough(partition);
 
     /// <summary>A call has written a key; the lock of its shard is held.</summary>
     public void NoteWritten(KeyEntry entry, Stamp stamp)
@@ -108,7 +111,7 @@ internal sealed class Presence(
     public bool TryLetGo(PendingClear clear)
     {
         Stamp written = Stamp.Min(clear.NewestBy(node), copies.WrittenIn(clear.Partition).Newest);
-        if (written > cluster.Leases!.SeenThrough(clear.Partition))
+        if (!IsSeen(clear.Partition, written))
         {
             return false;
         }

@@ -213,6 +213,17 @@ internal sealed class KeyCopies(
         }
     }
 
+    public bool MayDrop(ushort partition, ReadOnlySpan<byte> name)
+    {
+        (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(name));
+        lock (shard.Lock)
+        {
+            // Owners are not followed where nothing is here.
+            return !shard.IsCold(hash, name) || WrittenIn(partition) == default ||
+                context.Presence.IsSeen(partition, stamps.UnwrittenSince(partition, hash));
+        }
+    }
+
     public CopyWrites WrittenIn(ushort partition)
     {
         if (Volatile.Read(ref data.Partitions.Keys[partition]) == 0 && data.Tombstones.Count == 0 && context.Clears.IsEmpty)
@@ -235,7 +246,7 @@ internal sealed class KeyCopies(
         ushort partition = entry.Partition;
         if (!context.Presence.IsSeen(entry))
         {
-            entry.WrittenThrough = Stamp.Min(entry.WrittenThrough, stamps.UnwrittenSince(entry));
+            entry.WrittenThrough = Stamp.Min(entry.WrittenThrough, stamps.UnwrittenSince(partition, entry.Hash));
         }
 
         if (IsAwaited(shard, entry.Name) || !context.Presence.MayGo(entry))

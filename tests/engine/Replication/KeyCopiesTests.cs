@@ -120,11 +120,12 @@ public sealed class KeyCopiesTests
         (ushort partition, byte[] name) = Named("k");
         leases.Run("SET k v");
         await sites.B.Keyspace.ReloadAsync();
-        Assert.IsFalse(Sites.Of(sites.B).Copies.TryDrop(partition, name));
+        Assert.IsFalse(Sites.Of(sites.B).Copies.MayDrop(partition, name));
 
         leases.Ship();
         leases.Run($"SET {writtenLater} w");
         await sites.B.Keyspace.ReloadAsync();
+        Assert.AreEqual(goes, Sites.Of(sites.B).Copies.MayDrop(partition, name));
         Assert.AreEqual(goes, Sites.Of(sites.B).Copies.TryDrop(partition, name));
     }
 
