@@ -56,6 +56,7 @@ const string Usage = """
                 that keep everything
                   --keys 80000           keys of 100 bytes for a pipeline; other steps take a part
                   --pipeline 50          commands in flight
+                  --from memory          store: no node has a key in memory when it is first read
       micro     single steps of a command, with BenchmarkDotNet
                   --filter keyspace      only classes whose name holds this
 

@@ -8,7 +8,7 @@ using Marekvs.Testing.Processes;
 namespace Marekvs.Benchmarks.Cluster;
 
 /// <summary>What it costs a client of one node that keys lie on others: four nodes on loopback.</summary>
-internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight)
+internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight, bool isCold)
 {
     private const int Nodes = 4;
     private const int WarmRounds = 3;
@@ -27,14 +27,20 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
     public static async Task RunAsync(Options options)
     {
         (int keys, int pipeline, int rounds) = (options.Number("keys", 80_000), options.Number("pipeline", 50), options.Number("rounds", 5));
+        bool isCold = options.Text("from", "memory") switch
+        {
+            "memory" => false,
+            "store" => true,
+            var other => throw new OptionException($"--from takes memory or store, not {other}"),
+        };
         options.RejectUnknown();
         using ProcessCluster partial = await StartAsync(isPartial: true);
         using ProcessCluster full = await StartAsync(isPartial: false);
         await Eventually.HoldsAsync("each node keeps what it owns", () => partial.Nodes.TrueForAll(KeepsOwnOnly));
         (string Title, CopiesRun Run, List<Figure> Figures)[] subjects =
         [
-            ("each node keeps a part", new CopiesRun(partial, copies: 2, pipeline), []),
-            ("each node keeps everything", new CopiesRun(full, copies: Nodes, pipeline), []),
+            ("each node keeps a part", new CopiesRun(partial, copies: 2, pipeline, isCold), []),
+            ("each node keeps everything", new CopiesRun(full, copies: Nodes, pipeline, isCold), []),
         ];
         for (int round = -WarmRounds; round < rounds; round++)
         {
@@ -56,7 +62,11 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
 
     private static Task<ProcessCluster> StartAsync(bool isPartial)
     {
-        var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_PARTIAL"] = isPartial ? "true" : "false" };
+        var settings = new Dictionary<string, string>(ProcessCluster.Partial)
+        {
+            ["MAREKVS_PARTIAL"] = isPartial ? "true" : "false",
+            ["MAREKVS_ENABLE_DEBUG_COMMAND"] = "local",
+        };
         return ProcessCluster.StartAsync(Nodes, settings: settings, showsLogs: false);
     }
 
@@ -103,6 +113,12 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
                 name => _heldByFirst.Contains(KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(name))), name => Call(["GET", name]));
             Step("SET of new keys", cluster.Nodes[1], names.Select(name => Call(["SET", name, Value])), addsKeys: true);
             Step("SET over them, at another node", cluster.Nodes[2], names.Select(name => Call(["SET", name, Value])));
+            if (isCold)
+            {
+                await RestAsync();
+                cluster.Nodes.ForEach(Unload);
+            }
+
             await RestAsync();
 
             // In turn, for the speed of the machine changes within a second.
@@ -131,6 +147,14 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
     {
         await Task.Delay(TimeSpan.FromSeconds(0.7), TimeProvider.System);
         await Quiet.AwaitAsync(cluster);
+    }
+
+    private static void Unload(NodeProcess node)
+    {
+        if (ProcessCluster.Ask(node, "DEBUG", "RELOAD") is not "OK" and var wrong)
+        {
+            throw new InvalidOperationException($"a node has answered {wrong}");
+        }
     }
 
     private static string[][] Call(params string[][] commands) => commands;
