@@ -59,6 +59,9 @@ public sealed class WriteBatch
     // Blocks for the next time, unless the memory is wanted before.
     private readonly Stack<WeakReference<byte[]>> _spare = new();
 
+    // Where the rows begin that remove ranges which are not empty.
+    private readonly List<long> _ranges = [];
+
     // Where the rows of a sorted batch begin: the block in the upper half, the place there in the lower.
     private long[]? _order;
     private int _ordered;
@@ -98,27 +101,19 @@ public sealed class WriteBatch
     public void Sort()
     {
         long[] order = GC.AllocateUninitializedArray<long>(Count);
-        List<long> ranges = [];
         int count = 0;
-        for (long place = 0; TrySettle(ref place);)
+        for (int block = 0; block < _blocks.Count; block++)
         {
-            BatchRow row = RowAt(place);
-            if (row.Operation != BatchOperation.DeleteRange)
+            foreach (int at in CollectionsMarshal.AsSpan(_blocks[block].Rows))
             {
-                order[count++] = place;
+                order[count++] = ((long)block << 32) | (uint)at;
             }
-            else if (row.Key.SequenceCompareTo(row.Value) < 0)
-            {
-                ranges.Add(place);
-            }
-
-            place += HeaderBytes + row.Key.Length + row.Value.Length;
         }
 
-        count = RowOrder.Sort(this, order.AsSpan(0, count), CollectionsMarshal.AsSpan(ranges));
-        Array.Copy(order, 0, order, ranges.Count, count);
-        ranges.CopyTo(order);
-        (_order, _ordered) = (order, ranges.Count + count);
+        count = RowOrder.Sort(this, order.AsSpan(0, count), CollectionsMarshal.AsSpan(_ranges));
+        Array.Copy(order, 0, order, _ranges.Count, count);
+        _ranges.CopyTo(order);
+        (_order, _ordered) = (order, _ranges.Count + count);
     }
 
     /// <summary>Empties the batch, and gives back what it needed beyond its first block.</summary>
@@ -135,6 +130,8 @@ public sealed class WriteBatch
         _blocks.RemoveRange(1, _blocks.Count - 1);
         _order = null;
         _blocks[0].Length = 0;
+        _blocks[0].Rows.Clear();
+        _ranges.Clear();
         Count = 0;
         ByteCount = 0;
         Watermark = null;
@@ -183,6 +180,16 @@ public sealed class WriteBatch
         row[HeaderBytes - 1] = (byte)operation;
         key.CopyTo(row[HeaderBytes..]);
         value.CopyTo(row[(HeaderBytes + key.Length)..]);
+        int at = _blocks[^1].Length - row.Length;
+        if (operation != BatchOperation.DeleteRange)
+        {
+            _blocks[^1].Rows.Add(at);
+        }
+        else if (key.SequenceCompareTo(value) < 0)
+        {
+            _ranges.Add(((long)(_blocks.Count - 1) << 32) | (uint)at);
+        }
+
         _order = null;
         Count++;
         ByteCount += key.Length + value.Length;
@@ -244,5 +251,8 @@ public sealed class WriteBatch
         public byte[] Bytes => bytes;
 
         public int Length { get; set; }
+
+        /// <summary>Where its puts and deletes begin. To find that out by a walk, each step would wait for memory.</summary>
+        public List<int> Rows { get; } = [];
     }
 }
