@@ -73,12 +73,13 @@ public interface IPartitionStore
     byte[]? ReadChunk(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, int bytesMax, RecordWriter chunk);
 
     /// <summary>The chunks that make a peer's keys like these: of each key of some buckets that it does not have as it is
-    /// here, and of each that only it has. They are read as they are asked for, by one thread at a time.</summary>
+    /// here, and of each that only it has. They are read as they are asked for, by one thread at a time, and each is
+    /// valid until the next is.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="buckets">As for <see cref="ListKeys"/>.</param>
     /// <param name="theirs">What that gave there.</param>
     /// <param name="bytesMax">About how long a chunk is at most.</param>
-    IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
+    IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
     {
         foreach (KeyDigest key in ListKeys(partition, buckets).Concat(theirs))
         {
@@ -86,7 +87,7 @@ public interface IPartitionStore
             {
                 var chunk = new RecordWriter();
                 from = ReadChunk(partition, key.Name, from, bytesMax, chunk);
-                yield return chunk.ToArray();
+                yield return chunk.WrittenMemory;
             }
         }
     }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
@@ -193,6 +194,8 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
 /// <param name="IsLast">Whether none follows.</param>
 internal readonly record struct RecordsMessage(uint Round, ushort Partition, uint Number, bool IsLast)
 {
+    private const int HeadBytes = 12;
+
     /// <summary>Adds a chunk to those of a message.</summary>
     public static void Add(RecordWriter chunks, ReadOnlySpan<byte> chunk)
     {
@@ -200,14 +203,22 @@ internal readonly record struct RecordsMessage(uint Round, ushort Partition, uin
         chunks.WriteBytes(chunk);
     }
 
-    public void Write(RecordWriter writer, ReadOnlySpan<byte> chunks)
+    /// <summary>A message of chunks, with room for <see cref="Seal"/>.</summary>
+    public static byte[] Around(ReadOnlySpan<byte> chunks)
     {
-        writer.WriteByte((byte)MessageKind.Records);
-        writer.WriteUInt32(Round);
-        writer.WriteUInt16(Partition);
-        writer.WriteUInt32(Number);
-        writer.WriteByte(IsLast ? (byte)1 : (byte)0);
-        writer.WriteBytes(chunks);
+        byte[] message = GC.AllocateUninitializedArray<byte>(HeadBytes + chunks.Length);
+        chunks.CopyTo(message.AsSpan(HeadBytes));
+        return message;
+    }
+
+    /// <summary>Writes what comes before the chunks.</summary>
+    public void Seal(Span<byte> message)
+    {
+        message[0] = (byte)MessageKind.Records;
+        BinaryPrimitives.WriteUInt32LittleEndian(message[1..], Round);
+        BinaryPrimitives.WriteUInt16LittleEndian(message[5..], Partition);
+        BinaryPrimitives.WriteUInt32LittleEndian(message[7..], Number);
+        message[11] = IsLast ? (byte)1 : (byte)0;
     }
 
     public static RecordsMessage Read(ref RecordReader reader, out ReadOnlySpan<byte> chunks)

@@ -13,6 +13,9 @@ namespace Marekvs.Cluster.Gossip.AntiEntropy;
 /// by one, and are told of without a vector.</remarks>
 internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, ReplicationOptions options, BackgroundReader background)
 {
+    /// <summary>To hand the reading to another thread and back costs about as much as to read a piece.</summary>
+    private const int PiecesReadAtOnce = 8;
+
     private readonly IPartitionStore _partitions = replica.Partitions;
     private readonly Queue<ServedPartition> _served = new();
     private readonly Dictionary<ushort, ReadPartition> _read = [];
@@ -23,7 +26,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     private readonly Queue<int> _inFlight = new();
     private long _inFlightBytes;
 
-    // One piece is read at a time, also when nobody wants it any more.
+    // One read is under way at a time, also when nobody wants it any more.
     private Task _reading = Task.CompletedTask;
     private long _silentSince;
 
@@ -162,7 +165,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return;
         }
 
-        IEnumerable<byte[]> chunks = _read[keys.Partition].Removals
+        IEnumerable<ReadOnlyMemory<byte>> chunks = _read[keys.Partition].Removals.Select(static chunk => (ReadOnlyMemory<byte>)chunk)
             .Concat(_partitions.ReadDiffering(keys.Partition, keys.Buckets, keys.Keys, options.ChunkBytes));
         _served.Enqueue(new ServedPartition(keys.Partition, chunks.GetEnumerator()));
     }
@@ -187,71 +190,71 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         {
             bool isDue = now - _silentSince >= options.CompareMilliseconds / 2;
             _silentSince = isDue ? now : _silentSince;
-            return isDue && _served.TryPeek(out ServedPartition? waiting) ? WritePiece(waiting, [], isLast: false) : null;
+            return isDue && _served.TryPeek(out ServedPartition? waiting) ? Seal(waiting, RecordsMessage.Around([]), isLast: false) : null;
         }
 
         _silentSince = now;
         while (_reading.IsCompleted && _inFlightBytes < options.BulkWindowBytes && _served.TryPeek(out ServedPartition? served))
         {
-            if (!IsStill(served.Partition) || served.State == PieceState.Reading)
+            if (!IsStill(served.Partition) || served.State == ReadState.Reading)
             {
                 // It has gone, or the store has failed: the peer hears nothing more of it, rather than that there is nothing.
                 _served.Dequeue();
             }
-            else if (served.State == PieceState.Unread)
+            else if (served.Pieces.TryDequeue(out byte[]? piece))
             {
-                served.State = PieceState.Reading;
-                _reading = background(() => Fill(served));
+                bool isLast = served is { State: ReadState.AllRead, Pieces.Count: 0 };
+                return Seal(isLast ? _served.Dequeue() : served, piece, isLast);
             }
             else
             {
-                return TakePiece(served);
+                ServedPartition[] next = [.. _served.Take(PiecesReadAtOnce)];
+                served.State = ReadState.Reading;
+                _reading = background(() => Fill(next));
             }
         }
 
         return null;
     }
 
-    /// <summary>Small keys share a piece, a large one takes several.</summary>
-    private void Fill(ServedPartition served)
+    /// <summary>Reads some pieces, of as many partitions as that takes. Small keys share a piece, a large one takes several.</summary>
+    private void Fill(ServedPartition[] partitions)
     {
-        _chunks.Clear();
-        bool hasMore = true;
-        while (_chunks.Length < options.ChunkBytes && (hasMore = served.Chunks.MoveNext()))
+        long left = Math.Min(options.BulkWindowBytes / 2, (long)PiecesReadAtOnce * options.ChunkBytes);
+        for (int at = 0; at < partitions.Length && (at == 0 || left > 0); at++)
         {
-            RecordsMessage.Add(_chunks, served.Chunks.Current);
+            ServedPartition served = partitions[at];
+            served.State = ReadState.Reading;
+            bool hasMore = true;
+            do
+            {
+                _chunks.Clear();
+                while (_chunks.Length < options.ChunkBytes && (hasMore = served.Chunks.MoveNext()))
+                {
+                    RecordsMessage.Add(_chunks, served.Chunks.Current.Span);
+                }
+
+                served.Pieces.Enqueue(RecordsMessage.Around(_chunks.Written));
+                left -= _chunks.Length;
+            }
+            while (hasMore && left > 0);
+            served.State = hasMore ? ReadState.HasMore : ReadState.AllRead;
         }
-
-        served.State = hasMore ? PieceState.Read : PieceState.Last;
     }
 
-    private byte[] TakePiece(ServedPartition served)
+    private byte[] Seal(ServedPartition served, byte[] piece, bool isLast)
     {
-        bool isLast = served.State == PieceState.Last;
-        if (isLast)
-        {
-            _served.Dequeue();
-        }
-
-        served.State = PieceState.Unread;
-        return WritePiece(served, _chunks.Written, isLast);
+        _inFlight.Enqueue(piece.Length);
+        _inFlightBytes += piece.Length;
+        new RecordsMessage(_round, served.Partition, served.Sent++, isLast).Seal(piece);
+        return piece;
     }
 
-    private byte[] WritePiece(ServedPartition served, ReadOnlySpan<byte> chunks, bool isLast)
+    private enum ReadState
     {
-        _inFlight.Enqueue(chunks.Length);
-        _inFlightBytes += chunks.Length;
-        _message.Clear();
-        new RecordsMessage(_round, served.Partition, served.Sent++, isLast).Write(_message, chunks);
-        return _message.ToArray();
-    }
-
-    private enum PieceState
-    {
-        Unread,
+        HasMore,
         Reading,
-        Read,
-        Last,
+        AllRead,
     }
 
     /// <summary>Partitions in which the same is applied.</summary>
@@ -267,17 +270,20 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         long Version, Stamp Written, int Drops, VersionVector Applied, IReadOnlyList<byte[]> Removals);
 
     /// <summary>A partition whose records are on their way.</summary>
-    private sealed class ServedPartition(ushort partition, IEnumerator<byte[]> chunks)
+    private sealed class ServedPartition(ushort partition, IEnumerator<ReadOnlyMemory<byte>> chunks)
     {
         public ushort Partition => partition;
 
         /// <summary>Removals first, which are of the moment the sums were read.</summary>
-        public IEnumerator<byte[]> Chunks => chunks;
+        public IEnumerator<ReadOnlyMemory<byte>> Chunks => chunks;
+
+        /// <summary>Pieces that are read and not sent.</summary>
+        public Queue<byte[]> Pieces { get; } = new();
 
         /// <summary>Pieces sent.</summary>
         public uint Sent { get; set; }
 
-        /// <summary>How far the next one is.</summary>
-        public PieceState State { get; set; }
+        /// <summary>How far it is read; it stays at reading when the store has failed.</summary>
+        public ReadState State { get; set; }
     }
 }

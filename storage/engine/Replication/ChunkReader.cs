@@ -88,7 +88,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
     }
 
     /// <summary>See <see cref="IPartitionStore.ReadDiffering"/>.</summary>
-    public IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
+    public IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax)
     {
         var chunk = new RecordWriter();
         HashSet<byte[]> named = new(theirs.Select(key => key.Name), SuffixComparer.Instance);
@@ -99,17 +99,10 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
         {
             for (byte[]? from = []; from is not null; chunk.Clear())
             {
-                if (key.HasRows)
-                {
-                    StoredChunks.Write(chunk, key, data.Types);
-                    from = null;
-                }
-                else
-                {
-                    from = Read(partition, key.Name, from, bytesMax, chunk, readsAhead: true);
-                }
-
-                yield return chunk.ToArray();
+                from = StoredChunks.TryWrite(chunk, key, data.Types, bytesMax)
+                    ? null
+                    : Read(partition, key.Name, from, bytesMax, chunk, readsAhead: true);
+                yield return chunk.WrittenMemory;
             }
         }
     }

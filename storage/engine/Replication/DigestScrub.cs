@@ -155,9 +155,9 @@ internal sealed class DigestScrub(
                 var key = new ColdKey(data.HashOf(passed.Name), partition, passed.Name);
                 keys.Add(key);
                 yield return 1;
-                if (passed.Value is not null)
+                if (passed.Form == PassedRows.Value)
                 {
-                    var entry = new KeyEntry(key.Name, key.Hash, partition) { Value = RecordState.Read(passed.Value) };
+                    var entry = new KeyEntry(key.Name, key.Hash, partition) { Value = RecordState.Read(passed.First) };
                     sums[BucketOf(entry)] ^= _digests.Of(entry);
                     continue;
                 }

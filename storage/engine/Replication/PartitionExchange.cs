@@ -83,8 +83,8 @@ internal sealed class PartitionExchange(
     public byte[]? ReadChunk(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, int bytesMax, RecordWriter chunk) =>
         chunks.Read(partition, name.ToArray(), from.ToArray(), bytesMax, chunk);
 
-    public IEnumerable<byte[]> ReadDiffering(ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax) =>
-        chunks.ReadDiffering(partition, buckets, theirs, bytesMax);
+    public IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(
+        ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax) => chunks.ReadDiffering(partition, buckets, theirs, bytesMax);
 
     public IPartitionWatch Watch(ushort partition, VersionVector theirs)
     {

@@ -205,16 +205,16 @@ internal sealed class PartitionSweeper(
     private KeyEntry? EntryOf(in ColdKey key, in PassedKey passed)
     {
         var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { IsStored = true };
-        if (passed.Value is not null)
+        if (passed.Form == PassedRows.Value)
         {
-            (entry.Value, entry.IsValueStored) = (RecordState.Read(passed.Value), true);
+            (entry.Value, entry.IsValueStored) = (RecordState.Read(passed.First), true);
         }
-        else if (passed.Bundle is not null)
+        else if (passed.Form == PassedRows.Bundle)
         {
             // Whether it has counters is in the row of the key, and matters to none that goes without a trace.
-            ElementBundle.Check(passed.Bundle);
-            RecordState register = passed.Register is null ? default : RecordState.Read(passed.Register);
-            entry.Elements = Collection.Packed(passed.Bundle, register, hasCounters: true, isBundled: true);
+            ElementBundle.Check(passed.First);
+            RecordState register = passed.Register.IsEmpty ? default : RecordState.Read(passed.Register);
+            entry.Elements = Collection.Packed(passed.First.ToArray(), register, hasCounters: true, isBundled: true);
             entry.Elements.DigestSum = _digests.SumOf(entry);
         }
 
@@ -258,7 +258,7 @@ internal sealed class PartitionSweeper(
     {
         if (state.Cell is not { } cell)
         {
-            return IsNew(new Dot(Stamp.Max(state.Stamp, state.DeadlineStamp), state.Origin));
+            return IsNew(state.LastDot);
         }
 
         bool hasRemovals = cell.HasMarkers || cell.Slots.Any(static slot => slot.ResetAt > Stamp.Zero);

@@ -74,13 +74,13 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
     /// <summary>Tells it of nearly all small keys, and by their rows alone.</summary>
     private bool IsCovered(in PassedKey key, VersionVector vector)
     {
-        if (key.Value is not null)
+        if (key.Form == PassedRows.Value)
         {
-            return RecordState.Read(key.Value).IsCoveredBy(vector);
+            return RecordState.Read(key.First).IsCoveredBy(vector);
         }
 
-        return key.Bundle is not null && (key.Register is null || RecordState.Read(key.Register).IsCoveredBy(vector)) &&
-            ElementBundle.Read(key.Bundle).TrueForAll(
+        return key.Form == PassedRows.Bundle && (key.Register.IsEmpty || RecordState.Read(key.Register).IsCoveredBy(vector)) &&
+            ElementBundle.Read(key.First).TrueForAll(
                 element => data.Types.IsDerived(element.Suffix[0]) || element.State.IsCoveredBy(vector));
     }
 

@@ -6,22 +6,29 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>Makes the chunk of a small key of its rows.</summary>
 internal static class StoredChunks
 {
+    /// <returns>False when they have not come, or are too long for one chunk.</returns>
     /// <exception cref="RecordFormatException">A row is damaged.</exception>
-    public static void Write(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types)
+    public static bool TryWrite(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types, int bytesMax)
     {
-        if (key.Value is null)
+        switch (key.Form)
         {
-            WriteBundle(chunk, key, types);
-            return;
+            case PassedRows.Bundle:
+                WriteBundle(chunk, key, types);
+                return true;
+            case PassedRows.Value:
+            case PassedRows.Records when key.Rows.Length <= bytesMax:
+                // A chunk has its records in the same form.
+                KeyChunk.WriteHead(chunk, key.Name, from: [], to: null, key.Count);
+                chunk.WriteBytes(key.Rows.Span);
+                return true;
+            default:
+                return false;
         }
-
-        KeyChunk.WriteHead(chunk, key.Name, from: [], to: null, records: 1);
-        KeyChunk.WriteRecord(chunk, [types.Single!.Kind.Tag], key.Value);
     }
 
     private static void WriteBundle(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types)
     {
-        ReadOnlySpan<byte> bundle = key.Bundle;
+        ReadOnlySpan<byte> bundle = key.First;
         ReadOnlySpan<byte> register = key.Register;
         int records = ElementBundle.Check(bundle) + (register.IsEmpty ? 0 : 1);
         for (int at = PackedElements.First; at < bundle.Length; at = PackedElements.Next(bundle, at))

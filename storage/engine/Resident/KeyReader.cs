@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
@@ -14,6 +15,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     private const int RowsPassedMax = 256;
 
     private readonly RecordDigests _digests = new(data.Types);
+    private readonly ConcurrentQueue<RecordWriter> _sparePages = [];
 
     /// <summary>What the store shows of a key; of a collection larger than memory only what its row says.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -129,10 +131,11 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="withBlank">Those as well of which memory only knows that they have none.</param>
+    /// <param name="storedFrom">The store is not asked for keys that lie before this row.</param>
     /// <remarks>Memory is asked first: a key leaves it only when the store has it, so one that is on its way is seen.
     /// </remarks>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false)
+    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false, byte[]? storedFrom = null)
     {
         Shard shard = data.ShardOf(partition);
         List<ColdKey> resident;
@@ -147,12 +150,12 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             ];
         }
 
-        return [.. StoredKeysOf(partition).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
+        return [.. StoredKeysOf(partition, storedFrom).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
     }
 
     /// <summary>See <see cref="PartitionPass.Read"/>.</summary>
     public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null) =>
-        new PartitionPass(data, store, partition).Read(isWanted ?? (static _ => true));
+        new PartitionPass(data, store, partition, _sparePages).Read(isWanted ?? (static _ => true));
 
     private static StoredKey ReadKeyRow(ulong hash, byte[] name, ReadOnlySpan<byte> row) => new(
         hash,
@@ -161,10 +164,10 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         row[2],
         BinaryPrimitives.ReadInt64LittleEndian(row[3..]));
 
-    private List<ColdKey> StoredKeysOf(ushort partition)
+    private List<ColdKey> StoredKeysOf(ushort partition, byte[]? first)
     {
         var keys = new List<ColdKey>();
-        for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && !data.Purge.IsPending;)
+        for (byte[]? from = first ?? StorageKeys.RecordsOf(partition); from is not null && !data.Purge.IsPending;)
         {
             from = AddStoredKeys(partition, from, keys);
         }

@@ -1,14 +1,20 @@
+using System.Collections.Concurrent;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// One pass over the keys of a partition. Small ones that only the store has come with their rows, so nobody has to look
-/// them up one by one, and memory stays as it is.
+/// One pass over the keys of a partition. Those that only the store has, and that fit into a page, come with their rows, so nobody
+/// has to look them up one by one, and memory stays as it is.
 /// </summary>
 /// <remarks>Memory is asked first for the keys that the store may not have as they are. Of all others the store has from then
 /// on what they were at that moment, or what came later.</remarks>
-internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort partition)
+/// <param name="data">What is in memory.</param>
+/// <param name="store">The store.</param>
+/// <param name="partition">The partition.</param>
+/// <param name="spare">Room for pages that earlier passes have left: it is of the size that is collected last.</param>
+internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort partition, ConcurrentQueue<RecordWriter> spare)
 {
     /// <summary>So much is read from the store at once. No scan stays open while the caller takes its time.</summary>
     private const int PageBytes = 256 * 1024;
@@ -27,14 +33,18 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
             yield return new PassedKey(name);
         }
 
+        RecordWriter rows = spare.TryDequeue(out RecordWriter? used) ? used : new RecordWriter(kept: 2 * PageBytes);
         for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && StoreVersion() is { } version;)
         {
-            from = ReadPage(from, version, name => isWanted(name) && !ahead.Contains(name));
+            from = ReadPage(from, version, name => isWanted(name) && !ahead.Contains(name), rows);
             foreach (PassedKey key in _page)
             {
                 yield return key;
             }
         }
+
+        rows.Clear();
+        spare.Enqueue(rows);
     }
 
     /// <summary>Offers the names of all keys that are awake or staged.</summary>
@@ -61,61 +71,87 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
     }
 
     /// <returns>Where to go on, which is never among the rows of a key: they may be others by then. Null at the end.</returns>
-    private byte[]? ReadPage(byte[] from, long version, Func<byte[], bool> isWanted)
+    private byte[]? ReadPage(byte[] from, long version, Func<byte[], bool> isWanted, RecordWriter rows)
     {
         _page.Clear();
+        rows.Clear();
         byte[]? last = null;
         bool isListed = false;
+        int begun = 0;
         using IStoreScan scan = store.ScanOnce(from, StorageKeys.RecordsOf(partition + 1));
-        for (long bytes = 0; scan.MoveNext();)
+        for ((long bytes, int keys) = (0, 0); scan.MoveNext();)
         {
             ReadOnlySpan<byte> row = scan.Key;
-            ReadOnlySpan<byte> value = scan.Value;
             ReadOnlySpan<byte> name = StorageKeys.NameIn(row, out ReadOnlySpan<byte> suffix);
             bool isNext = last is null || !name.SequenceEqual(last);
-            if (!isNext && isListed)
-            {
-                bool isRegister = _page[^1].Bundle is not null && suffix is [StorageKeys.RegisterTag] && bytes < PageBytes;
-                _page[^1] = isRegister ? _page[^1] with { Register = value.ToArray() } : new PassedKey(last!);
-            }
-
             if (bytes >= PageBytes)
             {
-                return isNext ? StorageKeys.BeforeKeyOf(row) : StorageKeys.BehindKeyOf(row);
+                return isNext ? StorageKeys.BeforeKeyOf(row) : EndWithin(row, isListed, isFirst: keys == 1);
             }
 
-            if (isNext && (isListed = isWanted(last = name.ToArray())))
+            if (isNext)
             {
-                _page.Add(new PassedKey(last)
+                (last, begun, keys) = (name.ToArray(), rows.Length, keys + 1);
+                if (isListed = isWanted(last))
                 {
-                    StoreVersion = version,
-                    Value = suffix is [byte tag] && tag == data.Types.Single?.Kind.Tag ? value.ToArray() : null,
-                    Bundle = suffix.IsEmpty ? value.ToArray() : null,
-                });
+                    _page.Add(new PassedKey(last) { StoreVersion = version });
+                }
             }
 
+            ReadOnlySpan<byte> value = scan.Value;
             bytes += row.Length + value.Length;
+            if (isListed)
+            {
+                _page[^1] = Add(_page[^1], isNext ? FormOf(suffix) : FormOf(_page[^1].Form, suffix), suffix, value, rows, begun);
+            }
         }
 
         return null;
     }
-}
 
-/// <summary>A key of a <see cref="PartitionPass"/>. It comes with all its rows or with none.</summary>
-/// <param name="Name">Its name.</param>
-internal readonly record struct PassedKey(byte[] Name)
-{
-    /// <summary>The record of a key that is a value and nothing else.</summary>
-    public byte[]? Value { get; init; }
+    /// <summary>The page is full among the rows of a key. It begins the next page, or else has too many.</summary>
+    private byte[] EndWithin(ReadOnlySpan<byte> row, bool isListed, bool isFirst)
+    {
+        if (isListed && !isFirst)
+        {
+            _page.RemoveAt(_page.Count - 1);
+            return StorageKeys.BeforeKeyOf(row);
+        }
 
-    /// <summary>The <see cref="ElementBundle"/> of a small collection.</summary>
-    public byte[]? Bundle { get; init; }
+        if (isListed)
+        {
+            _page[^1] = new PassedKey(_page[^1].Name);
+        }
 
-    /// <summary>The register beside that, if there is one.</summary>
-    public byte[]? Register { get; init; }
+        return StorageKeys.BehindKeyOf(row);
+    }
 
-    /// <summary>See <see cref="Shard.StoreVersion"/>; of a time before the rows were read.</summary>
-    public long StoreVersion { get; init; }
+    private PassedKey Add(in PassedKey key, PassedRows form, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> value, RecordWriter rows, int begun)
+    {
+        if (suffix is [byte tag, ..] && data.Types.IsDerived(tag))
+        {
+            return key with { Form = form };
+        }
 
-    public bool HasRows => Value is not null || Bundle is not null;
+        rows.WriteLength(suffix.Length);
+        rows.WriteBytes(suffix);
+        rows.WriteLength(value.Length);
+        rows.WriteBytes(value);
+        return key with { Form = form, Rows = rows.WrittenMemory[begun..], Count = key.Count + 1 };
+    }
+
+    private PassedRows FormOf(ReadOnlySpan<byte> first) => first switch
+    {
+        [] => PassedRows.Bundle,
+        [byte tag] when tag == data.Types.Single?.Kind.Tag => PassedRows.Value,
+        _ => PassedRows.Records,
+    };
+
+    /// <remarks>Which elements count where rows lie beside a bundle is for <see cref="KeyReader"/> to say.</remarks>
+    private static PassedRows FormOf(PassedRows before, ReadOnlySpan<byte> next) => before switch
+    {
+        PassedRows.Value or PassedRows.Records => PassedRows.Records,
+        PassedRows.Bundle when next is [StorageKeys.RegisterTag] => PassedRows.Bundle,
+        _ => PassedRows.None,
+    };
 }

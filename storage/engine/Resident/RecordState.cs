@@ -81,6 +81,19 @@ internal struct RecordState
 
     public readonly Dot Dot => new(Stamp, Origin);
 
+    /// <summary>The oldest write of a record that lies in the fields.</summary>
+    public readonly Dot FirstDot
+    {
+        get
+        {
+            Stamp first = IsCounter ? Generation : Stamp;
+            return new Dot(Deadline != Cell.NoDeadline && (IsDeadline || DeadlineStamp < first) ? DeadlineStamp : first, Origin);
+        }
+    }
+
+    /// <summary>The newest.</summary>
+    public readonly Dot LastDot => new(Stamp.Max(Stamp, DeadlineStamp), Origin);
+
     /// <summary>The visible value, if patches were joined into it.</summary>
     public readonly PatchedValue? Patched => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Patched : null;
 
@@ -204,8 +217,7 @@ internal struct RecordState
     }
 
     /// <summary>Whether it lies in the fields, and a vector covers all of it.</summary>
-    public readonly bool IsCoveredBy(VersionVector vector) =>
-        Cell is null && vector.Covers(new Dot(Stamp.Max(Stamp, DeadlineStamp), Origin));
+    public readonly bool IsCoveredBy(VersionVector vector) => Cell is null && vector.Covers(LastDot);
 
     /// <summary>The writes of its values and deadlines: what the vector of a delete has to cover.</summary>
     public readonly IEnumerable<Dot> LiveDots()

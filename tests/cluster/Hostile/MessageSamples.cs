@@ -91,7 +91,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Records:
                 var chunks = new RecordWriter();
                 RecordsMessage.Add(chunks, ChunkOf("h:1"));
-                new RecordsMessage(Round, Partitions[0], Number: 0, IsLast: true).Write(_message, chunks.Written);
+                _message.WriteBytes(RecordsMessage.Around(chunks.Written));
+                new RecordsMessage(Round, Partitions[0], Number: 0, IsLast: true).Seal(_message.At(0, _message.Length));
                 break;
             case MessageKind.Joined:
                 new JoinedMessage(Round, Partitions[0], IsLast: true).Write(_message);

@@ -69,6 +69,25 @@ public sealed class DifferingKeysTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Collections_WithARowForEachElement_ComeAsTheyDoOneByOne_WithoutAScanForEach()
+    {
+        const int Keys = 40;
+        for (int i = 0; i < Keys; i++)
+        {
+            string pairs = string.Join(' ', Enumerable.Range(0, 300).Select(element => $"{element} {element:D50}"));
+            _runner.Run(i % 2 == 0 ? $"HSET {{p}}{i} {pairs}" : $"ZADD {{p}}{i} {pairs}");
+            _runner.Run($"EXPIRE {{p}}{3 * i} 1000");
+        }
+
+        string[] expected = [.. Partitions.ListKeys(Partition, AllBuckets).SelectMany(key => ReadOne(key.Name)).Select(Convert.ToHexString)];
+        await _runner.Keyspace.ReloadAsync();
+        int scans = 0;
+        _store.AfterScanOpened = () => scans++;
+        CollectionAssert.AreEquivalent(expected, Read().Select(Convert.ToHexString).ToArray());
+        Assert.IsInRange(2, Keys / 2, scans);
+    }
+
+    [TestMethod]
     public async Task Keys_BesideALargeCollection_AreListedWithoutReadingIt()
     {
         _runner.Run("MSET {p}a v {p}z v");
@@ -161,7 +180,8 @@ public sealed class DifferingKeysTests : IAsyncDisposable
 
     private static string NameIn(byte[] chunk) => Encoding.ASCII.GetString(KeyChunk.Read(chunk).Name);
 
-    private IEnumerable<byte[]> Read(params KeyDigest[] theirs) => Partitions.ReadDiffering(Partition, AllBuckets, theirs, ChunkBytes);
+    private IEnumerable<byte[]> Read(params KeyDigest[] theirs) =>
+        Partitions.ReadDiffering(Partition, AllBuckets, theirs, ChunkBytes).Select(chunk => chunk.ToArray());
 
     private IEnumerable<byte[]> ReadOne(byte[] name)
     {
