@@ -77,6 +77,9 @@ public static class Limits
     /// <summary>Journal bytes that a connected peer may fall behind before writes of clients wait for it.</summary>
     public const int BacklogBytesMax = 32 * 1024 * 1024;
 
+    /// <summary>Journal bytes that are kept for peers which are behind.</summary>
+    public const long RetainedBytesMax = 1024 * 1024 * 1024;
+
     /// <summary>Slots that ARGETRANGE answers, as in Redis.</summary>
     public const int ArrayRangeSlotsMax = 1_000_000;
 

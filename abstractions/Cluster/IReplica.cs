@@ -48,6 +48,9 @@ public interface IReplica
     /// <summary>What it compares with peers.</summary>
     IPartitionStore Partitions { get; }
 
+    /// <summary>Fills it faster than comparisons do; null where its store cannot.</summary>
+    IBulkLoader? Loader => null;
+
     /// <summary>What it copies, key by key, from peers and lets them copy.</summary>
     IKeyCopies Copies { get; }
 

@@ -41,6 +41,9 @@ public interface IStore : IDisposable
     /// <summary>Whether what <see cref="Reclaim"/> has begun goes on.</summary>
     bool IsReclaiming => false;
 
+    /// <summary>Whether it has <see cref="Load"/>.</summary>
+    bool CanLoad => false;
+
     /// <summary>Reads one value.</summary>
     /// <param name="key">0 B to 16 MiB and more.</param>
     /// <returns>The value, or null.</returns>
@@ -63,6 +66,19 @@ public interface IStore : IDisposable
     /// <param name="batch">The batch; not kept.</param>
     /// <exception cref="StorageException">The store failed; nothing was applied.</exception>
     void Commit(WriteBatch batch);
+
+    /// <summary>Applies a sorted batch of puts, most of which lie where the store has no rows. It survives a crash from then on, and so
+    /// does all that was committed before. Comes from the thread that commits.</summary>
+    /// <param name="batch">The batch, without a watermark; not kept.</param>
+    /// <exception cref="StorageException">The store failed; nothing was applied.</exception>
+    void Load(WriteBatch batch) => throw new NotSupportedException("this store takes no bulk loads");
+
+    /// <summary>No <see cref="Load"/> follows for now: the store may do what it has put off for them. Comes from the thread that
+    /// commits.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    void EndLoads()
+    {
+    }
 
     /// <summary>Makes everything committed survive a crash; raises <see cref="DurableWatermark"/>.</summary>
     /// <exception cref="StorageException">The store failed.</exception>

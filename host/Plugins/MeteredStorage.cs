@@ -26,6 +26,8 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
 
     public bool IsReclaiming => inner.IsReclaiming;
 
+    public bool CanLoad => inner.CanLoad;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         long started = meters.Start();
@@ -48,24 +50,11 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
 
     public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Open(from, to, reverse: false, isOnce: true);
 
-    public void Commit(WriteBatch batch)
-    {
-        long started = meters.Start();
-        try
-        {
-            inner.Commit(batch);
-            meters.CommittedBytes.Inc(batch.ByteCount);
-        }
-        catch (StorageException)
-        {
-            meters.Commit.Failures.Inc();
-            throw;
-        }
-        finally
-        {
-            meters.Finish(meters.Commit, started);
-        }
-    }
+    public void Commit(WriteBatch batch) => Write(batch, inner.Commit);
+
+    public void Load(WriteBatch batch) => Write(batch, inner.Load);
+
+    public void EndLoads() => inner.EndLoads();
 
     public void Flush()
     {
@@ -90,6 +79,25 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
     public void ClearCache() => inner.ClearCache();
 
     public void Dispose() => inner.Dispose();
+
+    private void Write(WriteBatch batch, Action<WriteBatch> write)
+    {
+        long started = meters.Start();
+        try
+        {
+            write(batch);
+            meters.CommittedBytes.Inc(batch.ByteCount);
+        }
+        catch (StorageException)
+        {
+            meters.Commit.Failures.Inc();
+            throw;
+        }
+        finally
+        {
+            meters.Finish(meters.Commit, started);
+        }
+    }
 
     private MeteredScan Open(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse, bool isOnce)
     {

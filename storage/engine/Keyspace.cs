@@ -47,6 +47,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly EntryApplier _applier;
     private readonly PartitionExchange _exchange;
     private readonly CopyStamps _copyStamps;
+    private readonly BulkLoader _loader;
     private readonly KeyCopies _copies;
     private readonly PartitionHoldings _holdings;
     private readonly Incarnations _incarnations;
@@ -108,7 +109,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // Calls.
         _notifications = new Notifications(options.EventSink, options.SubkeySink, types, presence);
         _tombstones = new Tombstones(_data, _context, _reader);
-        _refusals = new WriteRefusals(journal);
+        _refusals = new WriteRefusals(journal, _data.Loads);
         _waits = new CallWaits(_data, counts, journal);
         var locks = _locks = new ShardLocks(_data.Shards);
         EngineCall[] calls =
@@ -159,6 +160,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
                 Pages = { ReadsAtOnce = true },
             });
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
+        _loader = new BulkLoader(
+            _data, _context, store, journal, _reader.Keys, _tombstones, _rounds, _exchange,
+            () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, peerLock);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner));
         _upkeep = new Upkeep(
@@ -202,6 +206,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <inheritdoc/>
     IPartitionStore IReplica.Partitions => _exchange;
+
+    IBulkLoader? IReplica.Loader => _store.CanLoad ? _loader : null;
 
     bool IReplica.AwaitsStore => _waits.Memory.HoldsPeers;
 

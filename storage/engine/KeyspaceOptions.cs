@@ -71,7 +71,7 @@ public sealed class KeyspaceOptions
 
     /// <summary>Bytes of the journal kept for peers that are behind; beyond, anti-entropy brings them up to date.
     /// </summary>
-    public long RetainBytes { get; init; } = 1L << 30;
+    public long RetainBytes { get; init; } = Limits.RetainedBytesMax;
 
     /// <summary>Records read again in a second, in the background, to see that digests are right; 0 for none.</summary>
     public int ScrubRecordsPerSecond { get; init; } = 1000;

@@ -29,13 +29,7 @@ internal sealed class Recovery(
         using IStoreScan scan = store.Scan([StorageKeys.PartitionSpace], [StorageKeys.PartitionSpace + 1]);
         while (scan.MoveNext())
         {
-            ushort partition = BinaryPrimitives.ReadUInt16BigEndian(scan.Key[1..]);
-            data.Partitions.ReadRow(partition, scan.Value);
-            data.Databases.ReadRow(partition, scan.Value[PartitionTable.RowBytes..]);
-            Shard shard = data.ShardOf(partition);
-            shard.Keys += data.Partitions.Keys[partition];
-            shard.StoredKeys += data.Partitions.Keys[partition];
-            shard.KeysWithDeadline += data.Partitions.KeysWithDeadline[partition];
+            data.AddStored(BinaryPrimitives.ReadUInt16BigEndian(scan.Key[1..]), scan.Value);
         }
     }
 

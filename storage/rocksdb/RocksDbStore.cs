@@ -19,6 +19,10 @@ internal sealed class RocksDbStore : IStore
     private const int NativeHeaderBytes = 64;
     private const int NativeRowBytesMax = 1 + 5 + 5 + 1;
 
+    /// <summary>While loads come, new files are merged only when they are so many. Each load leaves a small one whose rows lie between
+    /// all those before; and while a merge runs, large ones do not get past it to the last level.</summary>
+    private const int LoadedFilesMax = 128;
+
     private readonly Database _db;
     private readonly string _path;
     private readonly ILogger _logger;
@@ -32,6 +36,7 @@ internal sealed class RocksDbStore : IStore
     // Files are merged from when the first checkpoint is in one; see RocksDbSettings.
     private bool _hasCheckpoint;
     private bool _mergesFiles;
+    private bool _isLoading;
     private readonly Lock _closing = new();
     private volatile bool _isDisposed;
 
@@ -108,6 +113,8 @@ internal sealed class RocksDbStore : IStore
 
     public bool IsReclaiming => _reclaimer.IsBusy;
 
+    public bool CanLoad => true;
+
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -132,7 +139,7 @@ internal sealed class RocksDbStore : IStore
         ArgumentNullException.ThrowIfNull(batch);
         ObjectDisposedException.ThrowIf(_isDisposed, this);
 
-        if (!_mergesFiles && _hasCheckpoint)
+        if (!_mergesFiles && _hasCheckpoint && !_isLoading)
         {
             Flush();
         }
@@ -148,6 +155,28 @@ internal sealed class RocksDbStore : IStore
         _reclaimer.Add(RangesOf(batch));
     }
 
+    public void Load(WriteBatch batch)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        _isLoading = true;
+        Flush();
+        try
+        {
+            LetFilesMerge(_files.NewFiles >= (_mergesFiles ? RocksDbSettings.NewFilesMerged : LoadedFilesMax));
+            _files.Load(batch);
+        }
+        catch (RocksDbException e)
+        {
+            throw RocksDbFailure.AtWriting("cannot be written", _path, e);
+        }
+    }
+
+    public void EndLoads()
+    {
+        _isLoading = false;
+        Flush();
+    }
+
     public void Flush()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -155,11 +184,7 @@ internal sealed class RocksDbStore : IStore
         {
             _db.Flush();
             _errorsBefore = BackgroundErrors();
-            if (!_mergesFiles)
-            {
-                _db.SetOption("disable_auto_compactions", "false");
-                _mergesFiles = true;
-            }
+            LetFilesMerge(_mergesFiles || !_isLoading);
         }
         catch (RocksDbException e)
         {
@@ -211,6 +236,15 @@ internal sealed class RocksDbStore : IStore
                 _isDisposed = true;
                 _db.Dispose();
             }
+        }
+    }
+
+    private void LetFilesMerge(bool merges)
+    {
+        if (merges != _mergesFiles)
+        {
+            _db.SetOption("disable_auto_compactions", merges ? "false" : "true");
+            _mergesFiles = merges;
         }
     }
 

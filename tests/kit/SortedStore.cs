@@ -39,6 +39,9 @@ public sealed class SortedStore : IStore
         }
     }
 
+    /// <inheritdoc/>
+    public bool CanLoad => true;
+
     /// <summary>Rows there are.</summary>
     public int Count => _rows.Count;
 
@@ -76,6 +79,9 @@ public sealed class SortedStore : IStore
 
     /// <summary>Called when a scan has its snapshot.</summary>
     public Action? AfterScanOpened { get; set; }
+
+    /// <summary>Called when a bulk load is about to be taken.</summary>
+    public Action? BeforeLoad { get; set; }
 
     /// <summary>Called when a batch has been taken.</summary>
     public Action? AfterCommit { get; set; }
@@ -178,6 +184,14 @@ public sealed class SortedStore : IStore
         }
 
         AfterCommit?.Invoke();
+    }
+
+    /// <inheritdoc/>
+    public void Load(WriteBatch batch)
+    {
+        BeforeLoad?.Invoke();
+        Commit(batch);
+        Flush();
     }
 
     /// <inheritdoc/>

@@ -78,6 +78,15 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
         }
     }
 
+    /// <summary>A node begins with an empty disk, unless another is on its way in.</summary>
+    public void BringNewcomer()
+    {
+        if (cluster.Nodes.TrueForAll(node => node.IsServing))
+        {
+            Wipe(Any());
+        }
+    }
+
     private SimulatedNode Any() => cluster.Nodes[random.Next(cluster.Nodes.Count)];
 
     private void Cut(SimulatedNode node, SimulatedNode other)
@@ -148,9 +157,7 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
                 node.Stop();
                 break;
             case < 17 when mayLose:
-                cluster.Trace($"wipe {node}");
-                node.Crash(losesTail: true);
-                node.Wipe();
+                Wipe(node);
                 break;
             case < 22:
                 cluster.Trace($"back up {node}");
@@ -172,6 +179,13 @@ internal sealed class Chaos(SimulatedCluster cluster, Random random, bool losesD
 
         // Some stay away for longer than the others wait for them.
         _upAt[node] = cluster.Now + random.Next(5, random.Next(4) == 0 ? 5000 : 800);
+    }
+
+    private void Wipe(SimulatedNode node)
+    {
+        cluster.Trace($"wipe {node}");
+        node.Crash(losesTail: true);
+        node.Wipe();
     }
 
     /// <summary>Whoever leaves goes when all others have what it has to tell.</summary>

@@ -18,6 +18,13 @@ internal sealed class Pace(Random random, double widest = 10)
     /// <summary>How many times slower than usual the slowest of all is.</summary>
     public double Slowest { get; private set; } = 1;
 
+    /// <summary>Bulk loads in one batch or in many; some end early, and in some seeds there are none.</summary>
+    public static ReplicationOptions VaryLoads(ReplicationOptions options, int seed) => options with
+    {
+        LoadBytesMax = (seed % 13) switch { < 4 => 100, < 8 => 2000, _ => options.LoadBytesMax },
+        LoadLagBytes = (seed % 17) switch { < 2 => 0, < 5 => 1000, _ => options.LoadLagBytes },
+    };
+
     public long Time(long usual)
     {
         double factor = Draw();

@@ -52,6 +52,9 @@ internal sealed class SimulatedCluster : IDisposable
     /// <summary>Whether clients used a node that had lost something, or had an old disk, before it could ask anybody.</summary>
     public bool HasGoneBack { get; private set; }
 
+    /// <summary>Partitions that bulk loads have brought.</summary>
+    public int Loaded { get; private set; }
+
     public IReadOnlyList<string> History => _trace;
 
     /// <summary>Is told of each node that starts.</summary>
@@ -108,7 +111,12 @@ internal sealed class SimulatedCluster : IDisposable
         {
             SimulatedNode[] serving = [.. Up.Where(other => other.IsServing)];
             HasGoneBack |= serving.Length == 0;
-            node.CatchUpWith(serving);
+            if (node.CatchUpWith(serving) && _options.HasNewcomers)
+            {
+                Trace($"{node} serves, and has loaded {node.Replicator.Load.Loaded} partitions");
+                Loaded += node.Replicator.Load.Loaded;
+                Follow(node);
+            }
         }
 
         if (Watched is not null)

@@ -251,7 +251,8 @@ internal sealed class SimulatedNode : IDisposable
 
     /// <summary>Looks whether this node has what others had when it met them.</summary>
     /// <param name="serving">Nodes that clients are sent to.</param>
-    public void CatchUpWith(IReadOnlyCollection<SimulatedNode> serving)
+    /// <returns>Whether it has, from now on.</returns>
+    public bool CatchUpWith(IReadOnlyCollection<SimulatedNode> serving)
     {
         HashSet<ushort> reached = [];
         foreach (PeerSession session in Replicator.Sessions)
@@ -266,10 +267,7 @@ internal sealed class SimulatedNode : IDisposable
             }
         }
 
-        if (reached.Count > 0 || serving.Count == 0)
-        {
-            _catchUp.Look(ViewOf(reached), Replicator.Sessions);
-        }
+        return (reached.Count > 0 || serving.Count == 0) && _catchUp.Look(ViewOf(reached), Replicator.Sessions);
     }
 
     /// <summary>The databases of keys; what is not named is in database 0.</summary>
@@ -339,14 +337,15 @@ internal sealed class SimulatedNode : IDisposable
     public ClusterView ViewOf(KnownMembers members) =>
         ViewOf(members.Met.Where(node => node != Number)) with { Unmet = members.Unmet };
 
-    /// <summary>All nodes are active and keep everything.</summary>
+    /// <summary>All nodes keep everything, and the others are active.</summary>
     public ClusterView ViewOf(IEnumerable<ushort> others)
     {
         ushort[] nodes = [.. others.Append(Number).Order()];
         OwnerTable owners = Placements.Of(nodes, nodes.Length);
+        MemberState own = _options.HasNewcomers && _lacksPast && !IsServing ? MemberState.Joining : MemberState.Active;
         return new ClusterView(
             1,
-            [.. nodes.Select(n => new ClusterMember(new Origin(n, 1), n == Number, MemberState.Active))],
+            [.. nodes.Select(n => new ClusterMember(new Origin(n, 1), n == Number, n == Number ? own : MemberState.Active))],
             nodes.Length, owners, owners);
     }
 

@@ -11,6 +11,9 @@ internal sealed class Simulation : IDisposable
     /// <summary>Databases that are used where there are several.</summary>
     public const int Databases = 3;
 
+    /// <summary>In steps.</summary>
+    private const int NewcomerEvery = 80;
+
     private readonly SimulationOptions _options;
     private readonly Random _random;
     private readonly Oracle _oracle = new();
@@ -54,6 +57,9 @@ internal sealed class Simulation : IDisposable
     /// <summary>Virtual milliseconds from the end of all faults until all nodes were the same.</summary>
     public long SettledAfter { get; private set; }
 
+    /// <inheritdoc cref="SimulatedCluster.Loaded"/>
+    public int Loaded => _cluster.Loaded;
+
     public long Messages => _cluster.Network.Messages;
 
     /// <summary>A key of which the history tells whenever its records change on a node.</summary>
@@ -72,6 +78,11 @@ internal sealed class Simulation : IDisposable
             if (_options.HasChaos)
             {
                 _chaos.Disturb();
+            }
+
+            if (_options.HasNewcomers && _random.Next(NewcomerEvery) == 0)
+            {
+                _chaos.BringNewcomer();
             }
 
             if (_random.Next(10) < 5 && _chaos.ChooseClient() is { } client)

@@ -91,6 +91,9 @@ internal sealed record SimulationOptions
     /// <summary>Nodes often fail, and see nobody when they start again.</summary>
     public bool StartsAlone { get; init; }
 
+    /// <summary>Disks are often lost, and a node knows that it is joining until it serves: so it takes bulk loads.</summary>
+    public bool HasNewcomers { get; init; }
+
     /// <summary>Whether nothing is ever compared.</summary>
     public bool HasOnlyStreams => Replication.CompareMilliseconds == NeverMilliseconds;
 
@@ -124,6 +127,23 @@ internal sealed record SimulationOptions
     public static SimulationOptions StartingAlone(int seed) =>
         From(seed) with { StartsAlone = true, ChaosMilliseconds = 3000 };
 
+    /// <summary>Nodes begin empty where the journals of the others are short.</summary>
+    public static SimulationOptions WithNewcomers(int seed)
+    {
+        SimulationOptions options = From(seed);
+        return options with
+        {
+            HasNewcomers = true,
+            ChaosMilliseconds = 4000,
+            SegmentBytes = 4 * 1024,
+            RetainBytes = 0,
+            CheckpointMilliseconds = 200,
+
+            // A load waits so long for a stream that does not begin, and again for a message that was lost.
+            SettleMilliseconds = options.SettleMilliseconds + (2 * options.Replication.CompareTimeoutMilliseconds),
+        };
+    }
+
     /// <summary>What a seed stands for, at a pace of its own.</summary>
     public static SimulationOptions From(int seed)
     {
@@ -132,7 +152,7 @@ internal sealed record SimulationOptions
         return options with
         {
             IsCold = seed % 5 == 2,
-            Replication = pace.Vary(options.Replication),
+            Replication = Pace.VaryLoads(pace.Vary(options.Replication), seed),
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 200 : options.CheckpointMilliseconds),
             TickMilliseconds = pace.Time(options.TickMilliseconds),
             SilenceMilliseconds = (int)pace.Time(options.SilenceMilliseconds),

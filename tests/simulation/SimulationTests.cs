@@ -17,6 +17,8 @@ public sealed class SimulationTests
     private const string AloneSeeds = "50";
     private const string ScriptsVariable = "MAREKVS_SIM_SCRIPTS_SEEDS";
     private const string ScriptSeeds = "200";
+    private const string NewcomersVariable = "MAREKVS_SIM_NEWCOMERS_SEEDS";
+    private const string NewcomerSeeds = "60";
     private const int FailuresMax = 20;
     private const int SlowestShown = 8;
     private const int FamilySeeds = 20;
@@ -34,6 +36,7 @@ public sealed class SimulationTests
         ["streams"] = SimulationOptions.StreamsAlone,
         ["producers"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Producers },
         ["alone"] = SimulationOptions.StartingAlone,
+        ["newcomers"] = SimulationOptions.WithNewcomers,
         ["scripts"] = SimulationOptions.WithScripts,
     };
 
@@ -66,6 +69,10 @@ public sealed class SimulationTests
     public void Scripts_ManySeeds_HappenWholeOrNotAtAll() => RunMany(
         Seeds.Parse(Environment.GetEnvironmentVariable(ScriptsVariable) ?? ScriptSeeds),
         "scripts");
+
+    [TestMethod]
+    public void Newcomers_ManySeeds_LoadAllThereIs_AndNothingThatWasRemoved() => Assert.IsGreaterThan(
+        0, RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(NewcomersVariable) ?? NewcomerSeeds), "newcomers"));
 
     [TestMethod]
     public void Cluster_TheSameSeedTwice_TheSameHistory()
@@ -102,12 +109,14 @@ public sealed class SimulationTests
         Assert.IsNull(fault, fault);
     }
 
-    private static void RunMany((int, int) seeds, string kind = Full)
+    /// <returns>Seeds with a bulk load.</returns>
+    private static int RunMany((int, int) seeds, string kind = Full)
     {
         string command = $"{KindVariable}={kind} ./dev.sh sim";
         var failures = new List<string>();
         var settled = new List<(long After, int Seed)>();
         var gate = new Lock();
+        int loads = 0;
         Seeds.ForEach(seeds, seed =>
         {
             using var simulation = new Simulation(seed, Kinds[kind](seed));
@@ -115,6 +124,7 @@ public sealed class SimulationTests
             lock (gate)
             {
                 settled.Add((simulation.SettledAfter, seed));
+                loads += simulation.Loaded > 0 ? 1 : 0;
                 if (fault is not null)
                 {
                     failures.Add($"{command} {seed}: {fault}");
@@ -126,7 +136,8 @@ public sealed class SimulationTests
         settled.Sort();
         string slowest = string.Join(", ", settled.TakeLast(SlowestShown).Reverse().Select(of => $"{of.After} ms ({of.Seed})"));
         Console.WriteLine(
-            $"{settled.Count} seeds; the same after {settled[settled.Count / 2].After} ms (median), at worst {slowest}");
+            $"{settled.Count} seeds, {loads} with bulk loads; the same after {settled[settled.Count / 2].After} ms (median), at worst {slowest}");
         Assert.IsEmpty(failures, string.Join('\n', failures));
+        return loads;
     }
 }

@@ -45,6 +45,39 @@ public sealed class RocksDbModelTests : StorageModelContract<RocksDbProvider>
             Assert.AreEqual(Describe([.. model.Select(row => (row.Key, row.Value))]), Describe(Rows(crashed)));
         }
     }
+
+    [TestMethod]
+    public void Load_IsDurableAtOnceWithAllBefore_AndReplacesWhatWasThere()
+    {
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path);
+        var random = new Random(1);
+        byte[] prefix = Bytes(random, 1100);
+        var model = new SortedDictionary<byte[], byte[]>(ByteOrder.Instance);
+        for (byte round = 1; round <= 4; round++)
+        {
+            Commit(store, batch =>
+            {
+                FillRandom(batch, model, random, prefix);
+                batch.Watermark = round;
+            });
+
+            // Rows of one first byte, or of several; none in the end.
+            var loaded = new WriteBatch();
+            IEnumerable<byte[]> keys = round switch { 1 => [[1, round], [1, round, 0]], 4 => [], _ => [[1, round], .. model.Keys.TakeLast(5)] };
+            foreach (byte[] key in keys)
+            {
+                loaded.Put(key, model[key] = Bytes(random, 100));
+            }
+
+            loaded.Sort();
+            store.Load(loaded);
+            using TemporaryDirectory copy = folder.Copy();
+            using IStore crashed = Open(copy.Path);
+            Assert.AreEqual(round, crashed.Watermark);
+            Assert.AreEqual(Describe([.. model.Select(row => (row.Key, row.Value))]), Describe(Rows(crashed)));
+        }
+    }
 }
 
 [TestClass]
@@ -86,6 +119,28 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
         CollectionAssert.AreEqual("new"u8.ToArray(), store.Get([1, 7]));
         CollectionAssert.AreEqual("stays"u8.ToArray(), store.Get([2]));
         Assert.IsNull(store.Get([1, 8]));
+    }
+
+    [TestMethod]
+    public void Loads_LeaveTheirSmallFilesUnmerged_UntilTheyEnd()
+    {
+        const int Loads = 40;
+        int files() => Directory.GetFiles(Folder.Path, "*.sst", SearchOption.AllDirectories).Length;
+        for (byte i = 0; i < Loads; i++)
+        {
+            var batch = new WriteBatch();
+            batch.Put([1, i], "record"u8);
+            batch.Put([2, i], "among the others"u8);
+            batch.Put([3], [i]);
+            batch.Sort();
+            Store.Load(batch);
+            Put(Store, [0], [i]);
+        }
+
+        Assert.IsGreaterThanOrEqualTo(2 * Loads, files());
+        Store.EndLoads();
+        Assert.IsTrue(SpinWait.SpinUntil(() => files() < 2 * Loads, TimeSpan.FromSeconds(30)));
+        Assert.HasCount((2 * Loads) + 2, Rows(Store));
     }
 
     [TestMethod]

@@ -71,6 +71,12 @@ internal sealed record ReplicationOptions
     /// <summary>Bytes a second sent for repair and bootstrap, to all peers together; 0 for no bound.</summary>
     public long BulkBytesPerSecond { get; init; }
 
+    /// <summary>A bulk load ends when the journal of a peer has grown by so much since it began; with 0 there is none.</summary>
+    public long LoadLagBytes { get; init; } = Limits.RetainedBytesMax / 2;
+
+    /// <summary>The store is given no more of it at once, however much it could take.</summary>
+    public long LoadBytesMax { get; init; } = long.MaxValue;
+
     /// <summary>A node that was not heard of for so long no longer holds back what waits for all.</summary>
     public long EvictMilliseconds { get; init; } = 600_000;
 

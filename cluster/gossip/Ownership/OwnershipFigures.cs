@@ -21,12 +21,21 @@ internal static class OwnershipFigures
         return new CopyCount(Math.Min(least, view.Replicas), under);
     }
 
-    public static IEnumerable<ClusterFigure> Read(PartitionKeeper keeper, ClusterView view, double stalenessSeconds)
+    /// <summary>How much of what this node shall keep is here.</summary>
+    /// <param name="keeper">Knows what is held.</param>
+    /// <param name="loaded">Partitions that a bulk load has brought; they are held only once they are compared.</param>
+    public static double PercentHere(PartitionKeeper keeper, int loaded)
+    {
+        int wanted = keeper.Wanted.Count;
+        int held = keeper.IsLoading ? 0 : keeper.IsPartial ? keeper.Wanted.Members.Count(keeper.Holding.Held.Contains) : wanted;
+        return wanted == 0 ? 100 : 100.0 * Math.Clamp(loaded, held, wanted) / wanted;
+    }
+
+    public static IEnumerable<ClusterFigure> Read(PartitionKeeper keeper, ClusterView view, double percentHere, double stalenessSeconds)
     {
         ushort self = view.Self.Origin.Node;
         int owned = view.Owners.Width == 0 ? 0 : PartitionSet.Where(p => view.Owners.Owns(p, self)).Count;
         Holding holding = keeper.Holding;
-        int wanted = keeper.IsPartial ? keeper.Wanted.Count : owned;
         int missing = keeper.IsPartial ? keeper.Wanted.Members.Count(p => !holding.Held.Contains(p)) : 0;
         yield return new("partitions_owned", "Partitions this node is an owner of.", owned);
         yield return new("partitions_held", "Partitions of which this node has a complete copy.", holding.Held.Count);
@@ -38,8 +47,7 @@ internal static class OwnershipFigures
             holding.Held.Count - holding.Attached.Count);
         yield return new("partitions_taken_over_total", "Partitions brought in since the start.", keeper.TakenOver);
         yield return new("partitions_dropped_total", "Partitions handed over since the start.", keeper.Dropped);
-        yield return new("bootstrap_percent", "How much of what this node shall keep is here.",
-            wanted == 0 ? 100 : 100.0 * (wanted - missing) / wanted);
+        yield return new("bootstrap_percent", "How much of what this node shall keep is here.", percentHere);
         yield return new("worst_staleness_seconds",
             "Time since the partition that is farthest behind had everything.", stalenessSeconds);
     }

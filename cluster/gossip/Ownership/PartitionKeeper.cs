@@ -95,6 +95,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
     }
 
+    /// <summary>Whether what this node lacks comes by a bulk load: meanwhile none of it is held or given up.</summary>
+    public bool IsLoading { get; set; }
+
+    /// <summary>What a node that began empty has to bring in; null until that is known.</summary>
+    public PartitionSet? Lacking => !IsSettled ? null : !IsPartial ? _options.Partitions : _begunAt is null ? null : _takeOver.Partitions;
+
     /// <summary>See <see cref="RetiredOrigins.IsLevelling"/>.</summary>
     public bool IsLevelling => _retired.IsLevelling;
 
@@ -411,8 +417,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
             _isStale = true;
             PartitionSet withOwners = _shares!.WithOwners(_peers);
             _handOver.Look(_view, _peers, withOwners.Except(_wanted));
-            GiveUp(withOwners, now);
-            TakeIn(now);
+            if (!IsLoading)
+            {
+                GiveUp(withOwners, now);
+                TakeIn(now);
+            }
+
             SetWants();
             Attach();
         }

@@ -23,6 +23,9 @@ internal sealed class PeerSession(
 
     public bool IsConnected { get; set; }
 
+    /// <summary>Whether it knows <see cref="MessageKind.Pause"/>.</summary>
+    public bool CanPause { get; set; } = true;
+
     /// <summary>The newest report of what the peer has applied.</summary>
     public StatusMessage? Status { get; set; }
 

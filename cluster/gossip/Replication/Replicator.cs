@@ -45,6 +45,9 @@ internal sealed class Replicator(
         return Task.CompletedTask;
     };
 
+    /// <summary>Gives a node that began empty a head start.</summary>
+    public BulkLoad Load => field ??= new BulkLoad(replica, keeper, options, Background, random);
+
     /// <summary>What every active node has applied.</summary>
     public StabilityTracker Stability { get; } = new(replica, options.Fault);
 
@@ -88,7 +91,7 @@ internal sealed class Replicator(
     /// <summary>Whether the others have all that is here, if only in memory.</summary>
     public bool IsDispensable => !keeper.IsPartial || (keeper.IsDispensable && IsTakenIn);
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Joined;
+    public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Pause;
 
     public void Follow(ClusterView view, long now)
     {
@@ -106,13 +109,17 @@ internal sealed class Replicator(
             SessionOf(node, now);
         }
 
+        Load.Follow(view);
         UpdateActive(now);
     }
 
-    public void Connect(ushort node, long now)
+    public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
+
+    public void Connect(ushort node, long now, byte version)
     {
         PeerSession session = SessionOf(node, now);
         session.IsConnected = true;
+        session.CanPause = version >= MessageVersions.Of(MessageKind.Pause);
         session.FirstEnd = -1;
         session.HeardAt = now;
         session.HasReported = false;
@@ -131,6 +138,7 @@ internal sealed class Replicator(
             session.IsConnected = false;
             session.Sender.Stop();
             session.Comparison.Stop();
+            Load.DownloadFrom(node)?.Stop();
             UpdateWriters();
         }
     }
@@ -148,6 +156,7 @@ internal sealed class Replicator(
         session.HeardAt = now;
         session.Receiver.Expect(now);
         session.Comparison.Expect(now);
+        Load.DownloadFrom(node)?.Expect(now);
     }
 
     /// <summary>Whether a connected peer has all that this node wrote, and all that it has of those who write no more:
@@ -198,6 +207,7 @@ internal sealed class Replicator(
         }
 
         Stability.Advance();
+        Load.Tick(_ordered, now);
         long retained = long.MaxValue;
         long bound = long.MaxValue;
         foreach (PeerSession session in _ordered)
@@ -231,7 +241,7 @@ internal sealed class Replicator(
 
     long IStreamProgress.FirstEndOf(ushort node) => _sessions[node].FirstEnd;
 
-    bool IStreamProgress.IsHeldUp(ushort node) => _sessions[node].Receiver.Obstacle is not null;
+    bool IStreamProgress.IsHeldUp(ushort node) => _sessions[node].Receiver.Obstacle is not null || Load.PausesStreams;
 
     void IStreamProgress.Hurry(ushort node) => _sessions[node].Sender.Hurry();
 
@@ -281,7 +291,7 @@ internal sealed class Replicator(
             return;
         }
 
-        Send(session, Lane.Prompt, session.Receiver.Next(now));
+        Send(session, Lane.Prompt, Load.PausesStreams && session.Receiver.HasBegun ? null : session.Receiver.Next(now));
         while (session.Sender.Next(now) is { } batch)
         {
             _untold = default;
@@ -294,7 +304,12 @@ internal sealed class Replicator(
             Send(session, Lane.Bulk, keys);
         }
 
-        if (session.Comparison.IsDue(now))
+        while (Load.Say(session.Node, now) is { } asked)
+        {
+            Send(session, Lane.Bulk, asked);
+        }
+
+        if (!Load.PausesComparisons && session.Comparison.IsDue(now))
         {
             Send(session, Lane.Bulk, session.Comparison.Next(now, WantsVectors(session), IsFlooded(session)));
         }
@@ -371,9 +386,10 @@ internal sealed class Replicator(
                 Send(session, Lane.Prompt, session.Sender.Resume(ResumeMessage.Read(ref reader), now));
                 break;
             case MessageKind.Begin:
-                session.Receiver.Begin(BeginMessage.Read(ref reader), now);
-                keeper.Doubt();
-                HurryWhereBehind(now);
+                TakeBegin(session, BeginMessage.Read(ref reader), now);
+                break;
+            case MessageKind.Batch when Load.PausesStreams:
+                Send(session, Lane.Prompt, [(byte)MessageKind.Pause]);
                 break;
             case MessageKind.Batch:
                 ReadOnlySpan<byte> entries = BatchMessage.Read(
@@ -388,6 +404,9 @@ internal sealed class Replicator(
                 break;
             case MessageKind.Acknowledge:
                 session.Sender.Acknowledge(AcknowledgeMessage.Read(ref reader));
+                break;
+            case MessageKind.Pause:
+                session.Sender.Stop();
                 break;
             case MessageKind.Status:
                 bool isFirst = !session.HasReported;
@@ -414,11 +433,14 @@ internal sealed class Replicator(
                 session.Comparison.Suspect(differing, now);
                 break;
             case MessageKind.Verdict:
-                session.Comparison.Take(VerdictMessage.Read(ref reader, message), now);
+                VerdictMessage verdict = VerdictMessage.Read(ref reader, message);
+                Load.Take(session.Node, verdict, now);
+                session.Comparison.Take(verdict, now);
                 break;
             case MessageKind.Buckets:
                 BucketsMessage buckets = BucketsMessage.Read(ref reader, message);
                 NoticeOwnPast(buckets.Applied);
+                Send(session, Lane.Bulk, Load.DownloadFrom(session.Node)?.Take(buckets, now));
                 session.Comparison.Take(buckets, now);
                 break;
             case MessageKind.Keys:
@@ -426,6 +448,7 @@ internal sealed class Replicator(
                 break;
             case MessageKind.Records:
                 RecordsMessage records = RecordsMessage.Read(ref reader, out ReadOnlySpan<byte> chunks);
+                Load.DownloadFrom(session.Node)?.Take(records, chunks, now);
                 session.Comparison.Take(records, chunks, now);
                 SendAnswers(session, now);
                 break;
@@ -435,6 +458,18 @@ internal sealed class Replicator(
             default:
                 throw new RecordFormatException("a message of an unknown kind");
         }
+    }
+
+    private void TakeBegin(PeerSession session, BeginMessage begin, long now)
+    {
+        session.Receiver.Begin(begin, now);
+        if (Load.Notice(begin, now))
+        {
+            Array.ForEach(_ordered, static other => other.Comparison.Stop());
+        }
+
+        keeper.Doubt();
+        HurryWhereBehind(now);
     }
 
     private void TakeStatus(PeerSession session, StatusMessage status)

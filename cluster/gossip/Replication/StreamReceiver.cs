@@ -44,7 +44,10 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     /// <summary>Whether what was taken in is on its way to the disk.</summary>
     public bool AwaitsDisk => _takenInUntil >= 0;
 
-    /// <summary>A connection was made.</summary>
+    /// <summary>Whether the stream has a beginning on this connection.</summary>
+    public bool HasBegun => _begun != 0;
+
+    /// <summary>A connection was made, or the stream is to go on after a pause.</summary>
     public void Start(long now)
     {
         (_askAt, _begun, _acknowledged) = (now, 0, -1);

@@ -62,7 +62,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>Up to when this node had written as the stream began. It may leave out what is older.</summary>
     public Stamp BegunAt { get; private set; }
 
-    /// <summary>The connection is gone.</summary>
+    /// <summary>The connection is gone, or the peer pauses.</summary>
     public void Stop() => (_isStreaming, _version) = (false, 0);
 
     /// <summary>The peer is told at once how far the journal is now, even when there is nothing new in it for the peer.</summary>

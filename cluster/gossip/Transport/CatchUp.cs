@@ -29,7 +29,7 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
     /// <returns>Whether it is done just now.</returns>
     public bool Look(ClusterView view, IEnumerable<PeerSession> sessions)
     {
-        if (IsDone)
+        if (IsDone || keeper.IsLoading)
         {
             return false;
         }

@@ -509,11 +509,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         _progressAt = now + ProgressEvery;
-        Holding holding = _keeper.Holding;
-        int wanted = _keeper.Wanted.Count;
-        int here = _keeper.Wanted.Members.Count(holding.Held.Contains);
-        _context.Logger.LogInformation(
-            "Joining: {Percent} % of {Partitions} partitions are here", wanted == 0 ? 100 : 100 * here / wanted, wanted);
+        _context.Logger.LogInformation("Joining: {Percent} % of {Partitions} partitions are here", (int)PercentHere(), _keeper.Wanted.Count);
         foreach (ClusterMember member in CatchUp.Awaited(_view!, _replicator.Sessions))
         {
             _context.Logger.LogWarning(
@@ -521,6 +517,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 member.Origin.Node, member.Host, member.MeshPort);
         }
     }
+
+    private double PercentHere() => OwnershipFigures.PercentHere(_keeper, _catchUp.IsDone ? 0 : _replicator.Load.Loaded);
 
     /// <summary>How long ago this node had everything, in the partition that is farthest behind: of writers that are
     /// silent, time passes; a hole is as old as what lies before it.</summary>
@@ -552,9 +550,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new("replication_inbox_bytes", "Bytes of peers that wait to be taken in.", Interlocked.Read(ref _inboxBytes)),
             new("throttled_seconds_total", "Time in which writes had to wait for a peer that was far behind.",
                 _replicator.ThrottledMilliseconds / 1000.0),
+            new("partitions_loaded_total", "Partitions that a bulk load has brought whole.", _replicator.Load.Loaded),
             .. _reads.ReadFigures(),
             .. _publication.Figures,
-            .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, WorstStaleness()),
+            .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, PercentHere(), WorstStaleness()),
             .. _routed.Figures,
         ];
         figures.AddRange(_clocks.Skews(now).Select(skew => new ClusterFigure(

@@ -36,6 +36,9 @@ internal enum MessageKind : byte
     /// <summary>Records have been joined; more may come.</summary>
     Joined = 11,
 
+    /// <summary>The sender takes nothing of the receiver's journal in until it asks for that again.</summary>
+    Pause = 12,
+
     /// <summary>Which partitions the sender has.</summary>
     Holding = 20,
 

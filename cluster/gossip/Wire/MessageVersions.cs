@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 5;
+    public const byte Own = 6;
 
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
@@ -25,6 +25,7 @@ internal static class MessageVersions
         [MessageKind.Glance] = 4,
         [MessageKind.Glanced] = 4,
         [MessageKind.RoutedRequestAfter] = 5,
+        [MessageKind.Pause] = 6,
     };
 
     /// <summary>The version that brought a kind.</summary>

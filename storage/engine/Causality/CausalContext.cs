@@ -161,6 +161,15 @@ internal sealed class CausalContext
         }
     }
 
+    /// <summary>Notes the writes that a vector speaks of.</summary>
+    public void Mention(ushort partition, VersionVector vector)
+    {
+        foreach ((Origin origin, Stamp stamp) in vector.Entries)
+        {
+            Mention(partition, new Dot(stamp, origin));
+        }
+    }
+
     /// <summary>Notes the writes that a record speaks of.</summary>
     public void Mention(ushort partition, Cell cell, Origin except)
     {
@@ -193,10 +202,7 @@ internal sealed class CausalContext
     public void Remember(PendingClear clear)
     {
         Clears.Add(clear);
-        foreach ((Origin origin, Stamp stamp) in clear.Vector.Common.Entries)
-        {
-            Mention(clear.Partition, new Dot(stamp, origin));
-        }
+        Mention(clear.Partition, clear.Vector.Common);
     }
 
     /// <summary>Takes out of a record what says nothing any more.</summary>

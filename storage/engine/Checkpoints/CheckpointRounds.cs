@@ -83,6 +83,9 @@ internal sealed class CheckpointRounds(
     /// <summary>Completes when the store takes nothing more until it is opened again.</summary>
     public Task WhenStoreFailed => _storeFailed.Task;
 
+    /// <inheritdoc cref="Checkpointer.BatchBytes"/>
+    public long BatchBytes => _checkpointer.BatchBytes;
+
     public bool IsRunning => _gate.CurrentCount == 0;
 
     /// <summary>Whether no round runs, and none is to come for what clients have written.</summary>
@@ -217,6 +220,15 @@ internal sealed class CheckpointRounds(
             _gate.Release();
         }
     }
+
+    /// <summary>The same for what has no result.</summary>
+    public void Between(Action use) => Between(
+        () =>
+        {
+            use();
+            return true;
+        },
+        CancellationToken.None);
 
     /// <summary>Makes the store what the data is at one moment. Rounds catch up for as long as they get shorter; the last
     /// takes what is left while nothing changes, and writes it when calls run again.</summary>

@@ -48,8 +48,10 @@ internal sealed class Checkpointer
         _collections = new CollectionWriter(_rows);
     }
 
-    private bool IsBatchFull =>
-        _batch.ByteCount >= Math.Max(Limits.BatchBytes, Math.Min(_store.BatchBytes, _data.Memory.BytesMax / BatchShare));
+    /// <summary>How much the store is given at once.</summary>
+    public long BatchBytes => Math.Max(Limits.BatchBytes, Math.Min(_store.BatchBytes, _data.Memory.BytesMax / BatchShare));
+
+    private bool IsBatchFull => _batch.ByteCount >= BatchBytes;
 
     /// <summary>One round. Only one runs at a time.</summary>
     /// <param name="state">What the node says of itself, taken before <paramref name="watermark"/>.</param>

@@ -12,6 +12,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public void Take(KeyLedger ledger)
     {
+        long loads = data.Loads.Version;
         if (!ledger.IsComplete)
         {
             // In this order: a key that has left memory is in the store.
@@ -25,7 +26,8 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
             ledger.Sizes.Unmeasured.TryDequeue(out _);
         }
 
-        ledger.IsComplete = true;
+        // A bulk load tells only the ledger that there was when it made its rows.
+        ledger.IsComplete |= data.Loads.IsNoneSince(loads);
     }
 
     /// <summary>Keys that are awake and keys at rest, of the same hashes under one lock: they change sides.</summary>

@@ -11,7 +11,10 @@ namespace Marekvs.Storage.Engine.Execution;
 /// in place, inside the locks of the call's shards, so the call reads its own writes; nobody else sees them before
 /// they are committed, because nobody else gets in.
 /// </summary>
-internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
+/// <param name="data">The data.</param>
+/// <param name="tombstones">What records hold that no reader sees.</param>
+/// <param name="sums">Follows the changes, for keys that the digests of the data do not count yet.</param>
+internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, PartitionTable? sums = null)
 {
     /// <summary>Longer values are replaced rather than overwritten, so taking back needs no copy.</summary>
     private const int OverwriteBytesMax = 1024;
@@ -22,6 +25,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
     private const int FilledAtOnce = 1024;
 
     private readonly KeyTypeCatalog _types = data.Types;
+    private readonly PartitionTable _sums = sums ?? data.Partitions;
     private readonly RecordDigests _digests = new(data.Types);
     private readonly RecordWriter _saved = new();
 
@@ -655,8 +659,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones)
         }
     }
 
-    private void Toggle(KeyEntry entry, ulong change) =>
-        data.Partitions.Toggle(entry.Partition, (ulong)entry.DigestSeed, change);
+    private void Toggle(KeyEntry entry, ulong change) => _sums.Toggle(entry.Partition, (ulong)entry.DigestSeed, change);
 
     private void ToggleElement(KeyEntry entry, ulong change)
     {

@@ -1,11 +1,12 @@
 using System.Text;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Why clients may not write now.</summary>
-internal sealed class WriteRefusals(JournalLog journal)
+internal sealed class WriteRefusals(JournalLog journal, StoreLoads loads)
 {
     private byte[]? _reason;
     private volatile bool _isReadOnly;
@@ -23,6 +24,7 @@ internal sealed class WriteRefusals(JournalLog journal)
     /// <param name="ticket">Who asks; null for any client.</param>
     public ReadOnlySpan<byte> Find(bool onlyDeletes, CallTicket? ticket = null) =>
         _isReadOnly && ticket?.IsOfMaster != true ? RespErrors.ReadOnly
+        : loads.IsUnderWay ? RespErrors.Loading
         : journal.IsWritable || (onlyDeletes && !journal.HasFailed) ? Volatile.Read(ref _reason)
         : journal.Refusal;
 

@@ -181,9 +181,7 @@ internal sealed class ChunkJoins(
         Stamp newest = Stamp.Zero;
         for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
         {
-            RecordCheck.Suffix(data.Types, records.Suffix, _scratch);
-            ReadOnlySpan<byte> element = RecordCheck.NameIn(data.Types, records.Suffix);
-            newest = Stamp.Max(newest, RecordCheck.Delta(data.Types, context.Origins, records.Suffix[0], element, records.Record));
+            newest = Stamp.Max(newest, RecordCheck.InChunk(data.Types, context.Origins, records, _scratch));
         }
 
         return newest;
@@ -265,13 +263,7 @@ internal sealed class ChunkJoins(
     private bool TryTakeAsItIs(ushort partition, ReadOnlySpan<byte> name, byte[] suffix, ReadOnlySpan<byte> record)
     {
         RecordState state = RecordState.Read(record);
-        var first = new Dot(state.IsCounter ? state.Generation : state.Stamp, state.Origin);
-        if (state.Deadline != Cell.NoDeadline && (state.IsDeadline || state.DeadlineStamp < first.Stamp))
-        {
-            first = new Dot(state.DeadlineStamp, state.Origin);
-        }
-
-        if (state.Cell is not null || state.IsEmpty || first.Stamp <= _cleared || IsMine(partition, first))
+        if (state.Cell is not null || state.IsEmpty || state.FirstDot.Stamp <= _cleared || IsMine(partition, state.FirstDot))
         {
             return false;
         }
@@ -280,9 +272,8 @@ internal sealed class ChunkJoins(
         _body.WriteBytes(record);
         JournalEntry.EndRecord(_body, token);
         _changes.Add(new StoredElement(suffix, state));
-        Stamp last = Stamp.Max(state.Stamp, state.DeadlineStamp);
-        _newest = Stamp.Max(_newest, last);
-        context.Mention(partition, new Dot(last, state.Origin));
+        _newest = Stamp.Max(_newest, state.LastDot.Stamp);
+        context.Mention(partition, state.LastDot);
         return true;
     }
 

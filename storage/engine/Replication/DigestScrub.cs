@@ -74,7 +74,7 @@ internal sealed class DigestScrub(
         long earned = Math.Clamp(now - _workedAt, 0, 1000) * recordsPerSecond / 1000;
         _workedAt = now;
         _credit = Math.Min(_credit + earned, recordsPerSecond);
-        if (_credit <= 0 || data.Purge.IsPending || !HasRound(now))
+        if (_credit <= 0 || data.Purge.IsPending || data.Loads.IsUnderWay || !HasRound(now))
         {
             return;
         }
@@ -292,7 +292,7 @@ internal sealed class DigestScrub(
         lock (shard.Lock)
         {
             bool isStill = data.Partitions.VersionOf(partition) == version;
-            if (!isStill && !(shard.StoreVersion == epoch && TrySumAtOnce(shard, partition, keys, sums)))
+            if (data.Loads.IsUnderWay || (!isStill && !(shard.StoreVersion == epoch && TrySumAtOnce(shard, partition, keys, sums))))
             {
                 return false;
             }

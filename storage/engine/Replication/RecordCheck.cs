@@ -88,8 +88,17 @@ internal static class RecordCheck
         return newest;
     }
 
+    /// <summary>Checks a record in a chunk, and its place.</summary>
+    /// <returns>The newest stamp in it.</returns>
+    /// <exception cref="RecordFormatException">See <see cref="Delta"/>.</exception>
+    public static Stamp InChunk(KeyTypeCatalog types, KnownOrigins origins, scoped in KeyChunk.Records at, RecordWriter scratch)
+    {
+        Suffix(types, at.Suffix, scratch);
+        return Delta(types, origins, at.Suffix[0], NameIn(types, at.Suffix), at.Record);
+    }
+
     /// <summary>Checks the suffix of a record of a key.</summary>
-    public static void Suffix(KeyTypeCatalog types, ReadOnlySpan<byte> suffix, RecordWriter scratch)
+    private static void Suffix(KeyTypeCatalog types, ReadOnlySpan<byte> suffix, RecordWriter scratch)
     {
         RecordFormat.Require(!suffix.IsEmpty, "a record has no kind");
         if (suffix[0] == StorageKeys.RegisterTag || suffix[0] == types.Single?.Kind.Tag)

@@ -47,13 +47,20 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         return chunks;
     }
 
+    /// <summary>Whether a chunk tells of a delete, and not of records.</summary>
+    public static bool IsClear(in KeyChunk chunk)
+    {
+        KeyChunk.Records only = chunk.Walk();
+        return chunk.Count == 1 && only.MoveNext() && only.Suffix is [JournalEntry.ClearTag, ..];
+    }
+
     /// <summary>Reads a delete out of a chunk.</summary>
     /// <returns>It, or null when the chunk tells of records.</returns>
     /// <exception cref="RecordFormatException">It does not decode.</exception>
     public static PendingClear? ClearIn(ushort partition, in KeyChunk chunk)
     {
         KeyChunk.Records only = chunk.Walk();
-        if (chunk.Count != 1 || !only.MoveNext() || only.Suffix is not [JournalEntry.ClearTag, ..])
+        if (!IsClear(chunk) || !only.MoveNext())
         {
             return null;
         }

@@ -129,8 +129,8 @@ internal sealed class Databases(int count)
         return writer.ToArray();
     }
 
-    /// <summary>Reads what <see cref="WriteRow"/> has put behind the row of a partition.</summary>
-    public void ReadRow(ushort partition, ReadOnlySpan<byte> counts)
+    /// <summary>Adds what <see cref="WriteRow"/> has put behind the row of a partition.</summary>
+    public void AddRow(ushort partition, ReadOnlySpan<byte> counts)
     {
         for (; counts.Length >= RowBytes; counts = counts[RowBytes..])
         {

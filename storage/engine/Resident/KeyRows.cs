@@ -48,6 +48,21 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         batch.Put(_key.Written, _value.Written);
     }
 
+    /// <summary>Writes all of a key that is in memory as a whole, and has lost no element that the store has.</summary>
+    public void WriteWhole(KeyEntry entry)
+    {
+        if (entry.Elements is { } elements)
+        {
+            WriteElements(entry, elements);
+            if (elements.IsRegisterDirty)
+            {
+                WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
+            }
+        }
+
+        WriteKey(entry);
+    }
+
     /// <summary>Writes a record, or removes it when it is empty.</summary>
     public void WriteRecord(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
@@ -97,6 +112,21 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     /// <summary>Removes the records of a key from one suffix up to another.</summary>
     public void RemoveRange(KeyEntry entry, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
         batch.DeleteRange(KeyOf(entry, from).ToArray(), KeyOf(entry, to));
+
+    private void WriteElements(KeyEntry entry, Collection elements)
+    {
+        if (CanBundle(elements))
+        {
+            WriteBundle(entry, elements);
+            elements.IsBundled = true;
+            return;
+        }
+
+        for (ElementTree.Position at = elements.Tree.First(); at.IsValid; at = at.Next())
+        {
+            WriteRecord(entry, at.SuffixBytes, at.State);
+        }
+    }
 
     private void MoveDeadline(KeyEntry entry, long attention)
     {

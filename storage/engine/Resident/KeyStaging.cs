@@ -79,7 +79,7 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
             {
                 _firstDeadline = Math.Min(_firstDeadline, entry.Attention);
                 bool wasBundled = entry.Elements is { IsBundled: true };
-                WriteRows(_rows, entry);
+                _rows.WriteWhole(entry);
                 shard.TryStage(entry, _batch);
                 _batch.Clear();
 
@@ -114,21 +114,6 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
         if (entry.Elements is not null)
         {
             rows.RemoveBundle(entry);
-        }
-
-        rows.WriteKey(entry);
-    }
-
-    private static void WriteRows(KeyRows rows, KeyEntry entry)
-    {
-        if (entry.Elements is { } elements)
-        {
-            rows.WriteBundle(entry, elements);
-            elements.IsBundled = true;
-            if (elements.IsRegisterDirty)
-            {
-                rows.WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
-            }
         }
 
         rows.WriteKey(entry);

@@ -77,6 +77,9 @@ internal sealed class KeyspaceData
     /// <summary>What FLUSHALL left to the next checkpoint.</summary>
     public StorePurge Purge { get; } = new();
 
+    /// <summary>Whether the store is given keys that memory has not seen.</summary>
+    public StoreLoads Loads { get; } = new();
+
     /// <summary>Asks for a checkpoint.</summary>
     public CheckpointRequests Checkpoints { get; } = new();
 
@@ -129,6 +132,20 @@ internal sealed class KeyspaceData
         Array.Exists(Shards, static shard => shard.HasColdKeys || (shard.HasKeysAsleep && shard.KeysWithDeadline > 0));
 
     public long StoreVersion => Shards.Sum(shard => Volatile.Read(ref shard.StoreVersion));
+
+    /// <summary>Counts keys that only the store has, and adds them to the digest. The lock of their shard is held, or nobody else is
+    /// there yet.</summary>
+    /// <param name="partition">Their partition.</param>
+    /// <param name="row">What a partition with only these keys has for its row.</param>
+    public void AddStored(ushort partition, ReadOnlySpan<byte> row)
+    {
+        (long keys, long keysWithDeadline) = Partitions.AddRow(partition, row);
+        Databases.AddRow(partition, row[PartitionTable.RowBytes..]);
+        Shard shard = ShardOf(partition);
+        shard.Keys += keys;
+        shard.StoredKeys += keys;
+        shard.KeysWithDeadline += keysWithDeadline;
+    }
 
     /// <summary>Who the key is that has this <see cref="StoredName"/>, which in database 0 is mostly what clients call
     /// it.

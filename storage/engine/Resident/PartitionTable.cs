@@ -82,16 +82,21 @@ internal sealed class PartitionTable
         }
     }
 
-    public void ReadRow(ushort partition, ReadOnlySpan<byte> row)
+    /// <summary>Adds what <see cref="WriteRow"/> has written.</summary>
+    /// <returns>The counts in it.</returns>
+    public (long Keys, long KeysWithDeadline) AddRow(ushort partition, ReadOnlySpan<byte> row)
     {
-        Keys[partition] = BinaryPrimitives.ReadInt64LittleEndian(row);
-        KeysWithDeadline[partition] = BinaryPrimitives.ReadInt64LittleEndian(row[8..]);
+        (long keys, long keysWithDeadline) = (BinaryPrimitives.ReadInt64LittleEndian(row), BinaryPrimitives.ReadInt64LittleEndian(row[8..]));
+        Keys[partition] += keys;
+        KeysWithDeadline[partition] += keysWithDeadline;
         _versions[partition]++;
         Span<ulong> digest = Buckets(partition);
         for (int i = 0; i < digest.Length; i++)
         {
-            digest[i] = BinaryPrimitives.ReadUInt64LittleEndian(row[(16 + (i * 8))..]);
+            digest[i] ^= BinaryPrimitives.ReadUInt64LittleEndian(row[(16 + (i * 8))..]);
         }
+
+        return (keys, keysWithDeadline);
     }
 
     private Span<ulong> Buckets(ushort partition) => (_digests[partition] ??= new PartitionDigest()).Sums;

@@ -233,4 +233,7 @@ internal static unsafe partial class CApi
 
     [LibraryImport(Library.Name)]
     public static partial void rocksdb_sstfilewriter_finish(nint writer, ref nint error);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_sstfilewriter_file_size(nint writer, out ulong bytes);
 }

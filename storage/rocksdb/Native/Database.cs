@@ -9,6 +9,7 @@ internal sealed unsafe class Database : IDisposable
     private const int PersistedTier = 2;
 
     private readonly Handle _options = new(rocksdb_options_create(), rocksdb_options_destroy);
+    private readonly Handle _plainOptions = new(rocksdb_options_create(), rocksdb_options_destroy);
     private readonly Handle _reading = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
     private readonly Handle _readingFiles = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
     private readonly Handle _db;
@@ -21,6 +22,8 @@ internal sealed unsafe class Database : IDisposable
         Cache.AddTo(defaults);
         nint error = 0;
         rocksdb_get_options_from_string(defaults, options, _options, ref error);
+        RocksDbException.ThrowIf(error);
+        rocksdb_get_options_from_string(_options, "compression=kNoCompression", _plainOptions, ref error);
         RocksDbException.ThrowIf(error);
         _db = new Handle(rocksdb_open(_options, path, ref error), rocksdb_close);
         RocksDbException.ThrowIf(error);
@@ -58,15 +61,15 @@ internal sealed unsafe class Database : IDisposable
         RocksDbException.ThrowIf(error);
     }
 
-    public SortedFileWriter CreateFileWriter() => new(_options);
+    public SortedFileWriter CreateFileWriter(bool compresses) => new(compresses ? _options : _plainOptions);
 
-    /// <summary>Moves a sorted file in.</summary>
-    public void Ingest(string file)
+    /// <summary>Moves sorted files in, all or none.</summary>
+    public void Ingest(string[] files)
     {
         using var options = new Handle(rocksdb_ingestexternalfileoptions_create(), rocksdb_ingestexternalfileoptions_destroy);
         rocksdb_ingestexternalfileoptions_set_move_files(options, 1);
         nint error = 0;
-        rocksdb_ingest_external_file(_db, [file], 1, options, ref error);
+        rocksdb_ingest_external_file(_db, files, (nuint)files.Length, options, ref error);
         RocksDbException.ThrowIf(error);
     }
 
@@ -114,6 +117,7 @@ internal sealed unsafe class Database : IDisposable
         _reading.Dispose();
         _readingFiles.Dispose();
         _options.Dispose();
+        _plainOptions.Dispose();
         Cache.Dispose();
     }
 

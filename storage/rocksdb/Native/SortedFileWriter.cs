@@ -14,6 +14,16 @@ internal readonly ref struct SortedFileWriter
         _writer = rocksdb_sstfilewriter_create(environment, options);
     }
 
+    /// <summary>What the file takes once it is finished.</summary>
+    public long FileBytes
+    {
+        get
+        {
+            rocksdb_sstfilewriter_file_size(_writer, out ulong bytes);
+            return (long)bytes;
+        }
+    }
+
     public void Open(string path)
     {
         nint error = 0;

@@ -136,7 +136,7 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 BeginTold(kind);
                 _message.WriteInt64(1);
                 break;
-            case MessageKind.Hurry:
+            case MessageKind.Hurry or MessageKind.Pause:
                 return [(byte)kind];
             case MessageKind.Fence:
                 return new FenceClaim(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]).Write();

@@ -4,7 +4,7 @@ using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Processes;
 
-/// <summary>A disk that is replaced under the same number, and a node that hands over and is killed.</summary>
+/// <summary>A disk that is replaced under the same number, a node that is added, and one that hands over and is killed.</summary>
 [TestClass]
 public sealed class MaintenanceTests
 {
@@ -33,6 +33,24 @@ public sealed class MaintenanceTests
     }
 
     [TestMethod]
+    [Timeout(180_000)]
+    public async Task Newcomer_WhomNoJournalTellsAll_TakesABulkLoad_WhichOutlastsAKill()
+    {
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: new() { ["MAREKVS_SEGMENT"] = "1mb" }, isPatient: true);
+        Fill(cluster.Nodes[0], new string('v', 8000));
+        await cluster.WaitAsync("all data on every disk", node => HasAll(node) && ProcessCluster.Ask(node, "SAVE") == "OK");
+        await Eventually.HoldsAsync("the journal has lost its beginning", () => ProcessCluster.Figure(cluster.Nodes[0], "journal_segments") <= 2);
+        NodeProcess newcomer = await cluster.AddAsync();
+        await cluster.WaitForServingAsync();
+        await Eventually.HoldsAsync("it tells of the load", () => ProcessCluster.Figure(newcomer, "cluster_partitions_loaded_total") > Keys / 2);
+
+        cluster.Nodes.ForEach(node => node.Kill());
+        await newcomer.RestartAsync();
+        await cluster.WaitForServingAsync();
+        Assert.IsTrue(HasAll(newcomer));
+    }
+
+    [TestMethod]
     [Timeout(120_000)]
     public async Task Drain_HandsOverAndKeepsServing()
     {
@@ -48,12 +66,12 @@ public sealed class MaintenanceTests
         Assert.IsTrue(HasAll(cluster.Nodes[1]));
     }
 
-    private static void Fill(NodeProcess node)
+    private static void Fill(NodeProcess node, string value = "v")
     {
         using RespClient client = node.Connect();
         for (int i = 0; i < Keys; i++)
         {
-            Assert.AreEqual("OK", client.Call("SET", Key(i), "v").Text);
+            Assert.AreEqual("OK", client.Call("SET", Key(i), value).Text);
         }
     }
 

@@ -3,7 +3,7 @@ using Marekvs.Cluster.Gossip.AntiEntropy;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
-/// <summary>What bounds the pace at which a node is filled, and what that costs the node that gives.</summary>
+/// <summary>What bounds the pace at which comparisons fill a node, and what that costs the node that gives.</summary>
 [TestClass]
 public sealed class JoinPaceTests
 {
@@ -135,7 +135,7 @@ public sealed class JoinPaceTests
 
     private static SimulationOptions With(ReplicationOptions replication) => MovingOptions.Hasty() with
     {
-        Replication = replication with { ChunkBytes = 2 * ValueBytes, BatchBytes = 2 * ValueBytes },
+        Replication = replication with { ChunkBytes = 2 * ValueBytes, BatchBytes = 2 * ValueBytes, LoadLagBytes = 0 },
         RetainBytes = 0,
     };
 

@@ -87,6 +87,17 @@ internal sealed class MovingChaos(MovingCluster cluster, MovingWorkload workload
         }
     }
 
+    /// <summary>A node joins whom no journal tells all, and is somewhere in its bulk load when the next thing happens.</summary>
+    public void BringNewcomer()
+    {
+        if (cluster.Nodes.Count < NodesMax && cluster.Active.FirstOrDefault(node => node.Keeper.Holding.Held.Count > 0) is { } holder)
+        {
+            cluster.OutrunJournal(holder);
+            cluster.Add().Reader.Milliseconds = random.Next(100);
+            workload.Write(random.Next(600));
+        }
+    }
+
     private int Absence() => random.Next(100, random.Next(2) == 0 ? 1000 : 6000);
 
     private void LeaveInHaste(SimulatedNode node)

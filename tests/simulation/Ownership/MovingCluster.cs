@@ -322,7 +322,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         SimulatedNode node = member.Node;
         if (member.State == MemberState.Joining && node.Keeper.IsSettled && member.CatchUp.Look(member.View, node.Replicator.Sessions))
         {
-            Trace($"{node} is active");
+            Trace($"{node} is active" + (node.Replicator.Load.Loaded is > 0 and int loaded ? $", and has loaded {loaded} partitions" : ""));
             member.State = MemberState.Active;
             Joined(node);
         }

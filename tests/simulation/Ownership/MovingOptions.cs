@@ -51,7 +51,10 @@ internal static class MovingOptions
             ScrubRecords = seed % 8 == 1 ? options.ScrubRecords : 0,
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 300 : 5000),
             SyncMilliseconds = pace.Time(seed % 3 == 0 ? 1000 : 128),
-            Replication = pace.Vary(options.Replication) with { BacklogBytes = pace.Size(options.Replication.BacklogBytes) },
+            Replication = Pace.VaryLoads(pace.Vary(options.Replication), seed) with
+            {
+                BacklogBytes = pace.Size(options.Replication.BacklogBytes),
+            },
             Reads = pace.Vary(HastyReads.Draw(random)),
             Ownership = pace.Vary(options.Ownership) with
             {

@@ -49,6 +49,11 @@ internal static class MovingRun
 
             for (int left = random.Next(3, 9); left > 0; left--)
             {
+                if (options.RetainBytes == 0 && seed % 2 == 1 && left % 2 == 0)
+                {
+                    chaos.BringNewcomer();
+                }
+
                 chaos.Disturb();
                 workload.Write(random.Next(100, 2500));
             }

@@ -1,0 +1,186 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Checkpoints;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Replication;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine;
+
+/// <summary>
+/// Gives keys of peers to the store as they are. No journal tells of them, so they count only once the store has them for good:
+/// <code>
+/// rows are made > a checkpoint notes the writes heard of > the store takes rows and digests > memory counts them > the rest is joined
+/// </code>
+/// A crash in between leaves records that no vector covers, as a comparison does that broke off.
+/// </summary>
+/// <remarks>Nobody may make a key meanwhile, for memory would take it for one that the store has not. So it keeps peers and
+/// checkpoints out, and has writes refused.</remarks>
+/// <param name="data">The data.</param>
+/// <param name="context">What is applied.</param>
+/// <param name="store">The store.</param>
+/// <param name="journal">Knows what room the disk has.</param>
+/// <param name="keys">Tells which keys there are.</param>
+/// <param name="tombstones">What records hold that no reader sees.</param>
+/// <param name="rounds">The checkpoints.</param>
+/// <param name="exchange">Joins what cannot be loaded.</param>
+/// <param name="isJournalFollowed">Whether a backup or a Redis relies on hearing of every change.</param>
+/// <param name="peerLock">Who holds it takes nothing in from peers.</param>
+internal sealed class BulkLoader(
+    KeyspaceData data, CausalContext context, IStore store, JournalLog journal, KeyReader keys, Tombstones tombstones,
+    CheckpointRounds rounds, PartitionExchange exchange, Func<bool> isJournalFollowed, Lock peerLock) : IBulkLoader
+{
+    private readonly WriteBatch _batch = new();
+    private readonly HashSet<ulong> _known = [];
+
+    /// <remarks>Half of a checkpoint's, since more chunks wait beside it.</remarks>
+    public long BatchBytes => rounds.BatchBytes / 2;
+
+    public ApplyOutcome Load(IReadOnlyList<PartitionChunks> partitions)
+    {
+        if (partitions.Any(chunks => chunks.Theirs.Newest > context.LatestAcceptable))
+        {
+            return ApplyOutcome.TooEarly;
+        }
+
+        foreach ((PartitionChunks of, ReadOnlyMemory<byte> chunk) in rounds.Between(() => LoadNew(partitions), CancellationToken.None))
+        {
+            if (exchange.Join(of.Partition, chunk.Span, of.Theirs) is not ApplyOutcome.Applied and var obstacle)
+            {
+                return obstacle;
+            }
+        }
+
+        return ApplyOutcome.Applied;
+    }
+
+    public void End() => rounds.Between(store.EndLoads);
+
+    private static IEnumerable<ReadOnlyMemory<byte>> ChunksOf(PartitionChunks partition)
+    {
+        foreach (ReadOnlyMemory<byte> piece in partition.Pieces)
+        {
+            for (ReadOnlyMemory<byte> rest = piece; !rest.IsEmpty;)
+            {
+                var reader = new RecordReader(rest.Span);
+                int length = reader.ReadBytes(reader.ReadLength()).Length;
+                ReadOnlyMemory<byte> chunk = rest.Slice(reader.Position - length, length);
+                rest = rest[reader.Position..];
+                yield return chunk;
+            }
+        }
+    }
+
+    /// <returns>The chunks that are left to be joined.</returns>
+    private List<LeftChunk> LoadNew(IReadOnlyList<PartitionChunks> partitions)
+    {
+        long bytes = partitions.Sum(static chunks => chunks.Pieces.Sum(static piece => (long)piece.Length));
+        if (isJournalFollowed() || data.Purge.IsPending || journal.Room.Grant(bytes) == 0)
+        {
+            return [.. partitions.SelectMany(ChunksOf, static (of, chunk) => new LeftChunk(of, chunk))];
+        }
+
+        lock (peerLock)
+        {
+            data.Loads.Begin();
+            try
+            {
+                List<LeftChunk> left = [];
+                var rows = new LoadedRows(data, context, tombstones, _batch);
+                LoadedPartition[] loaded = [.. partitions.Select(chunks => Add(rows, chunks, left)).Where(one => one.Hashes.Count > 0)];
+                if (loaded.Length > 0)
+                {
+                    Commit(rows, loaded);
+                }
+
+                return left;
+            }
+            finally
+            {
+                _batch.Clear();
+                data.Loads.End();
+            }
+        }
+    }
+
+    private LoadedPartition Add(LoadedRows rows, PartitionChunks chunks, List<LeftChunk> left)
+    {
+        var partition = new LoadedPartition(chunks.Partition, context.AppliedIn(chunks.Partition));
+
+        // Listing enters the shard, so calls that began before writes were refused are over.
+        _known.Clear();
+        _known.UnionWith(keys.KeysOf(chunks.Partition, withBlank: true, storedFrom: FirstRowOf(chunks)).Select(static key => key.Hash));
+        foreach (ReadOnlyMemory<byte> bytes in ChunksOf(chunks))
+        {
+            KeyChunk chunk = KeyChunk.Read(bytes.Span);
+            ulong hash = data.HashOf(chunk.Name);
+            if (!_known.Add(hash) || !rows.TryAdd(partition, chunk, hash))
+            {
+                left.Add(new LeftChunk(chunks, bytes));
+            }
+        }
+
+        return partition;
+    }
+
+    /// <summary>From where on the store could have the same keys. A large partition comes in several loads, nearly in the order of its
+    /// rows, so few of those before are looked at again.</summary>
+    private byte[] FirstRowOf(PartitionChunks chunks)
+    {
+        byte[] first = StorageKeys.RecordsOf(chunks.Partition + 1);
+        if (data.Partitions.VersionOf(chunks.Partition) == 0)
+        {
+            // Nothing was ever there.
+            return first;
+        }
+
+        var row = new RecordWriter();
+        foreach (ReadOnlyMemory<byte> chunk in ChunksOf(chunks))
+        {
+            StorageKeys.WriteRecordPrefix(row, chunks.Partition, KeyChunk.Read(chunk.Span).Name);
+            first = row.Written.SequenceCompareTo(first) < 0 ? row.ToArray() : first;
+        }
+
+        return first;
+    }
+
+    private void Commit(LoadedRows rows, LoadedPartition[] loaded)
+    {
+        foreach (LoadedPartition partition in loaded)
+        {
+            context.Clock.Observe(partition.Heard.Newest);
+            context.Mention(partition.Partition, partition.Heard);
+        }
+
+        rounds.Run(watermark: null);
+        foreach (LoadedPartition partition in loaded)
+        {
+            partition.Added = rows.Close(partition.Partition, store.Get(StorageKeys.Partition(partition.Partition)));
+        }
+
+        _batch.Sort();
+        store.Load(_batch);
+        Array.ForEach(loaded, Confirm);
+        data.StoredDeadlines.NoteCheckpoint(rows.FirstDeadline);
+    }
+
+    private void Confirm(LoadedPartition partition)
+    {
+        Shard shard = data.ShardOf(partition.Partition);
+        lock (shard.Lock)
+        {
+            data.AddStored(partition.Partition, partition.Added);
+            partition.Hashes.ForEach(shard.NoteStored);
+            shard.StoreVersion++;
+
+            // Who has looked for a key meanwhile has noted that it is absent.
+            shard.Table.OfPartition(partition.Partition).Where(static entry => entry is { IsBlank: true, IsDirty: false }).ToList()
+                .ForEach(shard.Drop);
+        }
+    }
+
+    private readonly record struct LeftChunk(PartitionChunks Of, ReadOnlyMemory<byte> Chunk);
+}

@@ -1,0 +1,153 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>The rows of one bulk load, and what they add to the counts and digests of their partitions. No key comes into memory for
+/// them.</summary>
+/// <remarks>It takes only whole keys for which a join has nothing to decide: plain records that no vector or delete here covers, and
+/// that have not expired.</remarks>
+internal sealed class LoadedRows
+{
+    private readonly KeyspaceData _data;
+    private readonly CausalContext _context;
+    private readonly WriteBatch _batch;
+    private readonly KeyRows _rows;
+    private readonly CallEffects _effects;
+    private readonly PartitionTable _sums = new();
+    private readonly Databases _spaces = new(count: 1);
+    private readonly RecordWriter _scratch = new();
+    private readonly Stamp _acceptable;
+    private readonly long _now;
+
+    // The payload of a value is needed only until its row is written.
+    private readonly byte[] _room = new byte[16 * 1024];
+
+    /// <param name="data">The data.</param>
+    /// <param name="context">What is applied.</param>
+    /// <param name="tombstones">What records hold that no reader sees.</param>
+    /// <param name="batch">Receives the rows.</param>
+    public LoadedRows(KeyspaceData data, CausalContext context, Tombstones tombstones, WriteBatch batch)
+    {
+        (_data, _context, _batch) = (data, context, batch);
+        (_acceptable, _now) = (context.LatestAcceptable, context.Times.Read().Now);
+        _rows = new KeyRows(data.Types, data.ResidentElementsMax, batch);
+        _effects = new CallEffects(data, tombstones, _sums);
+    }
+
+    /// <summary>The earliest deadline among them.</summary>
+    public long FirstDeadline { get; private set; } = Cell.NoDeadline;
+
+    /// <summary>Adds a key of which neither memory nor the store has anything.</summary>
+    /// <param name="into">Its partition.</param>
+    /// <param name="chunk">What the peer has of it.</param>
+    /// <param name="hash">See <see cref="KeyEntry.Hash"/>.</param>
+    /// <returns>False when it has to be joined.</returns>
+    /// <exception cref="RecordFormatException">A record does not decode.</exception>
+    public bool TryAdd(LoadedPartition into, in KeyChunk chunk, ulong hash)
+    {
+        if (chunk is not { From.IsEmpty: true, IsLast: true } || KeyspaceData.PartitionOf(chunk.Name) != into.Partition ||
+            RemovalChunks.IsClear(chunk))
+        {
+            return false;
+        }
+
+        var entry = new KeyEntry(chunk.Name.ToArray(), hash, into.Partition);
+        if (!TryFill(entry, chunk, into) || !entry.HasContent ||
+            entry.Elements is { } elements && (!entry.Value.IsEmpty || elements.Tree.Count > _data.ResidentElementsMax))
+        {
+            _effects.Undo();
+            return false;
+        }
+
+        _effects.Reset();
+        _rows.WriteWhole(entry);
+        Count(entry);
+        into.Hashes.Add(hash);
+        return true;
+    }
+
+    /// <summary>Writes the row of a partition of which all keys are added.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="stored">The row that the store has.</param>
+    /// <returns>What is added to it, in the same form.</returns>
+    public byte[] Close(ushort partition, byte[]? stored)
+    {
+        byte[] added = RowOf(partition);
+        if (stored is not null)
+        {
+            _sums.AddRow(partition, stored);
+            _spaces.AddRow(partition, stored.AsSpan(PartitionTable.RowBytes));
+        }
+
+        _batch.Put(StorageKeys.Partition(partition), stored is null ? added : RowOf(partition));
+        return added;
+    }
+
+    private bool TryFill(KeyEntry entry, in KeyChunk chunk, LoadedPartition into)
+    {
+        Stamp cleared = _context.Clears.NewestOf(entry.Partition, entry.Name);
+        for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
+        {
+            Stamp newest = RecordCheck.InChunk(_data.Types, _context.Origins, records, _scratch);
+            RecordState state = RecordState.Read(records.Record, records.Suffix[0] == _data.Types.Single?.Kind.Tag ? _room : null);
+            Dot first = state.FirstDot;
+            if (state.Cell is not null || state.IsEmpty || state.Deadline <= _now || newest > _acceptable ||
+                first.Stamp <= cleared || first.Origin == _context.Origin || into.Applied.Covers(first))
+            {
+                return false;
+            }
+
+            into.Heard.Raise(first.Origin, state.LastDot.Stamp);
+            _effects.Set(entry, records.Suffix, state);
+        }
+
+        return true;
+    }
+
+    private void Count(KeyEntry entry)
+    {
+        (entry.IsCounted, entry.HasCountedDeadline) = (true, entry.GivenDeadline != Cell.NoDeadline);
+        _sums.Keys[entry.Partition]++;
+        _sums.KeysWithDeadline[entry.Partition] += entry.HasCountedDeadline ? 1 : 0;
+        if (StoredName.IsMarked(entry.Name))
+        {
+            _spaces.Settle(entry, wasCounted: false, hadDeadline: false);
+        }
+
+        FirstDeadline = Math.Min(FirstDeadline, entry.Attention);
+        if (_data.Ledger is { } ledger)
+        {
+            lock (_data.ShardOf(entry.Partition).Lock)
+            {
+                ledger.Enter(entry, idleMilliseconds: 0);
+            }
+        }
+    }
+
+    private byte[] RowOf(ushort partition)
+    {
+        byte[] row = new byte[PartitionTable.RowBytes];
+        _sums.WriteRow(partition, row);
+        return _spaces.HasSeveral ? _spaces.WriteRow(partition, row) : row;
+    }
+}
+
+/// <summary>A partition in a bulk load.</summary>
+/// <param name="Partition">Its number.</param>
+/// <param name="Applied">What is applied there.</param>
+internal sealed record LoadedPartition(ushort Partition, VersionVector Applied)
+{
+    /// <summary>Of the keys that were added.</summary>
+    public List<ulong> Hashes { get; } = [];
+
+    /// <summary>The newest writes that were heard of.</summary>
+    public VersionVector Heard { get; } = new();
+
+    /// <summary>See <see cref="LoadedRows.Close"/>.</summary>
+    public byte[] Added { get; set; } = [];
+}
