@@ -11,20 +11,23 @@ public sealed class StoredKeyFilterTests
     private static readonly TimeSpan Patience = Eventually.Patience;
 
     /// <param name="isLearnt">Whether they come in the order of their hashes, as the store lists them after a start.</param>
+    /// <param name="oneIn">How seldom it errs at most.</param>
     [TestMethod]
-    [DataRow(false)]
-    [DataRow(true)]
-    public void MayContain_AddedKeys_AllAffirmedAndFewOthers(bool isLearnt)
+    [DataRow(false, 200)]
+    [DataRow(true, 700)]
+    public void MayContain_AddedKeys_AllAffirmedAndFewOthers(bool isLearnt, int oneIn)
     {
         const int Keys = 200_000;
         var random = new Random(5);
-        var filter = new StoredKeyFilter { IsComplete = true };
+        var filter = StoredKeyFilter.For(isLearnt ? Keys - 1000 : 0);
+        filter.IsComplete = true;
         ulong[] added = [.. Enumerable.Range(0, Keys).Select(_ => (ulong)random.NextInt64())];
         Array.ForEach(isLearnt ? [.. added.Order()] : added, filter.Add);
 
         Assert.IsTrue(Array.TrueForAll(added, filter.MayContain));
         int wrong = Enumerable.Range(0, Keys).Count(_ => filter.MayContain((ulong)random.NextInt64()));
-        Assert.IsLessThan(Keys / 25, wrong, "four in a hundred over all stages");
+        Assert.IsLessThan(Keys / oneIn, wrong);
+        Assert.IsLessThan(isLearnt ? 3 * Keys : 4 * Keys, filter.Bytes);
     }
 
     [TestMethod]

@@ -403,7 +403,7 @@ internal sealed class Shard
     /// <summary>From now on the keys of the store are listed to <see cref="Learn"/>.</summary>
     public void BeginLearning()
     {
-        _nextFilter = new StoredKeyFilter();
+        _nextFilter = StoredKeyFilter.For(StoredKeys + Staged.Keys);
         for (ushort partition = 0; partition < Limits.Partitions && Staged.Keys > 0; partition++)
         {
             foreach (byte[] name in Staged.NamesOf(partition))

@@ -3,23 +3,26 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>
 /// Tells keys, or elements of one key, that the store surely does not have from those it may have, so that a write of
 /// a new one needs no disk.
-/// A blocked Bloom filter (Putze, Sanders, Singler, "Cache-, Hash- and Space-Efficient Bloom Filters", 2007): six bits
+/// A blocked Bloom filter (Putze, Sanders, Singler, "Cache-, Hash- and Space-Efficient Bloom Filters", 2007): seven bits
 /// of one 64-byte block each. It grows by stages of doubling size; a key is looked up in all. Keys are never taken
 /// out: one that was deleted costs a look into the store, until the filter is worn and learnt anew.
 /// </summary>
-/// <remarks>A write of something new must know that there is nothing old. Twelve bits a key answer that without a
-/// disk. The filter is learnt in the background after a start, and is right from the first checkpoint on.</remarks>
+/// <remarks>A write of something new must know that there is nothing old. Each stage errs for one in a thousand, and then
+/// a whole pipeline waits for the disk. The filter is learnt in the background after a start, and is right from the first checkpoint on.
+/// </remarks>
 /// <param name="roomAtFirst">How many keys the first stage is for.</param>
-internal sealed class StoredKeyFilter(int roomAtFirst = 16 * 1024)
+internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRoom)
 {
-    private const int BitsPerKey = 12;
-    private const int BitsSet = 6;
+    private const int UsualRoom = 16 * 1024;
+    private const int BitsPerKey = 16;
+    private const int BitsSet = 7;
     private const int WordsPerBlock = 8;
 
     /// <summary>Keys that may be gone and still be in it, whatever there is.</summary>
     private const int GoneAtLeast = 128 * 1024;
 
     private readonly List<ulong[]> _stages = [];
+    private long _stageRoom = roomAtFirst;
     private long _room;
     private long _added;
 
@@ -29,14 +32,24 @@ internal sealed class StoredKeyFilter(int roomAtFirst = 16 * 1024)
     /// <summary>Bytes the stages take.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>One that has a single stage for the keys there are, and small ones for those that follow.</summary>
+    public static StoredKeyFilter For(long keys)
+    {
+        var filter = new StoredKeyFilter(Math.Max(UsualRoom, keys / 4));
+        if (keys > UsualRoom)
+        {
+            filter.AddStage(keys);
+        }
+
+        return filter;
+    }
+
     public void Add(ulong hash)
     {
         if (_room == 0)
         {
-            _room = (long)roomAtFirst << _stages.Count;
-            var stage = new ulong[_room * BitsPerKey / 64 / WordsPerBlock * WordsPerBlock];
-            _stages.Add(stage);
-            Bytes += stage.Length * sizeof(ulong);
+            AddStage(_stageRoom);
+            _stageRoom *= 2;
         }
 
         _room--;
@@ -88,6 +101,13 @@ internal sealed class StoredKeyFilter(int roomAtFirst = 16 * 1024)
     /// <summary>Whether most of its keys are gone.</summary>
     /// <param name="keys">How many there are.</param>
     public bool IsWorn(long keys) => IsComplete && _added > (2 * keys) + GoneAtLeast;
+
+    private void AddStage(long room)
+    {
+        var stage = new ulong[room * BitsPerKey / 64 / WordsPerBlock * WordsPerBlock];
+        _stages.Add(stage);
+        (_room, Bytes) = (room, Bytes + ((long)stage.Length * sizeof(ulong)));
+    }
 
     /// <summary>The block from the low half of the hash, the bits from a remix of all of it. The store lists keys in the order of their
     /// hashes: by the high half, those of one stage would crowd into a part of it.</summary>
