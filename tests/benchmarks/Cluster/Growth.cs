@@ -101,17 +101,23 @@ internal static class Growth
     {
         double used() => cluster.Nodes.Sum(one => one.ProcessorTime.TotalSeconds);
         (long began, double before, long bytes) = (TimeProvider.System.GetTimestamp(), used(), network.BytesOf(cluster.Nodes.Count));
-        while (ProcessCluster.Ask(node, "PING") != "PONG")
+        List<(double Seconds, long Bytes)> marks = [];
+        do
         {
             await PassAsync(0.05);
+            marks.Add((TimeProvider.System.GetElapsedTime(began).TotalSeconds, network.BytesOf(cluster.Nodes.Count) - bytes));
         }
+        while (ProcessCluster.Ask(node, "PING") != "PONG");
 
-        double seconds = TimeProvider.System.GetElapsedTime(began).TotalSeconds;
-        double megabits = (network.BytesOf(cluster.Nodes.Count) - bytes) * 8 / 1e6 / seconds;
+        (double seconds, long carried) = marks[^1];
         long keys = ProcessCluster.KeysHeldBy(node);
+
+        // Without the start of the process, and the comparisons at the end.
+        double middle = marks.Find(mark => mark.Bytes >= 0.9 * carried).Seconds - marks.Find(mark => mark.Bytes >= 0.1 * carried).Seconds;
         Console.WriteLine($"  node {cluster.Nodes.Count} serves {keys} keys {seconds:F1} s after it listens: {keys / seconds:N0} keys/s, " +
-            $"{keys * ValueBytes / 1e6 / seconds:F1} MB/s of values, {megabits:F0} Mbit/s on its link, " +
-            $"{(used() - before) * 1e6 / keys:F0} µs of all nodes for each");
+            $"{keys * ValueBytes / 1e6 / seconds:F1} MB/s of values, {(used() - before) * 1e6 / keys:F0} µs of all nodes for each");
+        Console.WriteLine($"  from a tenth of the bytes to nine tenths: {0.8 * keys * ValueBytes / 1e6 / middle:F1} MB/s of values, " +
+            $"{0.8 * carried * 8 / 1e6 / middle:F0} Mbit/s on its link");
     }
 
     /// <summary>Asks seldom: the client would wait for each answer.</summary>
