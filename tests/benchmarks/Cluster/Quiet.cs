@@ -5,12 +5,12 @@ namespace Marekvs.Benchmarks.Cluster;
 /// <summary>Keeps what one step has left to do out of the figures of the next.</summary>
 internal static class Quiet
 {
-    private const int LooksMax = 40;
+    private const int LooksMax = 600;
 
     private static readonly TimeSpan Look = TimeSpan.FromSeconds(0.25);
 
     /// <summary>Has all nodes save, and waits until together they use less than a fifth of a processor: stores merge their files
-    /// for seconds.</summary>
+    /// for a minute after gigabytes.</summary>
     public static async Task AwaitAsync(ProcessCluster cluster)
     {
         double used() => cluster.Nodes.Sum(node => node.ProcessorTime.TotalSeconds);
