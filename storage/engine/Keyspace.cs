@@ -140,7 +140,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, _waits.Memory, peerLock);
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, peerLock);
-        var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes);
+        var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
         _holdings = new PartitionHoldings(
             _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, peerLock);
         _incarnations = new Incarnations(_context, locks, journal, _remembered.Starts, _copyStamps);

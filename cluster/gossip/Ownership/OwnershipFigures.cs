@@ -47,6 +47,7 @@ internal static class OwnershipFigures
             holding.Held.Count - holding.Attached.Count);
         yield return new("partitions_taken_over_total", "Partitions brought in since the start.", keeper.TakenOver);
         yield return new("partitions_dropped_total", "Partitions handed over since the start.", keeper.Dropped);
+        yield return new("partitions_dropping", "Partitions whose keys are being removed from this node.", keeper.Dropping);
         yield return new("bootstrap_percent", "How much of what this node shall keep is here.", percentHere);
         yield return new("worst_staleness_seconds",
             "Time since the partition that is farthest behind had everything.", stalenessSeconds);

@@ -95,6 +95,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
     }
 
+    /// <summary>Partitions that were dropped, and whose keys have not all gone yet.</summary>
+    public int Dropping => IsPartial ? _options.Partitions.Members.Count(_holdings.IsDropping) : 0;
+
     /// <summary>Whether what this node lacks comes by a bulk load: meanwhile none of it is held or given up.</summary>
     public bool IsLoading { get; set; }
 

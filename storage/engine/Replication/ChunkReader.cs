@@ -95,8 +95,10 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
         IEnumerable<PassedKey> keys = theirs
             .Where(key => HashOf(partition, key.Name) != key.Hash).Select(key => new PassedKey(key.Name))
             .Concat(reader.Keys.Pass(partition, name => IsIn(buckets, name) && !named.Contains(name)));
+        PassYield pass = default;
         foreach (PassedKey key in keys)
         {
+            pass.After(keys: 1);
             for (byte[]? from = []; from is not null; chunk.Clear())
             {
                 from = StoredChunks.TryWrite(chunk, key, data.Types, bytesMax)

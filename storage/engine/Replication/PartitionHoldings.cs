@@ -110,7 +110,15 @@ internal sealed class PartitionHoldings(
 
     public bool IsDropping(ushort partition) => held.IsDropped(partition);
 
-    public bool TryPrepare(ushort partition) => held.TryPrepare(partition);
+    public bool TryPrepare(ushort partition)
+    {
+        if (held.IsDropped(partition))
+        {
+            sweeper.Hurry();
+        }
+
+        return held.TryPrepare(partition);
+    }
 
     public long KeysIn(ushort partition) => Volatile.Read(ref data.Partitions.Keys[partition]);
 

@@ -15,10 +15,8 @@ namespace Marekvs.Storage.Engine.Replication;
 /// which takes as long as its partition is large.</remarks>
 internal sealed class PartitionSweeper(
     KeyspaceData data, CausalContext context, HeldPartitions held, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes)
+    ChangeCommit changes, SweepPace pace)
 {
-    private const int KeysPerTick = 4096;
-
     /// <summary>So much of a large collection is read at once, which takes as long as so many small keys.</summary>
     private const int StepBytes = 16 * 1024;
     private const int KeysPerStep = 16;
@@ -39,6 +37,9 @@ internal sealed class PartitionSweeper(
     /// <summary>Whether the next round has something to go on with.</summary>
     public bool IsBusy => _keys is not null;
 
+    /// <inheritdoc cref="SweepPace.Hurry"/>
+    public void Hurry() => pace.Hurry();
+
     /// <summary>One round.</summary>
     /// <remarks>After a failure the next round goes on behind what could not be read. That partition has another turn when all
     /// others have had theirs.</remarks>
@@ -48,10 +49,13 @@ internal sealed class PartitionSweeper(
     {
         try
         {
-            int left = KeysPerTick;
+            int left = pace.Next(Removed);
+            bool isGentle = left < SweepPace.FullKeys;
+            PassYield pass = default;
             while (left > 0 && Step() is { } cost)
             {
                 left -= cost;
+                pass.After(isGentle ? cost : 0);
             }
         }
         catch
@@ -112,6 +116,7 @@ internal sealed class PartitionSweeper(
     {
         if (held.DroppedAfter(_partition) is not (ushort partition, Stamp written))
         {
+            pace.Rest();
             return false;
         }
 

@@ -10,7 +10,6 @@ internal static class Growth
 {
     private const int ValueBytes = 500;
     private const int UsedKeys = 100;
-    private const int SweepSeconds = 2;
     private const int DropSeconds = 60;
 
     public static async Task MeasureAsync(ClusterOptions options, NodeNetwork network)
@@ -123,14 +122,13 @@ internal static class Growth
     /// <summary>Asks seldom: the client would wait for each answer.</summary>
     private static async Task RestAsync(ProcessCluster cluster)
     {
-        static bool keepsOwn(string info) => ClusterRun.Figure(info, "cluster_partitions_owned") == ClusterRun.Figure(info, "cluster_partitions_kept");
+        static bool keepsOwn(string info) => ClusterRun.Figure(info, "cluster_partitions_dropping") == 0 &&
+            ClusterRun.Figure(info, "cluster_partitions_owned") == ClusterRun.Figure(info, "cluster_partitions_kept");
         do
         {
             await PassAsync(2);
         }
         while (!cluster.Nodes.TrueForAll(node => keepsOwn(ProcessCluster.Ask(node, "INFO", "cluster"))));
-
-        await PassAsync(SweepSeconds);
     }
 
     /// <summary>One client writes, reads and counts, with a millisecond between commands, until something is done.</summary>

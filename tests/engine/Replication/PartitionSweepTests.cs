@@ -7,6 +7,7 @@ using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
+using Marekvs.Storage.Engine.Replication;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
@@ -58,6 +59,28 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         Drop();
         await _runner.Keyspace.TickAsync();
         await AssertGoneAsync();
+    }
+
+    [TestMethod]
+    [DataRow("nothing", false)]
+    [DataRow("new keys", true)]
+    [DataRow("the partition comes back", true)]
+    public async Task Sweep_IsGentle_UnlessSomethingDependsOnIt(string meanwhile, bool isFast)
+    {
+        await FillAsync(["SET {p}# v"]);
+        await _runner.Keyspace.TickAsync();
+        Drop();
+        if (meanwhile == "new keys")
+        {
+            _runner.Run("MSET " + string.Join(' ', Enumerable.Range(0, 1500).Select(i => $"{{q}}{i} v")));
+        }
+        else if (isFast)
+        {
+            Assert.IsFalse(Replica.Holdings.TryPrepare(Partition));
+        }
+
+        await _runner.Keyspace.TickAsync();
+        Assert.AreEqual(isFast ? 0 : 3000 - SweepPace.GentleKeys, Replica.Holdings.KeysIn(Partition), delta: 10);
     }
 
     [TestMethod]
@@ -135,7 +158,7 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         _store.AfterScanOpened = static () => throw new StorageException("the disk does not answer");
         await _runner.Keyspace.TickAsync();
         _store.AfterScanOpened = null;
-        await _runner.Keyspace.TickAsync();
+        await SweepAsync();
         await AssertGoneAsync();
     }
 
@@ -153,7 +176,7 @@ public sealed class PartitionSweepTests : IAsyncDisposable
 
         _store.Commit(damage);
         Assert.IsTrue(Replica.Holdings.Detach(partitions) && Replica.Holdings.Drop(partitions, Stamp.Latest));
-        for (int round = 0; round < 4; round++)
+        for (int round = 0; round < 10; round++)
         {
             await _runner.Keyspace.TickAsync();
         }
