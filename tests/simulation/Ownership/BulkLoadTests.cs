@@ -63,6 +63,19 @@ public sealed class BulkLoadTests : IDisposable
     }
 
     [TestMethod]
+    public void Flush_ThatANodeHasMissed_IsKnownBeforeAPartitionCountsAsLoaded()
+    {
+        Begin(Slow, before: () =>
+        {
+            _cluster.Kill(_cluster.Nodes[1]);
+            _cluster.Run(Donor, "FLUSHALL");
+        });
+        _cluster.Await(() => Newcomer.Replicator.Load.Loaded > 0);
+        Assert.IsTrue(Newcomer.Replicator.Load.PausesStreams);
+        Assert.HasCount(1, ((IReplica)Newcomer.Keyspace).Partitions.ReadFlushes());
+    }
+
+    [TestMethod]
     public void Donor_ThatIsLost_LeavesItsShareToComparisons()
     {
         Begin(Slow);
@@ -120,14 +133,15 @@ public sealed class BulkLoadTests : IDisposable
         AssertEnds();
     }
 
-    private void Begin(ReplicationOptions replication, Keeping keeps = Keeping.Part)
+    private void Begin(ReplicationOptions replication, Keeping keeps = Keeping.Part, Action? before = null)
     {
         _cluster = new MovingCluster(MovingOptions.Hasty() with { Replication = replication }, replicas: 3);
         _cluster.Form(2, keepAll: keeps == Keeping.All);
+        before?.Invoke();
         _keys = [.. _cluster.Keys("k").Take(Keys)];
         Array.ForEach(_keys, key => _cluster.Run(Donor, "SET", key, new string('v', ValueBytes)));
         _cluster.Run(3000);
-        _cluster.Nodes.ForEach(node => node.Keyspace.CheckpointAsync().GetAwaiter().GetResult());
+        _cluster.Active.ToList().ForEach(node => node.Keyspace.CheckpointAsync().GetAwaiter().GetResult());
         _cluster.Add(keeps);
     }
 
