@@ -126,6 +126,13 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
 
         if (_origin != replica.Origin || isPast)
         {
+            if (_read > _sent)
+            {
+                // First past what was left out: the journal may have let go of it, and the new stream would begin with a hole.
+                _entries.Clear();
+                return Batch(now);
+            }
+
             // A new incarnation begins a new stream, and so does the end of an earlier one. The peer is where it was, and
             // has yet to acknowledge what is under way.
             long acknowledged = _acknowledged;
@@ -170,13 +177,19 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
             return null;
         }
 
-        _saidAt = now;
-        _isFull = _entries.Length >= options.BatchBytes / 2;
         _closed = Stamp.Max(_closed, range.Closed);
-        _message.Clear();
 
         // Nothing goes on before the peer acknowledges: it may have, and was not heard.
         _isAwaited |= isWindowFull;
+        return Batch(now);
+    }
+
+    /// <summary>The message for what was read and not yet sent.</summary>
+    private byte[] Batch(long now)
+    {
+        _saidAt = now;
+        _isFull = _entries.Length >= options.BatchBytes / 2;
+        _message.Clear();
         BatchMessage.Write(
             _message, _origin, _version, new JournalRange(_sent, _read, _closed), _isAwaited, _entries.Written);
         _isAwaited = false;

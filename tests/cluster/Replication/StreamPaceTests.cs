@@ -146,6 +146,28 @@ public sealed class StreamPaceTests : IAsyncDisposable
         Assert.AreEqual(acknowledged, _sender.Acknowledged);
     }
 
+    /// <summary>The journal may let go of that. The new incarnation would begin with a hole, and be given up for the next.</summary>
+    [TestMethod]
+    public void Stream_ThatBeginsAnew_DoesNotGoBackToWhatItHasLeftOut()
+    {
+        JournalCursor start = _writer.Replica.Journal.End;
+        _sender.Resume(new ResumeMessage(start, Version: 9, PartitionSet.Of([Abstractions.Records.KeyAddress.PartitionOf("a"u8)])), _now);
+        _sender.Acknowledge(new AcknowledgeMessage(start, 0, 0));
+        Assert.IsNotNull(_sender.Next(_now));
+        _writer.Site.Run("SET b 1");
+        _now += Options.PaceMilliseconds;
+        Assert.IsNull(_sender.Next(_now));
+        long read = _writer.Replica.Journal.End.Position;
+
+        _writer.Replica.TakeIncarnation((ushort)(start.Incarnation + 1), isComplete: true);
+        byte[] first = _sender.Next(_now)!;
+        Assert.AreEqual((byte)MessageKind.Batch, first[0]);
+        var batch = new RecordReader(first.AsSpan(1));
+        Assert.IsTrue(BatchMessage.Read(ref batch, out Origin origin, out _, out JournalRange range, out _).IsEmpty);
+        var begin = new RecordReader(_sender.Next(_now).AsSpan(1));
+        Assert.AreEqual((start.Incarnation, read, read), (origin.Incarnation, range.To, BeginMessage.Read(ref begin).Cursor.Position));
+    }
+
     /// <summary>The reader may have missed the first beginning, and cannot tell that a second one leaves something out.</summary>
     [TestMethod]
     public void Stream_ThatBeginsAnewBeforeAnyAcknowledgement_BeginsWhereItDid()
