@@ -162,6 +162,12 @@ public static class Limits
     /// </summary>
     public const int KeysFetchedAheadMax = 256;
 
+    /// <summary>Commands of a pipeline that go to their owners together.</summary>
+    public const int RoutedPipelineCommandsMax = 256;
+
+    /// <summary>Their bytes. Once their replies have as many, the rest is sent again, one by one.</summary>
+    public const int RoutedPipelineBytesMax = 256 * 1024;
+
     /// <summary>Bytes of a name, and of a value that is read, up to which another node's key is used without a copy.</summary>
     public const int GlancedBytesMax = 16 * 1024;
 

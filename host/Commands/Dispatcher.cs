@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
@@ -66,7 +67,8 @@ internal sealed class Dispatcher
     /// <summary>Runs a command.</summary>
     /// <param name="session">Who sent it.</param>
     /// <param name="args">The command.</param>
-    public Step Dispatch(Session session, CommandArgs args)
+    /// <param name="behind">What the client has sent behind it, as far as that is at hand.</param>
+    public Step Dispatch(Session session, CommandArgs args, ReadOnlySpan<byte> behind = default)
     {
         CommandEntry? entry = _table.FindOffered(args, out CommandEntry? container);
         if (entry is null)
@@ -80,19 +82,15 @@ internal sealed class Dispatcher
         }
 
         session.LastCommand = entry;
-        if ((session.Flags != SessionFlags.None || _clients.NeedsAttention) && Admit(session, entry, args) is Step step)
-        {
-            return step;
-        }
-
-        if (entry.MayBeRouted && Routes is { } routes && routes.TrySend(session, entry, args))
-        {
-            session.Tally.PublishBefore(entry);
-            return SetOff(session);
-        }
-
-        return Run(session, entry, args);
+        return entry.MayBeRouted && session.Routing.IsInPipeline
+            ? TakeFromPipeline(session, entry, args)
+            : Start(session, entry, args, behind);
     }
+
+    /// <summary>Runs a command that was held by a pause.</summary>
+    /// <param name="session">Who sent it.</param>
+    /// <param name="args">The command.</param>
+    public Step Release(Session session, CommandArgs args) => Start(session, session.LastCommand!, args, behind: default);
 
     /// <summary>The row of a command; null when there is none of that name.</summary>
     public CommandSpec? Find(ReadOnlySpan<byte> name) => _table.Find(name)?.Spec;
@@ -136,6 +134,49 @@ internal sealed class Dispatcher
     {
         CommandEntry entry = session.LastCommand!;
         session.Tally.Resume(_time.GetTimestamp());
+        return session.Routing.Call is RoutedPipeline ? TakeFromPipeline(session, entry, args) : TakeReply(session, entry, args);
+    }
+
+    /// <summary>Answers a command that ran but was given up with an error.</summary>
+    /// <param name="session">Who sent it.</param>
+    /// <param name="error">Code and message.</param>
+    public Step GiveUp(Session session, ReadOnlySpan<byte> error)
+    {
+        CommandEntry entry = session.LastCommand!;
+        session.Routing.IsHere = false;
+        int mark = session.Writer.Length;
+        long now = _time.GetTimestamp();
+        session.Tally.Resume(now);
+        session.Tally.Add(entry, now);
+        entry.CountFailed();
+        _statistics.Errors.Count(error);
+        session.Writer.Error(error);
+        return Finish(session, entry, mark);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Step Start(Session session, CommandEntry entry, CommandArgs args, ReadOnlySpan<byte> behind)
+    {
+        if ((session.Flags != SessionFlags.None || _clients.NeedsAttention) && Admit(session, entry, args) is Step step)
+        {
+            return step;
+        }
+
+        if (entry.MayBeRouted && Routes is { } routes && routes.TrySend(session, entry, args, behind))
+        {
+            session.Tally.PublishBefore(entry);
+            return SetOff(session);
+        }
+
+        return Run(session, entry, args);
+    }
+
+    /// <summary>The command was sent together with others. If it has run there, nothing can refuse it any more.</summary>
+    private Step TakeFromPipeline(Session session, CommandEntry entry, CommandArgs args) =>
+        session.Routing.TryFollowPipeline() ? TakeReply(session, entry, args) : Start(session, entry, args, behind: default);
+
+    private Step TakeReply(Session session, CommandEntry entry, CommandArgs args)
+    {
         (RoutedReply reply, ushort node) = session.Routing.TakeReply(session.Ticket);
         if (session.Routing.Acknowledgements is not null)
         {
@@ -160,23 +201,6 @@ internal sealed class Dispatcher
                     ? SetOff(session)
                     : RunAfterWaiting(session, entry, args);
         }
-    }
-
-    /// <summary>Answers a command that ran but was given up with an error.</summary>
-    /// <param name="session">Who sent it.</param>
-    /// <param name="error">Code and message.</param>
-    public Step GiveUp(Session session, ReadOnlySpan<byte> error)
-    {
-        CommandEntry entry = session.LastCommand!;
-        session.Routing.IsHere = false;
-        int mark = session.Writer.Length;
-        long now = _time.GetTimestamp();
-        session.Tally.Resume(now);
-        session.Tally.Add(entry, now);
-        entry.CountFailed();
-        _statistics.Errors.Count(error);
-        session.Writer.Error(error);
-        return Finish(session, entry, mark);
     }
 
     /// <summary>Passes on what another node has answered. Of a transaction some commands may be left to run here.</summary>

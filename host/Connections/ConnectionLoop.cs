@@ -207,7 +207,7 @@ internal sealed class ConnectionLoop
             {
                 Step.Parked => _dispatcher.Resume(_session, args),
                 Step.Away => _dispatcher.Return(_session, args),
-                _ => _dispatcher.Dispatch(_session, args),
+                _ => _dispatcher.Release(_session, args),
             };
             _unfinished = Step.Next;
         }
@@ -257,7 +257,7 @@ internal sealed class ConnectionLoop
 
                 _hasGlanced = _session.Ticket.HasGlances;
                 step = status == ReadStatus.Command
-                    ? _dispatcher.Dispatch(_session, _reader.Args(span))
+                    ? _dispatcher.Dispatch(_session, _reader.Args(span), span[offset..])
                     : _dispatcher.RejectUnread(_session);
                 if (!_isTrusted)
                 {

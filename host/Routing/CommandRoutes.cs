@@ -20,6 +20,7 @@ internal sealed class CommandRoutes
     private readonly ICommandRouter _router;
     private readonly ushort _self;
     private readonly ManyOwners _owners;
+    private readonly PipelineRoutes _pipelines;
     private readonly RoutingSettings _settings;
     private readonly ClientRegistry _clients;
     private volatile int _round;
@@ -37,7 +38,9 @@ internal sealed class CommandRoutes
     {
         (_router, _self, _settings, _clients) = (router, self, settings, clients);
         _owners = new ManyOwners(router, self, here, clients.Time);
+        _pipelines = new PipelineRoutes(router, self, here, table, settings.SendsInParallel);
         here.Looks = IsRoutedAlone;
+        here.Owns = partition => router.SoftOwnerOf(partition) == self;
         foreach (CommandEntry entry in table.All)
         {
             entry.MayBeRouted = IsRoutedAtAll(entry.Spec);
@@ -56,8 +59,9 @@ internal sealed class CommandRoutes
     /// <param name="session">Who sent it.</param>
     /// <param name="entry">The command; it may be routed.</param>
     /// <param name="args">Its arguments.</param>
+    /// <param name="behind">What the client has sent behind it, of which some may go along.</param>
     /// <returns>False when it runs here.</returns>
-    public bool TrySend(Session session, CommandEntry entry, CommandArgs args)
+    public bool TrySend(Session session, CommandEntry entry, CommandArgs args, ReadOnlySpan<byte> behind)
     {
         if (AcknowledgementCount.IsAsked(entry.Spec))
         {
@@ -80,7 +84,7 @@ internal sealed class CommandRoutes
         }
 
         session.Routing.Begin(_clients.Time.GetTimestamp());
-        return TrySend(session, entry, args, keys, countsLocal: true) ||
+        return TrySend(session, entry, args, keys, countsLocal: true, behind) ||
             TryPrepare(session, entry.Spec, args, isNew: false);
     }
 
@@ -161,7 +165,8 @@ internal sealed class CommandRoutes
         return true;
     }
 
-    private bool TrySend(Session session, CommandEntry entry, CommandArgs args, LookedAt keys, bool countsLocal)
+    private bool TrySend(
+        Session session, CommandEntry entry, CommandArgs args, LookedAt keys, bool countsLocal, ReadOnlySpan<byte> behind = default)
     {
         // Said before the owner is looked at: see RunsHere.
         SessionRouting routing = session.Routing;
@@ -206,7 +211,7 @@ internal sealed class CommandRoutes
         bool isTransaction = session.Transaction.IsRunning;
         Task? copied = isTransaction
             ? WhenCopied(session, session.Transaction.Commands)
-            : WhenCopied(session, entry.Spec, args);
+            : _owners.Here.WhenCopied(session.Database, entry.Spec, args);
         string? rules = ((ILeadSeeker)session).RestrictedUser is { } user && RoutingRules.NeedsRules(session, entry)
             ? user.ToLine(isKept: true)
             : null;
@@ -222,6 +227,12 @@ internal sealed class CommandRoutes
             AfterOthers = WritesToAwait(session, RoutingRules.SpansPartitions(session.Transaction, entry.Spec, args, keys)),
             WaitedMilliseconds = Waited(session),
         };
+        if (_pipelines.TrySend(session, new FirstCommand(owner, command, copied, isLed), behind) is { } pipeline)
+        {
+            routing.Follow(pipeline);
+            return true;
+        }
+
         routing.Follow(
             copied is null ? _owners.Send(owner, command) : new CopyingCall(_router, owner, command, copied),
             partition);
@@ -243,7 +254,7 @@ internal sealed class CommandRoutes
         List<Task>? copies = null;
         for (int i = 0; i < transaction.Count; i++)
         {
-            if (WhenCopied(session, transaction.CommandAt(i), transaction.ArgsAt(i)) is { } copy)
+            if (_owners.Here.WhenCopied(session.Database, transaction.CommandAt(i), transaction.ArgsAt(i)) is { } copy)
             {
                 (copies ??= []).Add(copy);
             }
@@ -251,11 +262,6 @@ internal sealed class CommandRoutes
 
         return copies is null ? null : Task.WhenAll(copies);
     }
-
-    private Task? WhenCopied(Session session, CommandSpec command, CommandArgs args) =>
-        command.Routing is { IsCounter: true }
-            ? _owners.Here.WhenCopied(session.Database, args[command.Keys.First])
-            : null;
 
     /// <summary>Sends a command whose keys have different soft owners to each of them, if it can be.</summary>
     private bool TrySendToMany(Session session, CommandSpec spec, CommandArgs args)

@@ -34,6 +34,10 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     public Func<CommandSpec, CommandArgs, bool> Looks { get; set; } =
         (command, args) => command.Routing?.AppliesTo(args) == true;
 
+    /// <summary>Whether this node takes itself for the soft owner of a partition. The cluster sees to that for a command
+    /// that comes alone.</summary>
+    public Func<ushort, bool> Owns { get; set; } = static _ => false;
+
     /// <summary>Whether fences keep others from the keys of a transaction.</summary>
     public bool UsesFences => keyspace.UsesFences;
 
@@ -52,6 +56,49 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
             return answer;
         }
 
+        if (PipelineFormat.TrySplit(command) is { } commands)
+        {
+            var pipeline = new PipelineExecution(commands, RunIfOwned, listener);
+            Queue(pipeline);
+            return pipeline;
+        }
+
+        return Start(command, listener, asOwner, Queue);
+    }
+
+    /// <summary>Waits until one of some keys has something, or may have.</summary>
+    /// <param name="keys">The keys.</param>
+    /// <param name="database">Their database.</param>
+    /// <param name="milliseconds">How long at most; 0: for ever.</param>
+    /// <param name="listener">Gets OK, or nothing when time is up.</param>
+    public IExecution Watch(IReadOnlyList<byte[]> keys, int database, long milliseconds, IExecutionListener listener)
+    {
+        var command = new RoutedCommand(RoutedArguments.Write([.. keys.Prepend("WATCHING"u8.ToArray())]));
+        var execution = new RoutedExecution(keyspace, command, listener, logger) { Database = database };
+        execution.Add(
+            new CommandSpec(
+                "WATCHING", -2, CommandFlags.ReadOnly | CommandFlags.Blocking | CommandFlags.NoTouch, KeySpec.All,
+                (in CommandCall call) => AnyExists(call) ? Reply.Ok
+                    : call.Retry == CallRetry.TimedOut ? Reply.NilArray
+                    : Reply.WaitForKeys(milliseconds)),
+            RoutedArguments.Read(command.Arguments)[0]);
+        Queue(execution);
+        return execution;
+    }
+
+    /// <summary>Has a copy brought of the key that a command counts up; see <see cref="CopyingCall"/>.</summary>
+    /// <returns>Null when there is one, or the command counts nothing.</returns>
+    public Task? WhenCopied(int database, CommandSpec command, CommandArgs args) => command.Routing is { IsCounter: true }
+        ? keyspace.WhenCopied(keyspace.StoredNameOf(database, args[command.Keys.First]))
+        : null;
+
+    private static void Queue(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+
+    private IExecution? RunIfOwned(RoutedCommand command, IExecutionListener listener) =>
+        Owns(command.Partition!.Value) ? Start(command, listener, asOwner: true, static work => work.Execute()) : null;
+
+    private IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner, Action<IThreadPoolWorkItem> run)
+    {
         var execution = new RoutedExecution(keyspace, command, listener, logger) { Scripts = Scripts };
         if ((command.Partition is not null && !keyspace.WriteRefusal.IsEmpty) ||
             !TryRead(command, execution, out LookedAt keys))
@@ -78,33 +125,9 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
             execution.Succession = asOwner && !isLed ? Succession : null;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(execution, preferLocal: false);
+        run(execution);
         return execution;
     }
-
-    /// <summary>Waits until one of some keys has something, or may have.</summary>
-    /// <param name="keys">The keys.</param>
-    /// <param name="database">Their database.</param>
-    /// <param name="milliseconds">How long at most; 0: for ever.</param>
-    /// <param name="listener">Gets OK, or nothing when time is up.</param>
-    public IExecution Watch(IReadOnlyList<byte[]> keys, int database, long milliseconds, IExecutionListener listener)
-    {
-        var command = new RoutedCommand(RoutedArguments.Write([.. keys.Prepend("WATCHING"u8.ToArray())]));
-        var execution = new RoutedExecution(keyspace, command, listener, logger) { Database = database };
-        execution.Add(
-            new CommandSpec(
-                "WATCHING", -2, CommandFlags.ReadOnly | CommandFlags.Blocking | CommandFlags.NoTouch, KeySpec.All,
-                (in CommandCall call) => AnyExists(call) ? Reply.Ok
-                    : call.Retry == CallRetry.TimedOut ? Reply.NilArray
-                    : Reply.WaitForKeys(milliseconds)),
-            RoutedArguments.Read(command.Arguments)[0]);
-        ThreadPool.UnsafeQueueUserWorkItem(execution, preferLocal: false);
-        return execution;
-    }
-
-    /// <summary>See <see cref="Keyspace.WhenCopied"/>.</summary>
-    public Task? WhenCopied(int database, ReadOnlySpan<byte> key) =>
-        keyspace.WhenCopied(keyspace.StoredNameOf(database, key));
 
     private static bool AnyExists(in CommandCall call)
     {

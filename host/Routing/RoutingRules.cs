@@ -32,11 +32,13 @@ internal static class RoutingRules
         return true;
     }
 
-    /// <summary>The partition of a command that never has more than one key; null for all others.</summary>
+    /// <summary>Whether a command has one key, whatever its arguments are.</summary>
+    public static bool HasOneKey(CommandSpec command) =>
+        command.Keys is { Finder: null, HasUnnamed: null, First: > 0 } keys && keys.Last == keys.First;
+
+    /// <summary>The partition of such a command; null for all others.</summary>
     public static ushort? OnlyPartitionOf(CommandSpec command, CommandArgs args) =>
-        command.Keys is { Finder: null, HasUnnamed: null, First: > 0 } keys && keys.Last == keys.First
-            ? KeyAddress.PartitionOf(args[keys.First])
-            : null;
+        HasOneKey(command) ? KeyAddress.PartitionOf(args[command.Keys.First]) : null;
 
     /// <summary>Adds the partitions that a command looks at before it writes. One whose keys cannot be told has a
     /// mistake, and looks at nothing.</summary>

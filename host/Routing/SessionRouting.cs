@@ -7,6 +7,7 @@ namespace Marekvs.Host.Routing;
 internal sealed class SessionRouting
 {
     private IRoutedCall? _call;
+    private RoutedPipeline? _pipeline;
     private volatile bool _isHere;
 
     /// <summary>Of <see cref="Writes"/>, the newest ones that may be in partitions of other owners.</summary>
@@ -14,6 +15,9 @@ internal sealed class SessionRouting
 
     /// <summary>The command under way at another node, or null; others may read it.</summary>
     public IRoutedCall? Call => Volatile.Read(ref _call);
+
+    /// <summary>Whether the next command is one of those that were sent together.</summary>
+    public bool IsInPipeline => _pipeline is not null;
 
     /// <summary>Whether a command that looks before it writes runs here, or is about to; see <see cref="RunsHere"/>.
     /// </summary>
@@ -77,6 +81,20 @@ internal sealed class SessionRouting
     {
         Partition = partition;
         Volatile.Write(ref _call, call);
+    }
+
+    /// <summary>It is on its way, with some of those behind it.</summary>
+    public void Follow(RoutedPipeline pipeline) => Follow(_pipeline = pipeline, partition: null);
+
+    /// <summary>Comes to the next of those commands, all of which have ended.</summary>
+    /// <returns>False when it has not run; else its reply is there to be taken.</returns>
+    public bool TryFollowPipeline()
+    {
+        (IRoutedCall Call, ushort? Partition)? next = _pipeline!.Take();
+        _pipeline = _pipeline.Count == 0 ? null : _pipeline;
+        Partition = next?.Partition;
+        Volatile.Write(ref _call, next?.Call);
+        return next is not null;
     }
 
     /// <summary>It has ended.</summary>

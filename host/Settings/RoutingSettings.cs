@@ -16,6 +16,9 @@ internal sealed record RoutingSettings(bool RoutesDestructive, IReadOnlyList<str
     /// <summary>Every name begins with it.</summary>
     public static IReadOnlyList<string> AllCounters { get; } = [""];
 
+    /// <summary>Whether commands of a pipeline go to different owners at one time, which gives up their order.</summary>
+    public bool SendsInParallel { get; init; }
+
     /// <summary>Whether the answers of any counters are to be unique.</summary>
     public bool RoutesCounters => _prefixes.Length > 0;
 

@@ -297,6 +297,11 @@ internal static class SettingTable
         "Where they run once clients use keys of several owners together, as most scripts do: auto (all at one node, " +
         "on which the nodes agree then) or spread (at the owner of each key, and what has several where it was sent).");
 
+    public static readonly Setting<bool> RoutesInParallel = new(
+        "routing.pipelines", "MAREKVS_ROUTING_PIPELINES", "ordered", OneOf(("ordered", false), ("parallel", true)),
+        "How such commands of a pipeline run: ordered (a round trip whenever the next has another owner) or parallel (at " +
+        "all owners at once, in order for each key only).");
+
     public static readonly Setting<bool> ReadsStable = new(
         "streams.read", "MAREKVS_STREAM_READ", "stable", OneOf(("fast", false), ("stable", true)),
         "What XREAD sees among several nodes: stable (an entry once no older one can still arrive from a connected " +
@@ -473,7 +478,7 @@ internal static class SettingTable
         SentinelNames, SentinelPassword,
         LogFile, PidFile, Daemonizes,
         Users, AclFile, RenamedCommands, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
-        RoutesDestructive, RoutedCounters, LeadsAsOne, ReadsStable, ReadsWhole,
+        RoutesDestructive, RoutedCounters, LeadsAsOne, RoutesInParallel, ReadsStable, ReadsWhole,
         IdempotencySeconds, IdempotentIdsMax,
         ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,

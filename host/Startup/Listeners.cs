@@ -118,7 +118,10 @@ internal sealed class Listeners : IAsyncDisposable
 
         var routes = new CommandRoutes(
             router, self, executor,
-            new RoutingSettings(settings.Get(SettingTable.RoutesDestructive), settings.Get(SettingTable.RoutedCounters)),
+            new RoutingSettings(settings.Get(SettingTable.RoutesDestructive), settings.Get(SettingTable.RoutedCounters))
+            {
+                SendsInParallel = settings.Get(SettingTable.RoutesInParallel),
+            },
             server.Clients, server.Table)
         {
             OwnersChanged = blueprint.Shared.Compare,

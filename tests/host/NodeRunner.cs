@@ -26,7 +26,8 @@ internal sealed class NodeRunner : IAsyncDisposable
     private readonly RespConnectionHandler _handler;
 
     /// <param name="router">The way to other nodes; this one has the number 1.</param>
-    public NodeRunner(ICommandRouter? router = null)
+    /// <param name="isParallel">Whether commands of a pipeline go to all owners at once.</param>
+    public NodeRunner(ICommandRouter? router = null, bool isParallel = false)
     {
         Probe = new ProbeModule();
         var bags = new BagModule();
@@ -55,7 +56,7 @@ internal sealed class NodeRunner : IAsyncDisposable
             Routes = router is null
                 ? null
                 : new CommandRoutes(
-                    router, self: 1, Executor, new RoutingSettings(true, []), Clients, Table),
+                    router, self: 1, Executor, new RoutingSettings(true, []) { SendsInParallel = isParallel }, Clients, Table),
         };
         _handler = new RespConnectionHandler(Clients, Dispatcher, NullLogger<RespConnectionHandler>.Instance);
     }

@@ -14,6 +14,7 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
     private const int WarmRounds = 3;
     private const int Rereads = 3;
     private const int Slices = 10;
+    private const int Counters = 200;
     private const string CopyScript = "return redis.call('SET', KEYS[2], redis.call('GET', KEYS[1]))";
 
     private static readonly string Value = new('v', 100);
@@ -132,6 +133,11 @@ internal sealed class CopiesRun(ProcessCluster cluster, int copies, int inFlight
             Step("held elsewhere, the second time, which copies it", First, gets[false]);
             await RestAsync();
             Step("from then on", First, gets[false], Rereads);
+
+            // These run at an owner.
+            int[] counts = [.. Enumerable.Range(0, names.Length / 8)];
+            Step("INCR, a burst of each key", First, counts.Select(i => Call(["INCR", $"count:{i / inFlight % Counters}"])));
+            Step("INCR, another key each time", First, counts.Select(i => Call(["INCR", $"count:{i % Counters}"])));
         }
 
         string[][] pairs = [.. names.Zip(names.Skip(1), (a, b) => new[] { a, b }).Take(names.Length / 2)];

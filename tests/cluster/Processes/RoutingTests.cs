@@ -69,6 +69,24 @@ public sealed class RoutingTests
 
     [TestMethod]
     [Timeout(120_000)]
+    public void Counter_RaisedInPipelinesOnAllNodes_GivesEachNumberOnceAndInOrder()
+    {
+        const int Each = 200;
+        var given = new ConcurrentBag<long>();
+        OnAllNodes(6, (client, _) =>
+        {
+            client.Send(Enumerable.Range(0, Each).Aggregate(new CommandBuffer(), (all, _) => all.Add("INCR", "piped")).Written);
+            long[] numbers = [.. Enumerable.Range(0, Each).Select(_ => client.Read().Integer)];
+            CollectionAssert.AreEqual(numbers.Order().ToArray(), numbers);
+            Assert.IsGreaterThanOrEqualTo(numbers[^1], long.Parse(client.Call("GET", "piped").Text, CultureInfo.InvariantCulture));
+            Array.ForEach(numbers, given.Add);
+            return "";
+        });
+        Assert.HasCount(6 * Each, given.Distinct().ToArray());
+    }
+
+    [TestMethod]
+    [Timeout(120_000)]
     public async Task LPop_FromAllNodesAtOnce_GivesEveryElementOnce()
     {
         const int Elements = 600;

@@ -38,6 +38,7 @@ public sealed class UpgradeTests
             }
 
             await AppendToLongStringsAsync(cluster, node);
+            PopInPipelines(node);
         }
 
         if (copies < cluster.Nodes.Count)
@@ -81,6 +82,18 @@ public sealed class UpgradeTests
     {
         using RespClient client = node.Connect();
         return client.Call(line.Split(' '));
+    }
+
+    /// <summary>Owners of the earlier version take commands one by one only.</summary>
+    private static void PopInPipelines(NodeProcess upgraded)
+    {
+        using RespClient client = upgraded.Connect();
+        foreach (string key in Enumerable.Range(0, 20).Select(i => $"piped:{i}"))
+        {
+            client.Call("RPUSH", key, "a", "b", "c");
+            client.Send(new CommandBuffer().Add("LPOP", key).Add("RPOP", key).Add("LPOP", key).Written);
+            Assert.AreEqual("acb", client.Read().Text + client.Read().Text + client.Read().Text);
+        }
     }
 
     /// <summary>Nodes of the earlier version cannot read patches: while there is one, long strings go whole.</summary>
