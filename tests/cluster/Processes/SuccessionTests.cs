@@ -43,12 +43,13 @@ public sealed class SuccessionTests
             await Task.WhenAll(clients);
         }
 
-        if (cluster.Nodes.Exists(node => node.Log.Contains("counts as cut off", StringComparison.Ordinal)))
+        string twice = string.Join(' ', given.CountBy(one => one).Where(one => one.Value > 1).Select(one => one.Key).Take(20));
+        if (twice.Length > 0 && cluster.Nodes.Exists(node => node.Log.Contains("counts as cut off", StringComparison.Ordinal)))
         {
-            Assert.Inconclusive("Nodes stood still for so long that they went on apart");
+            Assert.Inconclusive("Nodes stood still for so long that they went on apart, and each side may give the same numbers");
         }
 
-        Assert.AreEqual("", string.Join(' ', given.CountBy(one => one).Where(one => one.Value > 1).Select(one => one.Key).Take(20)));
+        Assert.AreEqual("", twice);
     }
 
     private static Task CountsForOthersAsync(NodeProcess node) => Eventually.HoldsAsync(
