@@ -3,7 +3,7 @@ namespace Marekvs.Abstractions.Cluster;
 /// <summary>Runs commands that clients of other nodes sent, as far as one of these has to run them.</summary>
 public interface ICommandExecutor
 {
-    /// <summary>Starts a command and returns at once.</summary>
+    /// <summary>Starts a command and waits for nothing; a fast one may have ended by the time it returns.</summary>
     /// <param name="command">The command. It comes from a peer and is checked.</param>
     /// <param name="listener">Is told what becomes of it, from any thread.</param>
     IExecution Start(RoutedCommand command, IExecutionListener listener);

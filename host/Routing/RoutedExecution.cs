@@ -117,6 +117,9 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
     public bool MayWait => Transaction is null && !_command.NeverWaits &&
         _commands[0].Spec.Has(CommandFlags.Blocking);
 
+    /// <summary>Whether it is one command, which takes constant or logarithmic time.</summary>
+    public bool IsFast => Transaction is null && _commands[0].Spec.Has(CommandFlags.Fast);
+
     /// <summary>Adds a command to be run.</summary>
     public void Add(CommandSpec spec, ArgumentRange[] ranges)
     {

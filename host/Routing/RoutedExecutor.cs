@@ -41,30 +41,25 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     /// <summary>Whether fences keep others from the keys of a transaction.</summary>
     public bool UsesFences => keyspace.UsesFences;
 
-    public IExecution Start(RoutedCommand command, IExecutionListener listener) => Start(command, listener, asOwner: true);
+    /// <remarks>A fast command runs on the thread that has brought it: there and back, two other threads would have to be woken.
+    /// </remarks>
+    public IExecution Start(RoutedCommand command, IExecutionListener listener)
+    {
+        if (PipelineFormat.TrySplit(command) is not { } commands)
+        {
+            return Start(command, listener, asOwner: true, RunIfFast);
+        }
 
-    /// <summary>Begins a command.</summary>
+        var pipeline = new PipelineExecution(commands, RunIfOwned, listener);
+        Queue(pipeline);
+        return pipeline;
+    }
+
+    /// <summary>Begins a command of this node's own client, on another thread.</summary>
     /// <param name="command">The command.</param>
     /// <param name="listener">Who waits for it.</param>
     /// <param name="asOwner">False when it runs here for want of an owner.</param>
-    public IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner)
-    {
-        if (command.Partition is null && Questions.Count > 0 &&
-            QuestionAnswer.TryFind(command, Questions) is { } answer)
-        {
-            answer.Begin(listener, logger);
-            return answer;
-        }
-
-        if (PipelineFormat.TrySplit(command) is { } commands)
-        {
-            var pipeline = new PipelineExecution(commands, RunIfOwned, listener);
-            Queue(pipeline);
-            return pipeline;
-        }
-
-        return Start(command, listener, asOwner, Queue);
-    }
+    public IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner) => Start(command, listener, asOwner, Queue);
 
     /// <summary>Waits until one of some keys has something, or may have.</summary>
     /// <param name="keys">The keys.</param>
@@ -94,11 +89,32 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
 
     private static void Queue(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
-    private IExecution? RunIfOwned(RoutedCommand command, IExecutionListener listener) =>
-        Owns(command.Partition!.Value) ? Start(command, listener, asOwner: true, static work => work.Execute()) : null;
+    private static void Run(IThreadPoolWorkItem work) => work.Execute();
 
-    private IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner, Action<IThreadPoolWorkItem> run)
+    private static void RunIfFast(RoutedExecution execution)
     {
+        if (execution.IsFast)
+        {
+            Run(execution);
+        }
+        else
+        {
+            Queue(execution);
+        }
+    }
+
+    private IExecution? RunIfOwned(RoutedCommand command, IExecutionListener listener) =>
+        Owns(command.Partition!.Value) ? Start(command, listener, asOwner: true, Run) : null;
+
+    private IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner, Action<RoutedExecution> run)
+    {
+        if (command.Partition is null && Questions.Count > 0 &&
+            QuestionAnswer.TryFind(command, Questions) is { } answer)
+        {
+            answer.Begin(listener, logger);
+            return answer;
+        }
+
         var execution = new RoutedExecution(keyspace, command, listener, logger) { Scripts = Scripts };
         if ((command.Partition is not null && !keyspace.WriteRefusal.IsEmpty) ||
             !TryRead(command, execution, out LookedAt keys))

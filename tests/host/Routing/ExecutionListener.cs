@@ -17,8 +17,14 @@ internal sealed class ExecutionListener : IExecutionListener
 
     public Task<(string? Reply, long Position)> WhenEnded => _ended.Task.WaitAsync(Patience);
 
+    /// <summary>The thread that has told of the end.</summary>
+    public int EndedOn { get; private set; }
+
     public void Waits() => _waiting.SetResult();
 
-    public void Ended(byte[]? reply, long journalPosition) =>
+    public void Ended(byte[]? reply, long journalPosition)
+    {
+        EndedOn = Environment.CurrentManagedThreadId;
         _ended.SetResult((reply is null ? null : Encoding.Latin1.GetString(reply), journalPosition));
+    }
 }

@@ -27,6 +27,16 @@ public sealed class RoutedExecutorTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task FastCommand_HasEnded_WhenItsStartReturns()
+    {
+        await _node.ConverseAsync("BAG.PUT k a v\r\n");
+        var listener = new ExecutionListener();
+        Executor().Start(Take("k") with { Arguments = Bytes(["BAG.LAST", "k"]) }, listener);
+        Assert.AreEqual(Environment.CurrentManagedThreadId, listener.EndedOn);
+        Assert.AreEqual("$1\r\na\r\n", (await listener.WhenEnded).Reply);
+    }
+
+    [TestMethod]
     [DataRow(CallStop.Abandon, null)]
     [DataRow(CallStop.TimeOut, "*-1\r\n")]
     [DataRow(CallStop.Unblock, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n")]
