@@ -12,52 +12,69 @@ internal static class Growth
     private const int UsedKeys = 100;
     private const int DropSeconds = 60;
 
+    /// <summary>How the client and the nodes share the processors.</summary>
+    private enum Sharing
+    {
+        Equal,
+        Ranked,
+        Reserved,
+    }
+
     public static async Task MeasureAsync(ClusterOptions options, NodeNetwork network)
     {
         Console.WriteLine(" all share the processors");
-        await MeasureAsync(options, network, isReserved: false);
+        await MeasureAsync(options, network, Sharing.Equal);
 
         // With a processor less, no link would be the bound.
-        if (Processors.CanBeReserved && options.Link.Length == 0)
+        if (options.Link.Length > 0)
+        {
+            Console.WriteLine(" the client goes before all, and a newcomer behind all, as if they had machines of their own");
+            await MeasureAsync(options, network, Sharing.Ranked);
+        }
+        else if (Processors.CanBeReserved)
         {
             Console.WriteLine(" the client and the thread that serves it have a processor to themselves");
-            await MeasureAsync(options, network, isReserved: true);
+            await MeasureAsync(options, network, Sharing.Reserved);
         }
     }
 
-    private static async Task MeasureAsync(ClusterOptions options, NodeNetwork network, bool isReserved)
+    private static async Task MeasureAsync(ClusterOptions options, NodeNetwork network, Sharing sharing)
     {
         var settings = new Dictionary<string, string>(ProcessCluster.Partial) { ["MAREKVS_DROP_SECONDS"] = $"{DropSeconds}" };
         using ProcessCluster cluster = await ProcessCluster.StartAsync(2, secret: "hush", settings, network, showsLogs: false);
         NodeProcess first = cluster.Nodes[0];
         Fill(first, options.Keys);
         await Quiet.AwaitAsync(cluster);
-        if (isReserved)
+        if (sharing == Sharing.Reserved)
         {
             Processors.ReserveForSocketsOf(first);
             Processors.SetAside(cluster.Nodes[1]);
         }
 
-        await UseAsync(first, PassAsync(options.Seconds), isReserved);
-        Delays usual = await UseAsync(first, PassAsync(options.Seconds), isReserved);
+        await UseAsync(first, PassAsync(options.Seconds), sharing);
+        Delays usual = await UseAsync(first, PassAsync(options.Seconds), sharing);
         while (cluster.Nodes.Count < 4)
         {
             NodeProcess added = await cluster.AddAsync();
-            if (isReserved)
+            if (sharing == Sharing.Reserved)
             {
                 Processors.SetAside(added);
             }
+            else if (sharing == Sharing.Ranked)
+            {
+                Processors.PutLast(added);
+            }
 
-            Delays joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, network, added)), isReserved);
-            if (isReserved)
+            Delays joining = await UseAsync(first, Task.Run(() => JoinAsync(cluster, network, added)), sharing);
+            if (sharing != Sharing.Equal)
             {
                 Processors.LetServe(added);
             }
 
-            Delays serving = await UseAsync(first, PassAsync(DropSeconds - 1), isReserved);
-            Delays dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)), isReserved);
+            Delays serving = await UseAsync(first, PassAsync(DropSeconds - 1), sharing);
+            Delays dropping = await UseAsync(first, Task.Run(() => RestAsync(cluster)), sharing);
             await Quiet.AwaitAsync(cluster);
-            Delays after = await UseAsync(first, PassAsync(options.Seconds), isReserved);
+            Delays after = await UseAsync(first, PassAsync(options.Seconds), sharing);
             Write("SET and GET", usual.Plain, joining.Plain, serving.Plain, dropping.Plain, after.Plain);
             Write("INCR, which runs at an owner", usual.Routed, joining.Routed, serving.Routed, dropping.Routed, after.Routed);
             usual = after;
@@ -132,19 +149,23 @@ internal static class Growth
     }
 
     /// <summary>One client writes, reads and counts, with a millisecond between commands, until something is done.</summary>
-    private static async Task<Delays> UseAsync(NodeProcess node, Task until, bool isReserved)
+    private static async Task<Delays> UseAsync(NodeProcess node, Task until, Sharing sharing)
     {
         Delays delays = await Task.Factory.StartNew(
-            () => Use(node, until, isReserved), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => Use(node, until, sharing), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         await until;
         return delays;
     }
 
-    private static Delays Use(NodeProcess node, Task until, bool isReserved)
+    private static Delays Use(NodeProcess node, Task until, Sharing sharing)
     {
-        if (isReserved)
+        if (sharing == Sharing.Reserved)
         {
             Processors.ReserveForThisThread();
+        }
+        else if (sharing == Sharing.Ranked)
+        {
+            Processors.PutThisThreadFirst();
         }
 
         using RespClient client = node.Connect();

@@ -3,14 +3,23 @@ using Marekvs.Testing.Processes;
 
 namespace Marekvs.Benchmarks.Cluster;
 
-/// <summary>Keeps the first processor for a client and the threads that serve it, as a larger machine would; on Linux.</summary>
+/// <summary>Lets one Linux machine stand for several: by a processor that is kept for a client and the threads that serve it, or by
+/// priorities.</summary>
 internal static class Processors
 {
     private static string Others => $"1-{Environment.ProcessorCount - 1}";
 
     public static bool CanBeReserved => OperatingSystem.IsLinux() && Environment.ProcessorCount > 1;
 
-    public static void ReserveForThisThread() => Pin(Path.GetFileName(new DirectoryInfo("/proc/thread-self").LinkTarget!), "0");
+    private static string ThisThread => Path.GetFileName(new DirectoryInfo("/proc/thread-self").LinkTarget!);
+
+    public static void ReserveForThisThread() => Pin(ThisThread, "0");
+
+    /// <summary>It never waits for a processor.</summary>
+    public static void PutThisThreadFirst() => Run("chrt", "--fifo", "--pid", "1", ThisThread);
+
+    /// <summary>The node gets what others leave of the processors.</summary>
+    public static void PutLast(NodeProcess node) => Run("chrt", "--idle", "--all-tasks", "--pid", "0", $"{node.Id}");
 
     /// <summary>All other threads of the node get the other processors.</summary>
     public static void ReserveForSocketsOf(NodeProcess node)
@@ -26,10 +35,10 @@ internal static class Processors
     public static void SetAside(NodeProcess node)
     {
         Run("taskset", "--all-tasks", "--cpu-list", "--pid", Others, $"{node.Id}");
-        Run("chrt", "--idle", "--all-tasks", "--pid", "0", $"{node.Id}");
+        PutLast(node);
     }
 
-    /// <summary>A node that was set aside has clients now, and gets its share of the other processors.</summary>
+    /// <summary>A node that was put last has clients now, and gets its share.</summary>
     public static void LetServe(NodeProcess node) => Run("chrt", "--other", "--all-tasks", "--pid", "0", $"{node.Id}");
 
     private static bool ServesSockets(string thread)
