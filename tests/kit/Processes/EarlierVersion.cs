@@ -38,7 +38,7 @@ public static class EarlierVersion
             string archive = Path.Combine(fresh, "sources.tar");
             string? mistake = Run(repository, "git", "archive", "--output", archive, commit) ??
                 Run(fresh, "tar", "-xf", archive) ??
-                Run(fresh, "dotnet", "build", "-c", "Release", "--nologo", "-v", "q", "host");
+                Run(fresh, "dotnet", "build", "-c", "Release", "--nologo", "-v", "q", "-p:RunAnalyzers=false", "host");
             if (mistake is not null)
             {
                 throw new InvalidOperationException($"{commit} does not build: {mistake}");
