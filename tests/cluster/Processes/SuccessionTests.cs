@@ -73,10 +73,15 @@ public sealed class SuccessionTests
             }
 
             string key = string.Create(CultureInfo.InvariantCulture, $"counter:{turn % Counters}");
-            RespReply reply = client.Call("INCR", key);
-            if (!reply.IsError || !reply.Text.StartsWith("INDOUBT", StringComparison.Ordinal))
+            int together = 1 + (turn / Counters % 3);
+            client.Send(Enumerable.Range(0, together).Aggregate(new CommandBuffer(), (all, _) => all.Add("INCR", key)).Written);
+            for (int i = 0; i < together; i++)
             {
-                given.Add(string.Create(CultureInfo.InvariantCulture, $"{key}={reply.Integer}"));
+                RespReply reply = client.Read();
+                if (!reply.IsError || !reply.Text.StartsWith("INDOUBT", StringComparison.Ordinal))
+                {
+                    given.Add(string.Create(CultureInfo.InvariantCulture, $"{key}={reply.Integer}"));
+                }
             }
         }
     }

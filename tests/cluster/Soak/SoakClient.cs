@@ -63,7 +63,26 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
 
     private string Fresh() => $"{number}:{round.Number}.{_made++}";
 
-    private void Count() => Do(Verb.Increment, round.Counter, Fresh(), "INCR", round.Counter);
+    /// <summary>Once, or several times in a pipeline.</summary>
+    private void Count()
+    {
+        int unread = random.Next(1, 4);
+        try
+        {
+            _client.Send(Enumerable.Range(0, unread).Aggregate(new CommandBuffer(), (all, _) => all.Add("INCR", round.Counter)).Written);
+            while (unread-- > 0)
+            {
+                Do(Verb.Increment, round.Counter, Fresh(), _client.Read, reply => reply.TextOrNull);
+            }
+        }
+        finally
+        {
+            while (unread-- > 0)
+            {
+                round.History.Enqueue(new Operation(number, _session, Verb.Increment, round.Counter, Fresh(), Outcome.Indeterminate, null));
+            }
+        }
+    }
 
     private void Draw() => Do(Verb.Take, round.Tickets[0], "", ["EVAL", DrawTicket, "2", .. round.Tickets]);
 
