@@ -6,7 +6,8 @@ namespace Marekvs.Abstractions.Crdt;
 /// the record exists; this decides only what it holds.
 /// </summary>
 /// <remarks>What was merged cannot be taken apart. So a write that reaches a node before the delete that it follows is merged
-/// with what was deleted; a payload that must win over that says when it was begun.</remarks>
+/// with what was deleted; a payload that must win over that says when it was begun, also as a copy
+/// (<see cref="Records.RecordKind.Copy"/>).</remarks>
 /// <param name="left">One payload.</param>
 /// <param name="right">Another payload of the same record.</param>
 /// <param name="joined">Receives the least upper bound.</param>

@@ -32,6 +32,11 @@ public sealed class RecordKind(byte tag, string name, MergeFunction? merge = nul
     /// </summary>
     public AmendmentTest? IsAmendment { get; init; }
 
+    /// <summary>Writes the copy of a record for <see cref="Key.CopyTo"/>, or null when that says just what the record says.
+    /// A copy may reach a node before the delete of what was in its place, and is merged with that; here it can say that it is
+    /// the later one.</summary>
+    public RecordCopy? Copy { get; init; }
+
     /// <summary>The order its elements lie in; part of the format on disk.</summary>
     public ElementOrder Order { get; init; }
 
@@ -53,6 +58,13 @@ public sealed class RecordKind(byte tag, string name, MergeFunction? merge = nul
 /// <param name="payload">The payload of a live dot.</param>
 /// <exception cref="Crdt.RecordFormatException">Says no as well as false does.</exception>
 public delegate bool RecordTest(ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload);
+
+/// <summary>Writes the copy of a record; a deadline of the record is not copied with it.</summary>
+/// <param name="source">The key that has the record.</param>
+/// <param name="element">The element's name; empty for a single record.</param>
+/// <param name="payload">What is visible of it.</param>
+/// <param name="destination">The key that receives the copy.</param>
+public delegate void RecordCopy(Key source, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, Key destination);
 
 /// <summary>Tells whether a payload amends an element that another one made.</summary>
 /// <param name="payload">A payload that was written.</param>

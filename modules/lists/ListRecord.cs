@@ -18,6 +18,7 @@ internal static class ListRecord
     internal static readonly RecordKind Kind = new((byte)'q', "list element", ListValue.Merge)
     {
         IsAmendment = ListValue.IsAmendment,
+        Copy = Copy,
         IsQueued = true,
         IsRanked = true,
         Test = static (position, payload) => ListPosition.IsPosition(position) && ListValue.IsValue(payload),
@@ -42,6 +43,9 @@ internal static class ListRecord
 
     /// <summary>A walk that begins at an end.</summary>
     internal static ElementCursor WalkFrom(Key key, ListEnd end) => key.Scan(Kind, reverse: end == ListEnd.Right);
+
+    private static void Copy(Key source, ReadOnlySpan<byte> position, ReadOnlySpan<byte> payload, Key destination) =>
+        destination.Put(Kind, position, ListValue.Copy(destination.Dot, payload));
 
     private static void Append(Key key, IReadOnlyList<byte[]> values)
     {

@@ -7,7 +7,7 @@ namespace Marekvs.Modules.Lists;
 /// What an element of a list holds.
 /// <code>
 /// 0x00 | value                                    as it was pushed or inserted
-/// 0x01 | stamp u64 | origin u32 | value           as LSET changed it last, little-endian
+/// 0x01 | stamp u64 | origin u32 | value           as LSET changed it last, or as it was copied; little-endian
 /// 0x03 | stamp u64 | origin u32 | value           LSET itself, on its way: it changes an element, never makes one
 /// </code>
 /// Join: the value of the larger (stamp, origin), one that was pushed being the smallest.
@@ -36,15 +36,11 @@ internal static class ListValue
     }
 
     /// <summary>The payload of LSET.</summary>
-    internal static byte[] Amendment(Dot dot, ReadOnlySpan<byte> value)
-    {
-        byte[] payload = new byte[HeadBytesMax + value.Length];
-        payload[0] = SetUnderWay;
-        BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), dot.Stamp.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(payload.AsSpan(1 + sizeof(ulong)), dot.Origin.Value);
-        value.CopyTo(payload.AsSpan(HeadBytesMax));
-        return payload;
-    }
+    internal static byte[] Amendment(Dot dot, ReadOnlySpan<byte> value) => Stamped(SetUnderWay, dot, value);
+
+    /// <summary>The payload of a copy. It lies at the position of its original, as did an earlier copy that may have been set.
+    /// </summary>
+    internal static byte[] Copy(Dot dot, ReadOnlySpan<byte> payload) => Stamped(Set, dot, Of(payload));
 
     /// <summary>Whether a payload changes an element that another one made.</summary>
     internal static bool IsAmendment(ReadOnlySpan<byte> payload) => payload.Length > 0 && payload[0] == SetUnderWay;
@@ -63,6 +59,16 @@ internal static class ListValue
         ReadOnlySpan<byte> newer = left.IsEmpty || DotOf(left).CompareTo(DotOf(right)) < 0 ? right : left;
         joined.WriteByte(newer[0] == Pushed ? Pushed : Set);
         joined.WriteBytes(newer[1..]);
+    }
+
+    private static byte[] Stamped(byte form, Dot dot, ReadOnlySpan<byte> value)
+    {
+        byte[] payload = new byte[HeadBytesMax + value.Length];
+        payload[0] = form;
+        BinaryPrimitives.WriteUInt64LittleEndian(payload.AsSpan(1), dot.Stamp.Value);
+        BinaryPrimitives.WriteUInt32LittleEndian(payload.AsSpan(1 + sizeof(ulong)), dot.Origin.Value);
+        value.CopyTo(payload.AsSpan(HeadBytesMax));
+        return payload;
     }
 
     private static Dot DotOf(ReadOnlySpan<byte> payload)

@@ -12,7 +12,7 @@ namespace Marekvs.Modules.Streams;
 /// The bounds are those of the largest generation, so counting on one node never takes back XCFGSET on another. Of the
 /// counts the larger ones hold.
 /// </summary>
-/// <param name="Generation">The stamp of the XCFGSET that set the bounds; 0 for defaults.</param>
+/// <param name="Generation">The stamp of the XCFGSET that set the bounds, or of the copy that brought them; 0 for defaults.</param>
 /// <param name="Seconds">How long a receipt is kept.</param>
 /// <param name="IdsMax">How many are kept of each producer.</param>
 /// <param name="Added">Receipts that were ever written.</param>

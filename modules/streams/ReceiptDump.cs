@@ -58,7 +58,7 @@ internal static class ReceiptDump
         window = window with { Added = (long)reader.ReadLength(), Duplicates = (long)reader.ReadLength() };
         if (window != ProducerWindow.Unused)
         {
-            window.Save(key);
+            (window with { Generation = key.Dot.Stamp.Value }).Save(key);
         }
     }
 

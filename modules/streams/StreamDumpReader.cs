@@ -38,7 +38,8 @@ internal static class StreamDumpReader
         Check(last >= newest, "a stream has an entry beyond its last id");
         Check(added >= length && added <= long.MaxValue, "a stream has more entries than were added");
         key.Put(
-            StreamRecords.Head, default, new StreamHead(0, last, deleted, (long)(added - length)).ToPayload());
+            StreamRecords.Head, default,
+            new StreamHead((ulong)key.Dot.Stamp.UnixMilliseconds, last, deleted, (long)(added - length)).ToPayload());
         for (ulong groups = ReadCount(ref reader, 4); groups > 0; groups--)
         {
             ReadGroup(valueType, ref reader, key, new StreamLag((long)length, (long)added, oldest, last, deleted));

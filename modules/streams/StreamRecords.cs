@@ -44,6 +44,7 @@ internal static class StreamRecords
 
     internal static readonly RecordKind Head = new((byte)'X', "stream", StreamHead.Merge)
     {
+        Copy = StreamCopies.Head,
         Test = static (name, payload) => name.IsEmpty && StreamHead.Decode(payload) is var _,
     };
 
@@ -55,11 +56,13 @@ internal static class StreamRecords
 
     internal static readonly RecordKind Group = new((byte)'g', "stream group")
     {
+        Copy = StreamCopies.Group,
         Test = static (_, payload) => payload.Length == GroupBeginning.Bytes,
     };
 
     internal static readonly RecordKind Cursor = new((byte)'c', "stream group cursor", StreamCursor.Merge)
     {
+        Copy = StreamCopies.Cursor,
         Test = static (name, payload) =>
             name.Length == PrefixBytes(name) + CursorTailBytes && StreamCursor.Decode(payload) is var _,
     };
@@ -79,6 +82,7 @@ internal static class StreamRecords
 
     internal static readonly RecordKind Window = new((byte)'w', "stream producer window", ProducerWindow.Merge)
     {
+        Copy = StreamCopies.Window,
         Test = static (name, payload) => name.IsEmpty && ProducerWindow.Decode(payload).IsValid,
     };
 

@@ -20,6 +20,10 @@ internal static class MergedPayloads
     public static ReadOnlySpan<byte> Over(RecordKind kind, scoped in RecordState old, ReadOnlySpan<byte> payload) =>
         kind.Merge is null || old.Payload is null ? payload : Of(kind, old.Visible, payload);
 
+    /// <summary>A record with an amendment joined into what is visible of it; the old one stays as it is.</summary>
+    public static RecordState Amend(RecordKind kind, in RecordState old, ReadOnlySpan<byte> amendment) =>
+        (old with { Cell = old.Cell?.Clone() }).Amended(Of(kind, old.Visible, amendment));
+
     /// <summary>Whether a write of one side of a join is still there after it.</summary>
     public static bool IsLeft(Cell side, Cell joined) =>
         side.Dots.Any(dot => dot.IsLive && joined.Dots.Any(left => left.IsLive && left.Dot == dot.Dot));

@@ -167,7 +167,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         int token = BeginRecord(entry, kind.Tag, element);
         CellCodec.WriteSimple(effects.Body, old.Dot, Cell.NoDeadline, payload);
         EndRecord(token);
-        return old.Amended(MergedPayloads.Of(kind, old.Visible, payload));
+        return MergedPayloads.Amend(kind, old, payload);
     }
 
     /// <summary>Writes what is to be joined into a value under the dot it has.</summary>

@@ -656,7 +656,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         KeyEntry? from = Seen(source);
         Invariant.That(from is not null, "only an existing key can be copied");
-        new KeyCopying(this, _elements, _types).Copy(from, destination);
+        new KeyCopying(this, _elements, _types).Copy(source, from, destination);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -7,11 +7,11 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <summary>Writes what a key shows under another name, as writes of the call: counters stay counters.</summary>
 internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyTypeCatalog types)
 {
-    public void Copy(KeyEntry from, Key destination)
+    public void Copy(Key source, KeyEntry from, Key destination)
     {
         if (from.Value.IsVisible)
         {
-            CopyRecord(from.Value, destination, types.Single!.Kind, element: default);
+            CopyRecord(source, from.Value, destination, types.Single!.Kind, element: default);
             return;
         }
 
@@ -19,7 +19,7 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
         {
             if (from.Elements!.CountOf(kind.Tag) > 0)
             {
-                CopyElements(from, kind, destination);
+                CopyElements(source, from, kind, destination);
             }
         }
 
@@ -29,18 +29,22 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
         }
     }
 
-    private void CopyElements(KeyEntry from, RecordKind kind, Key destination)
+    private void CopyElements(Key source, KeyEntry from, RecordKind kind, Key destination)
     {
         RecordCursor walk = elements.Scan(from, kind, default, reverse: false);
         while (walk.MoveNext())
         {
-            CopyRecord(walk.State, destination, kind, walk.Element);
+            CopyRecord(source, walk.State, destination, kind, walk.Element);
         }
     }
 
-    private void CopyRecord(RecordState state, Key destination, RecordKind kind, ReadOnlySpan<byte> element)
+    private void CopyRecord(Key source, RecordState state, Key destination, RecordKind kind, ReadOnlySpan<byte> element)
     {
-        if (state.Payload is not null)
+        if (state.Payload is not null && kind.Copy is { } copy)
+        {
+            copy(source, element, state.Visible, destination);
+        }
+        else if (state.Payload is not null)
         {
             call.Put(destination, kind, element, state.Visible, new PutOptions(state.Deadline));
         }

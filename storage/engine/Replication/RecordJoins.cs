@@ -340,9 +340,7 @@ internal sealed class RecordJoins(
     {
         if (!old.IsEmpty)
         {
-            return old.Cell is null && old.Payload is not null && old.Dot == dot
-                ? old.Amended(MergedPayloads.Of(kind, old.Visible, said))
-                : old;
+            return old.Payload is not null && old.Dot == dot ? MergedPayloads.Amend(kind, old, said) : old;
         }
 
         if (context.IsApplied(partition, dot))

@@ -43,6 +43,19 @@ public sealed class MergedRecordTests
     [DataRow(
         "XADD s 9-1 f v; XGROUP CREATE s g 0; XREADGROUP GROUP g c STREAMS s >", "XGROUP DESTROY s g", "XGROUP CREATE s g 0",
         "XINFO GROUPS s")]
+    [DataRow("RPUSH a pushed; COPY a b; LSET b 0 set", "DEL b", "COPY a b", "LRANGE b 0 -1")]
+    [DataRow("RPUSH a pushed; COPY a b; LSET b 0 set", "LPOP b", "RENAME a b", "LRANGE b 0 -1")]
+    [DataRow("RPUSH a pushed; LSET a 0 first; COPY a b; LSET b 0 second", "DEL b", "COPY a b", "LRANGE b 0 -1")]
+    [DataRow("RPUSH a pushed; COPY a b", "DEL b", "COPY a b; LSET b 0 set", "LRANGE b 0 -1")]
+    [DataRow("XADD a 1-1 f v; XADD b 2-1 f v; XSETID b 9-1", "DEL b", "COPY a b", "XINFO STREAM b")]
+    [DataRow("XADD a 1-1 f v; COPY a b; XADD b 2-1 f v; XDEL b 2-1", "DEL b", "COPY a b", "XINFO STREAM b")]
+    [DataRow(
+        "XADD a 1-1 f v; XADD a 2-1 f v; XGROUP CREATE a g 0; XREADGROUP GROUP g c COUNT 1 STREAMS a >; COPY a b; " +
+        "XREADGROUP GROUP g c STREAMS b >",
+        "DEL b", "COPY a b", "XINFO GROUPS b")]
+    [DataRow("XADD a 1-1 f v; XCFGSET a IDMP-MAXSIZE 5; COPY a b; XCFGSET b IDMP-MAXSIZE 9", "DEL b", "COPY a b", "XINFO STREAM b")]
+    [DataRow("XADD a 1-1 f v; XADD b 2-1 f v; XSETID b 9-1", "DEL b", "RESTORE b 0 {a}", "XINFO STREAM b")]
+    [DataRow("XADD a 1-1 f v; XCFGSET a IDMP-MAXSIZE 5; COPY a b; XCFGSET b IDMP-MAXSIZE 9", "DEL b", "RESTORE b 0 {a}", "XINFO STREAM b")]
     public async Task Write_ThatOvertakesTheDeleteBeforeIt_TakesNothingOfWhatWasDeleted(
         string before, string delete, string after, string read)
     {
@@ -52,7 +65,7 @@ public sealed class MergedRecordTests
         sites.A.Run(delete);
         Sites.Pull(sites.B, sites.A);
         sites.B.Advance(10);
-        Array.ForEach(after.Split("; "), line => sites.B.Run(line));
+        Array.ForEach(after.Replace("{a}", DumpOf(sites.B.Run("DUMP a")), StringComparison.Ordinal).Split("; "), line => sites.B.Run(line));
         string expected = sites.B.Run(read);
 
         Sites.Pull(sites.C, sites.B);
@@ -61,6 +74,21 @@ public sealed class MergedRecordTests
         sites.ExchangeAll();
         sites.AssertAll(expected, read);
         sites.AssertSame();
+    }
+
+    [TestMethod]
+    [DataRow("RPUSH a pushed", "LSET {0} 0 set", "LRANGE {0} 0 -1")]
+    [DataRow("XADD a 1-1 f v; XSETID a 9-1", "XSETID {0} 2-1", "XINFO STREAM {0}")]
+    [DataRow("XADD a 1-1 f v; XCFGSET a IDMP-MAXSIZE 9", "XCFGSET {0} IDMP-MAXSIZE 5", "XINFO STREAM {0}")]
+    [DataRow("XADD a 1-1 f v; XGROUP CREATE a g 0; XREADGROUP GROUP g c STREAMS a >", "XGROUP SETID {0} g 0", "XINFO GROUPS {0}")]
+    public async Task Change_OfACopy_InTheTransactionThatMadeIt_Holds(string before, string change, string read)
+    {
+        await using var sites = new Sites(2);
+        Array.ForEach(before.Split("; "), line => sites.A.Run(line));
+        sites.A.Connection.RunTransaction([["COPY", "a", "b"], string.Format(null, change, "b").Split(' ')]);
+        sites.A.Run(string.Format(null, change, "a"));
+        sites.PullAll();
+        sites.AssertAll(sites.A.Run(string.Format(null, read, "a")), string.Format(null, read, "b"));
     }
 
     [TestMethod]
@@ -77,4 +105,8 @@ public sealed class MergedRecordTests
         Assert.Contains($"max-deleted-entry-id\r\n{Resp.Bulk("3-1")}", sites.A.Run("XINFO STREAM s"));
         sites.AssertSame();
     }
+
+    /// <summary>The reply of DUMP as an argument of a command line.</summary>
+    private static string DumpOf(string reply) =>
+        $"\"{string.Concat(reply[(reply.IndexOf('\n', StringComparison.Ordinal) + 1)..].SkipLast(2).Select(c => $"\\x{(int)c:x2}"))}\"";
 }
