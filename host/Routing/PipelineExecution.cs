@@ -11,10 +11,15 @@ namespace Marekvs.Host.Routing;
 /// <param name="commands">The commands.</param>
 /// <param name="run">Begins one on the thread that calls.</param>
 /// <param name="listener">Who waits for them.</param>
+/// <param name="time">The clock.</param>
 internal sealed class PipelineExecution(
-    IReadOnlyList<RoutedCommand> commands, Func<RoutedCommand, IExecutionListener, IExecution?> run, IExecutionListener listener)
-    : IExecution, IThreadPoolWorkItem
+    IReadOnlyList<RoutedCommand> commands, Func<RoutedCommand, IExecutionListener, IExecution?> run, IExecutionListener listener,
+    TimeProvider time) : IExecution, IThreadPoolWorkItem
 {
+    /// <summary>No more of them begin after that. The sender waits for all no longer than for one, so with a slow disk it would
+    /// have to take all for in doubt.</summary>
+    public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(1);
+
     private volatile IExecution? _current;
     private volatile bool _isStopped;
 
@@ -30,11 +35,12 @@ internal sealed class PipelineExecution(
     private async Task RunAsync()
     {
         var replies = new RecordWriter();
-        long written = 0;
-        for (int i = 0; i < commands.Count && !_isStopped && replies.Length < Limits.RoutedPipelineBytesMax; i++)
+        (long written, long began) = (0, time.GetTimestamp());
+        foreach (RoutedCommand command in commands)
         {
             var end = new ExecutionEnd();
-            if ((_current = run(commands[i], end)) is null ||
+            if (_isStopped || replies.Length >= Limits.RoutedPipelineBytesMax || time.GetElapsedTime(began) >= TimeMax ||
+                (_current = run(command, end)) is null ||
                 await end.WhenEnded.ConfigureAwait(false) is not { End: RoutedEnd.Answered } reply)
             {
                 break;

@@ -34,9 +34,9 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     public Func<CommandSpec, CommandArgs, bool> Looks { get; set; } =
         (command, args) => command.Routing?.AppliesTo(args) == true;
 
-    /// <summary>Whether this node takes itself for the soft owner of a partition. The cluster sees to that for a command
-    /// that comes alone.</summary>
-    public Func<ushort, bool> Owns { get; set; } = static _ => false;
+    /// <summary>What it takes to run the commands of a pipeline; null until this node routes. The cluster sees to it that a command
+    /// that comes alone is this node's own, but does not look into a pipeline.</summary>
+    public (Func<ushort, bool> Owns, TimeProvider Time)? Pipelines { get; set; }
 
     /// <summary>Whether fences keep others from the keys of a transaction.</summary>
     public bool UsesFences => keyspace.UsesFences;
@@ -45,12 +45,13 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     /// </remarks>
     public IExecution Start(RoutedCommand command, IExecutionListener listener)
     {
-        if (PipelineFormat.TrySplit(command) is not { } commands)
+        if (Pipelines is not var (owns, time) || PipelineFormat.TrySplit(command) is not { } commands)
         {
             return Start(command, listener, asOwner: true, RunIfFast);
         }
 
-        var pipeline = new PipelineExecution(commands, RunIfOwned, listener);
+        var pipeline = new PipelineExecution(
+            commands, (one, end) => owns(one.Partition!.Value) ? Start(one, end, asOwner: true, Run) : null, listener, time);
         Queue(pipeline);
         return pipeline;
     }
@@ -102,9 +103,6 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
             Queue(execution);
         }
     }
-
-    private IExecution? RunIfOwned(RoutedCommand command, IExecutionListener listener) =>
-        Owns(command.Partition!.Value) ? Start(command, listener, asOwner: true, Run) : null;
 
     private IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner, Action<RoutedExecution> run)
     {

@@ -178,6 +178,15 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task Owner_ThatIsSlow_AnswersWhatItHasRun_BeforeTheSenderLosesPatience()
+    {
+        _owner.ScriptLike.Meanwhile = () => _owner.Time.Advance(PipelineExecution.TimeMax);
+        (string? replies, _) = await RunAsync(PipelineFormat.Join([Command("j", "USE", "j", "j"), Last("k")]));
+        Assert.EndsWith("+OK\r\n", replies);
+        Assert.AreEqual(":4\r\n", await _owner.ConverseAsync("BAG.COUNT k\r\n"));
+    }
+
+    [TestMethod]
     public async Task Owner_BeginsNoMoreCommands_WhenTheSenderHasGivenUp()
     {
         var first = new TaskCompletionSource();
@@ -253,11 +262,11 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
     private static RoutedCommand Command(string key, params string[] words) =>
         new(RoutedArguments.Write(CommandLine.ToBytes(words))) { Partition = PartitionOf(key) };
 
-    private static string KeysOf(FakeCall call) => string.Join(' ', (PipelineFormat.TrySplit(call.Command) ?? [call.Command]).Select(command =>
-    {
-        ArgumentRange key = RoutedArguments.Read(command.Arguments)[^1][1];
-        return Encoding.ASCII.GetString(command.Arguments, key.Offset, key.Length);
-    }));
+    private static string KeysOf(FakeCall call) =>
+        string.Join(' ', (PipelineFormat.TrySplit(call.Command) ?? [call.Command]).Select(KeyOf));
+
+    private static string KeyOf(RoutedCommand command) =>
+        Encoding.ASCII.GetString(new CommandArgs(command.Arguments, RoutedArguments.Read(command.Arguments)[^1])[1]);
 
     private static async Task ExpectAsync(MemoryConnection client, string expected) =>
         Assert.AreEqual(expected, await client.ReceiveAsync(expected.Length));
