@@ -87,6 +87,13 @@ internal sealed class Dispatcher
             : Start(session, entry, args, behind);
     }
 
+    /// <summary>Whether a pause holds a command now.</summary>
+    /// <param name="session">Who sent it.</param>
+    /// <param name="entry">The command.</param>
+    public bool IsHeld(Session session, CommandEntry entry) =>
+        (_clients.Pause.Holds(entry.Spec) && !(session.IsReplica && entry.Spec.Name == "REPLCONF")) ||
+        _transactions.IsHeld(session, entry);
+
     /// <summary>Runs a command that was held by a pause.</summary>
     /// <param name="session">Who sent it.</param>
     /// <param name="args">The command.</param>
@@ -393,8 +400,7 @@ internal sealed class Dispatcher
             return Reject(session, entry, busy);
         }
 
-        if ((_clients.Pause.Holds(entry.Spec) && !(session.IsReplica && entry.Spec.Name == "REPLCONF")) ||
-            _transactions.IsHeld(session, entry))
+        if (IsHeld(session, entry))
         {
             return Step.Held;
         }

@@ -365,6 +365,12 @@ internal sealed class ConnectionLoop
             : _session.Routing.Call is { } call ? call.Reply
             : _session.Ticket.WhenReady().AsTask();
         ready?.GetAwaiter().UnsafeOnCompleted(_session.Wake);
+        if (wait == SessionWait.Pause && !_dispatcher.IsHeld(_session, _session.LastCommand!))
+        {
+            // The pause has ended since the command was held, and woke only those who waited by then.
+            _session.Wake();
+        }
+
         while (true)
         {
             if (await ReadOnAsync())

@@ -384,7 +384,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
 
     /// <summary>Begins a wait.</summary>
     /// <param name="wait">For what.</param>
-    public void BeginWait(SessionWait wait) => Volatile.Write(ref _wait, (int)wait);
+    public void BeginWait(SessionWait wait) => Interlocked.Exchange(ref _wait, (int)wait);
 
     /// <summary>Ends a wait.</summary>
     /// <returns>What it was; <see cref="SessionWait.Unblocked"/> when CLIENT UNBLOCK ERROR came.</returns>

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Marekvs.Host.Connections;
 using Marekvs.Testing;
 
@@ -97,5 +98,40 @@ public sealed class PauseTests
         Assert.AreEqual(PauseKind.Write, gate.Kind);
         time.Advance(TimeSpan.FromDays(1));
         Assert.AreEqual(1, ended);
+    }
+
+    [TestMethod]
+    public async Task Pause_ThatEndsWhileEarlierRepliesGoOut_HoldsNoCommand()
+    {
+        await using NodeRunner node = new();
+        await node.ConverseAsync("CLIENT PAUSE 1000 WRITE\r\n");
+        var client = new MemoryConnection();
+        client.Transport = new WatchedTransport(client.Transport, node.Clients.Pause.End);
+        await node.Connect(client).SendAsync("PING\r\nBAG.PUT k a v\r\n");
+        Assert.AreEqual("+PONG\r\n:1\r\n", await client.ReceiveAsync(11));
+    }
+
+    /// <summary>Does something whenever the node sends.</summary>
+    private sealed class WatchedTransport(IDuplexPipe inner, Action onSend) : PipeWriter, IDuplexPipe
+    {
+        public PipeReader Input => inner.Input;
+
+        public PipeWriter Output => this;
+
+        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
+        {
+            onSend();
+            return inner.Output.FlushAsync(cancellationToken);
+        }
+
+        public override void Advance(int bytes) => inner.Output.Advance(bytes);
+
+        public override Memory<byte> GetMemory(int sizeHint = 0) => inner.Output.GetMemory(sizeHint);
+
+        public override Span<byte> GetSpan(int sizeHint = 0) => inner.Output.GetSpan(sizeHint);
+
+        public override void CancelPendingFlush() => inner.Output.CancelPendingFlush();
+
+        public override void Complete(Exception? exception = null) => inner.Output.Complete(exception);
     }
 }
