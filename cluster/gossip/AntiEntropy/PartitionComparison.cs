@@ -12,7 +12,8 @@ namespace Marekvs.Cluster.Gossip.AntiEntropy;
 /// <para>
 /// A partition is looked at closer only when it differs twice in a row and stood still (see <see cref="RepairCandidates"/>): what
 /// is on its way in a stream needs no repair. One that this node takes over is looked at closer at once, and so are all
-/// while this node lacks what no stream brings.
+/// while this node lacks what no stream brings. Where that is more than a round takes, the next goes on behind them: a
+/// partition still differs afterwards when the peer lacks something, and would else keep the others out for good.
 /// </para>
 /// </summary>
 internal sealed class PartitionComparison(IReplica replica, PeerPartitions shared, ReplicationOptions options, BackgroundReader background)
@@ -38,6 +39,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private long _begunAt;
     private long _joinedBefore;
     private int _closer;
+    private int _closerFrom;
     private long _beginAt;
     private long _allAt;
     private long _progressAt;
@@ -48,7 +50,6 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private long _vectorsPause;
     private bool _isUnderWay;
     private bool _wantedVectors;
-    private bool _hasMore;
 
     /// <summary>Chunks joined since the start.</summary>
     public long Joined { get; private set; }
@@ -164,8 +165,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             }
 
             bool isUrgent = shared.IsUrgent(partition);
+            bool isInTurn = partition >= _closerFrom;
             bool isSuspect = isUrgent || _candidates.IsWorthALook(partition, now) ||
-                (isGivenUp && closer < options.CloserPartitions && _candidates.TakeHandOverTurn(partition, now));
+                (isGivenUp && isInTurn && closer < options.CloserPartitions && _candidates.TakeHandOverTurn(partition, now));
             bool isHollow = (isUrgent || mayAsk) && shared.IsHollow(partition);
             wantsVectors |= isHollow;
 
@@ -174,7 +176,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
                 (_partitions.VersionOf(partition) != _agreed[partition] && _candidates.IsWorthAsking(partition)))
             {
                 // The peer takes the first that differ: many urgent ones have come by now, from it or another.
-                bool looksCloser = isBehind || isUrgent || (isSuspect && closer < options.CloserPartitions);
+                bool looksCloser = isInTurn && (isBehind || isSuspect);
                 closer += looksCloser ? 1 : 0;
                 long version = _partitions.VersionOf(partition);
                 _asked.Add(partition, looksCloser, version, shared.DropsOf(partition));
@@ -227,7 +229,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _vectorsAt = now;
         }
 
-        _closer = 0;
+        _closer = _closerFrom = 0;
         foreach (ushort partition in verdict.Refused)
         {
             _asked.Remove(partition);
@@ -238,7 +240,10 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             if (differing.Contains(partition))
             {
                 _candidates.Add(partition, _asked.VersionOf(partition), now);
-                _closer += _asked.LooksCloser(partition) ? 1 : 0;
+                if (_asked.LooksCloser(partition) && ++_closer == options.CloserPartitions + 1)
+                {
+                    _closerFrom = partition;
+                }
             }
             else if (IsStill(partition))
             {
@@ -251,7 +256,6 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             }
         }
 
-        _hasMore = _closer > options.CloserPartitions;
         _closer = Math.Min(_closer, options.CloserPartitions);
         foreach ((VersionVector applied, IReadOnlyList<ushort> partitions) in verdict.Same)
         {
@@ -516,7 +520,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _slowness = Math.Min(_slowness, 2 * (now - _begunAt));
             _settledAt = now + (options.CompareMilliseconds / 2);
             bool isUrgent = _asked.All.Any(shared.IsUrgent);
-            _beginAt = now + ((isUrgent || _wantedVectors) && _hasMore && Joined > _joinedBefore ? 0
+            _beginAt = now + ((isUrgent || _wantedVectors) && _closerFrom > 0 && Joined > _joinedBefore ? 0
                 : isUrgent ? UrgentMilliseconds
                 : _candidates.Count > 0 ? options.CompareMilliseconds / 2
                 : options.CompareMilliseconds);

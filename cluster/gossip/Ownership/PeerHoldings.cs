@@ -128,7 +128,11 @@ internal sealed class PeerHoldings(ushort node)
     }
 
     /// <summary>Whether all were compared that it holds of some partitions.</summary>
-    public bool IsCompared(PartitionSet partitions) => Holding is not null && partitions.Intersect(Held).Members.All(IsCompared);
+    public bool IsCompared(PartitionSet partitions) => Holding is not null && !Uncompared(partitions).Any();
+
+    /// <summary>Those that it holds of some partitions, and that were not compared yet.</summary>
+    public IEnumerable<ushort> Uncompared(PartitionSet partitions) =>
+        partitions.Intersect(Held).Members.Where(partition => !IsCompared(partition));
 
     /// <summary>Whether this node has all that the peer had of a partition at some moment of this connection.</summary>
     public bool IsCompared(ushort partition) => _compared[partition];

@@ -510,6 +510,14 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
         _progressAt = now + ProgressEvery;
         _context.Logger.LogInformation("Joining: {Percent} % of {Partitions} partitions are here", (int)PercentHere(), _keeper.Wanted.Count);
+        foreach (PeerHoldings peer in _keeper.IsCatchingUp ? _keeper.Peers : [])
+        {
+            if (peer.Uncompared(_keeper.Holding.Held).Count() is > 0 and int open)
+            {
+                _context.Logger.LogInformation("Joining: {Partitions} partitions are still to be compared with node {Node}", open, peer.Node);
+            }
+        }
+
         foreach (ClusterMember member in CatchUp.Awaited(_view!, _replicator.Sessions))
         {
             _context.Logger.LogWarning(

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
@@ -43,6 +44,7 @@ internal static class MovingOptions
     public static SimulationOptions From(int seed, Random random, Pace pace)
     {
         SimulationOptions options = Hasty();
+        PartitionSet partitions = seed % 250 == 0 ? PartitionSet.All : Few;
         return options with
         {
             Nodes = random.Next(3, 6),
@@ -51,7 +53,7 @@ internal static class MovingOptions
             ScrubRecords = seed % 8 == 1 ? options.ScrubRecords : 0,
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 300 : 5000),
             SyncMilliseconds = pace.Time(seed % 3 == 0 ? 1000 : 128),
-            Replication = Pace.VaryLoads(pace.Vary(options.Replication), seed) with
+            Replication = Pace.VaryLoads(pace.Vary(seed % 3 == 1 ? Scale(options.Replication, partitions) : options.Replication), seed) with
             {
                 BacklogBytes = pace.Size(options.Replication.BacklogBytes),
             },
@@ -61,8 +63,12 @@ internal static class MovingOptions
                 StandInMilliseconds = random.Next(2) * pace.Time(500),
                 Keeps = seed % 11 < 4 ? Keeping.AllWhileFew : Keeping.Part,
                 AwaitsOwners = seed % 4 != 3,
-                Partitions = seed % 250 == 0 ? PartitionSet.All : Few,
+                Partitions = partitions,
             },
         };
     }
+
+    /// <summary>A round of a comparison takes as small a share of these partitions as it does of all in earnest.</summary>
+    private static ReplicationOptions Scale(ReplicationOptions options, PartitionSet partitions) =>
+        options with { CloserPartitions = options.CloserPartitions * partitions.Count / Limits.Partitions };
 }

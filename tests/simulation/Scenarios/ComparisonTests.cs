@@ -59,6 +59,22 @@ public sealed class ComparisonTests
         cluster.Check();
     }
 
+    /// <summary>A comparison changes only the node that asks, so a partition differs until the peer has asked too.</summary>
+    [TestMethod]
+    public void Partitions_BehindMoreThanARoundTakes_ThatGoOnDiffering_HaveTheirTurn()
+    {
+        using var cluster = new ScenarioCluster(Delivery.Exchange);
+        string[] tags = [.. Enumerable.Range(0, 2 * new ReplicationOptions().CloserPartitions).Select(i => $"{{{i}}}")];
+        cluster.Part();
+        cluster.Run(cluster.A, "MSET " + string.Join(' ', tags.Select(tag => $"{tag}a v")));
+        cluster.Run(cluster.B, "MSET " + string.Join(' ', tags.Select(tag => $"{tag}b v")));
+        cluster.Network.Holds = (from, _, message) => from == cluster.B.Number && message[0] == (byte)MessageKind.Roots;
+        cluster.Meet();
+        cluster.Cut(cluster.C);
+
+        cluster.WaitUntil(() => tags.All(tag => ScenarioCluster.Answer(cluster.A, $"GET {tag}b") == "v"), "A has what B wrote");
+    }
+
     [TestMethod]
     public void Keys_ThatTakeLongerToListThanAPeerIsWaitedFor_AreCompared()
     {
