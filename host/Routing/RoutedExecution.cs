@@ -117,8 +117,10 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
     public bool MayWait => Transaction is null && !_command.NeverWaits &&
         _commands[0].Spec.Has(CommandFlags.Blocking);
 
-    /// <summary>Whether it is one command, which takes constant or logarithmic time.</summary>
-    public bool IsFast => Transaction is null && _commands[0].Spec.Has(CommandFlags.Fast);
+    /// <summary>Whether it is one command, which takes constant or logarithmic time. Its flag says that of each element, and more
+    /// arguments than it needs may be a count or a list of them.</summary>
+    public bool IsFast => Transaction is null && _commands[0] is var (spec, ranges) && spec.Has(CommandFlags.Fast) &&
+        ranges.Length == Math.Abs(spec.Arity);
 
     /// <summary>Adds a command to be run.</summary>
     public void Add(CommandSpec spec, ArgumentRange[] ranges)

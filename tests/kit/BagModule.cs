@@ -68,7 +68,7 @@ public sealed class BagModule : IModule
             new CommandSpec("BAG.AT", 3, CommandFlags.ReadOnly, KeySpec.One, At),
             new CommandSpec("BAG.RANK", 3, CommandFlags.ReadOnly, KeySpec.One, Rank),
             new CommandSpec("BAG.FIRST", 2, CommandFlags.Write, KeySpec.One, TakeFirst),
-            new CommandSpec("BAG.LAST", 2, CommandFlags.Write | CommandFlags.Fast, KeySpec.One, TakeLast).Routed(CommandRouting.Always),
+            new CommandSpec("BAG.LAST", -2, CommandFlags.Write | CommandFlags.Fast, KeySpec.One, TakeLast).Routed(CommandRouting.Always),
             new CommandSpec("BAG.TAKE", -3, CommandFlags.Write | CommandFlags.Blocking, KeySpec.Range(1, -2), Take)
                 .Routed(CommandRouting.FirstWithSome));
         if (_kind.Order == ElementOrder.ByHash)

@@ -37,6 +37,16 @@ public sealed class RoutedExecutorTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task FastCommand_WithACount_RunsOnAnotherThread()
+    {
+        var listener = new ExecutionListener();
+        var starter = new Thread(() => Executor().Start(Take("k") with { Arguments = Bytes(["BAG.LAST", "k", "500000"]) }, listener));
+        starter.Start();
+        await listener.WhenEnded;
+        Assert.AreNotEqual(starter.ManagedThreadId, listener.EndedOn);
+    }
+
+    [TestMethod]
     [DataRow(CallStop.Abandon, null)]
     [DataRow(CallStop.TimeOut, "*-1\r\n")]
     [DataRow(CallStop.Unblock, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n")]

@@ -42,7 +42,7 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
     [DataRow("BAG.PUT k e v", DisplayName = "that is not routed")]
     [DataRow("BAG.TAKE k 0", DisplayName = "that may wait")]
     [DataRow("USE k k", DisplayName = "that runs others")]
-    [DataRow("BAG.LAST k k", DisplayName = "with too many arguments")]
+    [DataRow("BAG.LAST", DisplayName = "with too few arguments")]
     [DataRow("SELECT 1", DisplayName = "that changes the connection")]
     [DataRow("NONSENSE k", DisplayName = "that is unknown")]
     [DataRow("*x", DisplayName = "that breaks the protocol")]
