@@ -168,6 +168,9 @@ public static class Limits
     /// <summary>Their bytes. Once their replies have as many, the rest is sent again, one by one.</summary>
     public const int RoutedPipelineBytesMax = 256 * 1024;
 
+    /// <summary>Seconds after which an owner begins no more of them: the sender waits for all no longer than for one.</summary>
+    public const int RoutedPipelineSecondsMax = 1;
+
     /// <summary>Bytes of a name, and of a value that is read, up to which another node's key is used without a copy.</summary>
     public const int GlancedBytesMax = 16 * 1024;
 

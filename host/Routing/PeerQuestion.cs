@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Host.Routing;
 
-/// <summary>Writes what nodes ask each other about who runs commands; see <see cref="IPeerQuestions"/>.</summary>
+/// <summary>Writes and reads what nodes ask each other about who runs commands; see <see cref="IPeerQuestions"/>.</summary>
 internal static class PeerQuestion
 {
     /// <summary>Nodes that differ about that for so long have a cut between them, and each side goes on by itself.</summary>
@@ -14,6 +16,22 @@ internal static class PeerQuestion
     /// <param name="words">What is asked.</param>
     public static RoutedCommand Of(string name, params byte[][] words) =>
         new(RoutedArguments.Write([Encoding.ASCII.GetBytes(name), .. words]));
+
+    /// <summary>Finds the name and the words of what may be a question.</summary>
+    /// <returns>Null when it is for an owner, is more than one command or does not decode.</returns>
+    public static ArgumentRange[]? TryRead(RoutedCommand command)
+    {
+        try
+        {
+            return command is { Partition: null, IsTransaction: false } && RoutedArguments.Read(command.Arguments) is [var words]
+                ? words
+                : null;
+        }
+        catch (RecordFormatException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>The number of a node or a partition as a word.</summary>
     public static byte[] ToBytes(ushort number)

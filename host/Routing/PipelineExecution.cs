@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Host.Routing;
 
@@ -10,16 +10,13 @@ namespace Marekvs.Host.Routing;
 /// </summary>
 /// <param name="commands">The commands.</param>
 /// <param name="run">Begins one on the thread that calls.</param>
+/// <param name="whenSafe">Completes when the journal up to a position is as safe as a reply needs it.</param>
 /// <param name="listener">Who waits for them.</param>
 /// <param name="time">The clock.</param>
 internal sealed class PipelineExecution(
-    IReadOnlyList<RoutedCommand> commands, Func<RoutedCommand, IExecutionListener, IExecution?> run, IExecutionListener listener,
-    TimeProvider time) : IExecution, IThreadPoolWorkItem
+    IReadOnlyList<RoutedCommand> commands, Func<RoutedCommand, IExecutionListener, IExecution?> run, Func<long, ValueTask> whenSafe,
+    IExecutionListener listener, TimeProvider time) : IExecution, IThreadPoolWorkItem
 {
-    /// <summary>No more of them begin after that. The sender waits for all no longer than for one, so with a slow disk it would
-    /// have to take all for in doubt.</summary>
-    public static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(1);
-
     private volatile IExecution? _current;
     private volatile bool _isStopped;
 
@@ -34,22 +31,41 @@ internal sealed class PipelineExecution(
 
     private async Task RunAsync()
     {
-        var replies = new RecordWriter();
-        (long written, long began) = (0, time.GetTimestamp());
+        List<RoutedReply> replies = await RunInOrderAsync().ConfigureAwait(false);
+        long written = replies.Count == 0 ? 0 : replies.Max(static reply => reply.JournalPosition);
+        try
+        {
+            await whenSafe(written).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            // Nobody can say what of them will last.
+            byte[] error = [.. "-"u8, .. RespErrors.SyncFailed, .. "\r\n"u8];
+            replies = replies.ConvertAll(reply => reply with { Bytes = error });
+        }
+
+        listener.Ended(replies.Count == 0 ? null : PipelineFormat.WriteReplies(replies), written);
+    }
+
+    private async Task<List<RoutedReply>> RunInOrderAsync()
+    {
+        var replies = new List<RoutedReply>(commands.Count);
+        (long bytes, long began) = (0, time.GetTimestamp());
         foreach (RoutedCommand command in commands)
         {
             var end = new ExecutionEnd();
-            if (_isStopped || replies.Length >= Limits.RoutedPipelineBytesMax || time.GetElapsedTime(began) >= TimeMax ||
+            if (_isStopped || bytes >= Limits.RoutedPipelineBytesMax ||
+                time.GetElapsedTime(began).TotalSeconds >= Limits.RoutedPipelineSecondsMax ||
                 (_current = run(command, end)) is null ||
                 await end.WhenEnded.ConfigureAwait(false) is not { End: RoutedEnd.Answered } reply)
             {
                 break;
             }
 
-            PipelineFormat.WriteReply(replies, reply);
-            written = Math.Max(written, reply.JournalPosition);
+            replies.Add(reply);
+            bytes += reply.Bytes.Length;
         }
 
-        listener.Ended(replies.Length == 0 ? null : replies.ToArray(), written);
+        return replies;
     }
 }

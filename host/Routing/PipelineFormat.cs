@@ -28,14 +28,11 @@ internal static class PipelineFormat
         return commands[0] with { Arguments = RoutedArguments.Write(words), Partition = null };
     }
 
+    /// <param name="joined">A question of another node.</param>
+    /// <param name="ranges">Its words; see <see cref="PeerQuestion.TryRead"/>.</param>
     /// <returns>Null when that is no pipeline, or does not decode.</returns>
-    public static List<RoutedCommand>? TrySplit(RoutedCommand joined)
+    public static List<RoutedCommand>? TrySplit(RoutedCommand joined, ArgumentRange[] ranges)
     {
-        if (TryReadWords(joined) is not { } ranges)
-        {
-            return null;
-        }
-
         var words = new CommandArgs(joined.Arguments, ranges);
         if (!words[0].SequenceEqual(Name) || words.Count % 2 == 0)
         {
@@ -56,11 +53,17 @@ internal static class PipelineFormat
         return commands;
     }
 
-    public static void WriteReply(RecordWriter replies, RoutedReply reply)
+    public static byte[] WriteReplies(List<RoutedReply> replies)
     {
-        replies.WriteInt64(reply.JournalPosition);
-        replies.WriteUInt32((uint)reply.Bytes.Length);
-        replies.WriteBytes(reply.Bytes);
+        var writer = new RecordWriter();
+        foreach (RoutedReply reply in replies)
+        {
+            writer.WriteInt64(reply.JournalPosition);
+            writer.WriteUInt32((uint)reply.Bytes.Length);
+            writer.WriteBytes(reply.Bytes);
+        }
+
+        return writer.ToArray();
     }
 
     /// <summary>Tells how each command has ended. Where replies do not decode, nobody knows.</summary>
@@ -87,19 +90,5 @@ internal static class PipelineFormat
         }
 
         return replies;
-    }
-
-    private static ArgumentRange[]? TryReadWords(RoutedCommand joined)
-    {
-        try
-        {
-            return joined is { Partition: null, IsTransaction: false } && RoutedArguments.Read(joined.Arguments) is [var words]
-                ? words
-                : null;
-        }
-        catch (RecordFormatException)
-        {
-            return null;
-        }
     }
 }

@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Crdt;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Routing;
@@ -15,33 +14,17 @@ internal sealed class QuestionAnswer : IExecution
     private QuestionAnswer(IPeerQuestions questions, byte[][] arguments) =>
         (_questions, _arguments) = (questions, arguments);
 
-    /// <summary>Reads a question; null when it is none that somebody answers.</summary>
-    public static QuestionAnswer? TryFind(RoutedCommand command, IReadOnlyList<IPeerQuestions> all)
+    /// <summary>Finds who answers a question; null when nobody does.</summary>
+    /// <param name="command">The question.</param>
+    /// <param name="ranges">Its words; see <see cref="PeerQuestion.TryRead"/>.</param>
+    /// <param name="all">Those who answer.</param>
+    public static QuestionAnswer? TryFind(RoutedCommand command, ArgumentRange[] ranges, IReadOnlyList<IPeerQuestions> all)
     {
-        try
-        {
-            if (RoutedArguments.Read(command.Arguments) is not [var ranges])
-            {
-                return null;
-            }
-
-            var args = new CommandArgs(command.Arguments, ranges);
-            foreach (IPeerQuestions questions in all)
-            {
-                if (args[0].SequenceEqual(Encoding.ASCII.GetBytes(questions.Name)))
-                {
-                    return new QuestionAnswer(
-                        questions,
-                        [.. ranges.Skip(1).Select(r => command.Arguments.AsSpan(r.Offset, r.Length).ToArray())]);
-                }
-            }
-        }
-        catch (RecordFormatException)
-        {
-            // Whoever reads it next says so.
-        }
-
-        return null;
+        byte[] wordAt(ArgumentRange range) => command.Arguments.AsSpan(range.Offset, range.Length).ToArray();
+        byte[] name = wordAt(ranges[0]);
+        return all.FirstOrDefault(questions => Ascii.Equals(name, questions.Name)) is { } asked
+            ? new QuestionAnswer(asked, [.. ranges.Skip(1).Select(wordAt)])
+            : null;
     }
 
     /// <summary>Answers it.</summary>

@@ -74,6 +74,9 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
     /// <summary>Set when it runs only while this node is the soft owner of its partition.</summary>
     public Succession? Succession { get; set; }
 
+    /// <summary>Whether its listener waits for the disk, once for several commands.</summary>
+    public bool LeavesSync { get; set; }
+
     /// <summary>The partition for whose soft owner it is.</summary>
     public ushort Partition => _command.Partition ?? 0;
 
@@ -236,7 +239,7 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
             }
 
             await _awaited.ConfigureAwait(false);
-            if (_keyspace.SyncBeforeReply && Ticket.JournalPosition > _command.LastWrite)
+            if (_keyspace.SyncBeforeReply && !LeavesSync && Ticket.JournalPosition > _command.LastWrite)
             {
                 await _keyspace.WhenSynced(Ticket.JournalPosition).ConfigureAwait(false);
             }

@@ -43,18 +43,8 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
 
     /// <remarks>A fast command runs on the thread that has brought it: there and back, two other threads would have to be woken.
     /// </remarks>
-    public IExecution Start(RoutedCommand command, IExecutionListener listener)
-    {
-        if (Pipelines is not var (owns, time) || PipelineFormat.TrySplit(command) is not { } commands)
-        {
-            return Start(command, listener, asOwner: true, RunIfFast);
-        }
-
-        var pipeline = new PipelineExecution(
-            commands, (one, end) => owns(one.Partition!.Value) ? Start(one, end, asOwner: true, Run) : null, listener, time);
-        Queue(pipeline);
-        return pipeline;
-    }
+    public IExecution Start(RoutedCommand command, IExecutionListener listener) =>
+        TryStartQuestion(command, listener) ?? Start(command, listener, asOwner: true, RunIfFast);
 
     /// <summary>Begins a command of this node's own client, on another thread.</summary>
     /// <param name="command">The command.</param>
@@ -104,15 +94,39 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
         }
     }
 
-    private IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner, Action<RoutedExecution> run)
+    private static void RunInPipeline(RoutedExecution execution)
     {
-        if (command.Partition is null && Questions.Count > 0 &&
-            QuestionAnswer.TryFind(command, Questions) is { } answer)
+        execution.LeavesSync = true;
+        Run(execution);
+    }
+
+    private ValueTask WhenSafe(long position) => keyspace.SyncBeforeReply ? keyspace.WhenSynced(position) : default;
+
+    /// <summary>Begins what another node's host asks of this one; the commands of a pipeline come so too.</summary>
+    /// <returns>Null when it is nothing of that kind.</returns>
+    private IExecution? TryStartQuestion(RoutedCommand command, IExecutionListener listener)
+    {
+        if (PeerQuestion.TryRead(command) is not { } words)
         {
-            answer.Begin(listener, logger);
-            return answer;
+            return null;
         }
 
+        if (Pipelines is var (owns, time) && PipelineFormat.TrySplit(command, words) is { } commands)
+        {
+            var pipeline = new PipelineExecution(
+                commands, (one, end) => owns(one.Partition!.Value) ? Start(one, end, asOwner: true, RunInPipeline) : null,
+                WhenSafe, listener, time);
+            Queue(pipeline);
+            return pipeline;
+        }
+
+        var answer = QuestionAnswer.TryFind(command, words, Questions);
+        answer?.Begin(listener, logger);
+        return answer;
+    }
+
+    private IExecution Start(RoutedCommand command, IExecutionListener listener, bool asOwner, Action<RoutedExecution> run)
+    {
         var execution = new RoutedExecution(keyspace, command, listener, logger) { Scripts = Scripts };
         if ((command.Partition is not null && !keyspace.WriteRefusal.IsEmpty) ||
             !TryRead(command, execution, out LookedAt keys))

@@ -3,8 +3,10 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Routing;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Routing;
@@ -180,10 +182,33 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
     [TestMethod]
     public async Task Owner_ThatIsSlow_AnswersWhatItHasRun_BeforeTheSenderLosesPatience()
     {
-        _owner.ScriptLike.Meanwhile = () => _owner.Time.Advance(PipelineExecution.TimeMax);
+        _owner.ScriptLike.Meanwhile = () => _owner.Time.Advance(TimeSpan.FromSeconds(Limits.RoutedPipelineSecondsMax));
         (string? replies, _) = await RunAsync(PipelineFormat.Join([Command("j", "USE", "j", "j"), Last("k")]));
         Assert.EndsWith("+OK\r\n", replies);
         Assert.AreEqual(":4\r\n", await _owner.ConverseAsync("BAG.COUNT k\r\n"));
+    }
+
+    [TestMethod]
+    public async Task Owner_ThatSyncsEveryWrite_SyncsOnceBehindAll()
+    {
+        long unsynced = 0;
+        _owner.Keyspace.Sync = SyncMode.Always;
+        _owner.ScriptLike.Meanwhile = () => unsynced = _owner.Keyspace.Statistics.UnsyncedBytes;
+        (_, long written) = await RunAsync(PipelineFormat.Join([Last("k"), Command("j", "USE", "j", "j"), Last("k")]));
+        Assert.IsGreaterThan(0L, unsynced);
+        Assert.AreEqual((_owner.Keyspace.Statistics.JournalBytes, true), (written, _owner.Keyspace.IsSynced(written)));
+    }
+
+    [TestMethod]
+    public async Task Owner_WhoseDiskRefusesTheSync_SaysSoForEachCommand()
+    {
+        var end = new ExecutionEnd();
+        IThreadPoolWorkItem pipeline = new PipelineExecution(
+            [Last("j"), Last("k")], _owner.Executor.Start, static _ => throw new IOException(), end, _owner.Time);
+        pipeline.Execute();
+        RoutedReply[] replies = PipelineFormat.ReadReplies(await end.WhenEnded.WaitAsync(Eventually.Patience), count: 2);
+        string refusal = Testing.Resp.Error(Encoding.ASCII.GetString(RespErrors.SyncFailed));
+        Assert.AreEqual(refusal + refusal, string.Concat(replies.Select(reply => Encoding.ASCII.GetString(reply.Bytes))));
     }
 
     [TestMethod]
@@ -262,8 +287,8 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
     private static RoutedCommand Command(string key, params string[] words) =>
         new(RoutedArguments.Write(CommandLine.ToBytes(words))) { Partition = PartitionOf(key) };
 
-    private static string KeysOf(FakeCall call) =>
-        string.Join(' ', (PipelineFormat.TrySplit(call.Command) ?? [call.Command]).Select(KeyOf));
+    private static string KeysOf(FakeCall call) => string.Join(
+        ' ', (PeerQuestion.TryRead(call.Command) is { } words ? PipelineFormat.TrySplit(call.Command, words)! : [call.Command]).Select(KeyOf));
 
     private static string KeyOf(RoutedCommand command) =>
         Encoding.ASCII.GetString(new CommandArgs(command.Arguments, RoutedArguments.Read(command.Arguments)[^1])[1]);
