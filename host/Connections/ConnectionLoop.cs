@@ -384,7 +384,7 @@ internal sealed class ConnectionLoop
                 return false;
             }
 
-            bool isOver = ready?.IsCompleted ?? !_session.Clients.Pause.Holds(_session.LastCommand!.Spec);
+            bool isOver = ready?.IsCompleted ?? !_dispatcher.IsHeld(_session, _session.LastCommand!);
             if (isOver || _session.Wait == SessionWait.Unblocked)
             {
                 if (_session.EndWait() == SessionWait.Unblocked)
