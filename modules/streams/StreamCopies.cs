@@ -10,7 +10,7 @@ internal static class StreamCopies
     internal static void Head(Key source, ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload, Key destination)
     {
         var head = StreamHead.Decode(payload);
-        ulong generation = Math.Max((ulong)destination.Dot.Stamp.UnixMilliseconds, head.Generation + 1);
+        ulong generation = head.NextGeneration((ulong)destination.Dot.Stamp.UnixMilliseconds);
         destination.Put(StreamRecords.Head, name, (head with { Generation = generation }).ToPayload());
     }
 

@@ -141,7 +141,7 @@ internal static class StreamEntries
         }
 
         stream.SetHead(new StreamHead(
-            Math.Max(stream.Time, head.Generation + 1),
+            head.NextGeneration(stream.Time),
             id,
             deleted == StreamId.Zero ? head.DeletedId : deleted,
             added < 0 ? head.Removed : added - stream.Length));

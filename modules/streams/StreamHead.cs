@@ -29,6 +29,10 @@ internal readonly record struct StreamHead(ulong Generation, StreamId LastId, St
         return reader.Remaining == 0 ? head : throw new RecordFormatException("a stream's head is too long");
     }
 
+    /// <summary>The generation of a head that replaces this one whole.</summary>
+    /// <param name="now">Unix milliseconds.</param>
+    internal ulong NextGeneration(ulong now) => Math.Max(now, Generation + 1);
+
     internal void Write(RecordWriter writer)
     {
         writer.WriteUInt64(Generation);
