@@ -1,4 +1,5 @@
 using Marekvs.Cluster.Tests.Soak;
+using Marekvs.Testing.Processes;
 using Microsoft.Testing.Platform.Builder;
 
 namespace Marekvs.Cluster.Tests;
@@ -10,6 +11,7 @@ internal static class Program
     {
         if (args is ["soak", .. string[] rest])
         {
+            NodeRuntime.CompileQuickly();
             return await SoakTool.RunAsync(rest);
         }
 

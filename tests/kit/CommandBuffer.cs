@@ -25,6 +25,17 @@ public sealed class CommandBuffer
         return this;
     }
 
+    /// <summary>Adds a command several times.</summary>
+    public CommandBuffer Repeat(int times, params ReadOnlySpan<string> arguments)
+    {
+        for (int i = 0; i < times; i++)
+        {
+            Add(arguments);
+        }
+
+        return this;
+    }
+
     /// <summary>Adds a command whose last argument is bytes.</summary>
     public CommandBuffer AddWithBytes(ReadOnlySpan<string> arguments, ReadOnlySpan<byte> last)
     {

@@ -22,12 +22,10 @@ public sealed class RealNodesTests
         Replicas = 1,
         Partial = true,
         TlsSecretName = "tls",
-        Settings = new()
+        Settings = new(NodeRuntime.QuickCompiling)
         {
             ["MAREKVS_DROP_SECONDS"] = "1",
             ["MAREKVS_CLUSTER_DOWN_MS"] = "30000",
-            ["DOTNET_TieredPGO"] = "0",
-            ["DOTNET_EnableWriteXorExecute"] = "0",
         },
     };
 

@@ -75,7 +75,7 @@ public sealed class RoutingTests
         var given = new ConcurrentBag<long>();
         OnAllNodes(6, (client, _) =>
         {
-            client.Send(Enumerable.Range(0, Each).Aggregate(new CommandBuffer(), (all, _) => all.Add("INCR", "piped")).Written);
+            client.Send(new CommandBuffer().Repeat(Each, "INCR", "piped").Written);
             long[] numbers = [.. Enumerable.Range(0, Each).Select(_ => client.Read().Integer)];
             CollectionAssert.AreEqual(numbers.Order().ToArray(), numbers);
             Assert.IsGreaterThanOrEqualTo(numbers[^1], long.Parse(client.Call("GET", "piped").Text, CultureInfo.InvariantCulture));
@@ -83,6 +83,28 @@ public sealed class RoutingTests
             return "";
         });
         Assert.HasCount(6 * Each, given.Distinct().ToArray());
+    }
+
+    [TestMethod]
+    [Timeout(120_000)]
+    public async Task Pipeline_ThatGoesToAllOwnersAtOnce_KeepsTheOrderOfEachKey()
+    {
+        const int Keys = 40;
+        const int Rounds = 5;
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(
+            3, settings: new(ProcessCluster.Partial) { ["MAREKVS_ROUTING_PIPELINES"] = "parallel" }, isPatient: true);
+        using RespClient client = cluster.Nodes[0].Connect();
+        var commands = new CommandBuffer();
+        for (int i = 0; i < Rounds * Keys; i++)
+        {
+            commands.Add("INCRBY", Text(i % Keys), Text(i % Keys));
+        }
+
+        client.Send(commands.Written);
+        for (int i = 0; i < Rounds * Keys; i++)
+        {
+            Assert.AreEqual(((i / Keys) + 1) * (i % Keys), client.Read().Integer);
+        }
     }
 
     [TestMethod]

@@ -74,7 +74,7 @@ public sealed class SuccessionTests
 
             string key = string.Create(CultureInfo.InvariantCulture, $"counter:{turn % Counters}");
             int together = 1 + (turn / Counters % 3);
-            client.Send(Enumerable.Range(0, together).Aggregate(new CommandBuffer(), (all, _) => all.Add("INCR", key)).Written);
+            client.Send(new CommandBuffer().Repeat(together, "INCR", key).Written);
             for (int i = 0; i < together; i++)
             {
                 RespReply reply = client.Read();

@@ -69,7 +69,7 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
         int unread = random.Next(1, 4);
         try
         {
-            _client.Send(Enumerable.Range(0, unread).Aggregate(new CommandBuffer(), (all, _) => all.Add("INCR", round.Counter)).Written);
+            _client.Send(new CommandBuffer().Repeat(unread, "INCR", round.Counter).Written);
             while (unread-- > 0)
             {
                 Do(Verb.Increment, round.Counter, Fresh(), _client.Read, reply => reply.TextOrNull);

@@ -32,11 +32,6 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         {
             ["MAREKVS_MEMORY_MAX"] = "128mb",
             ["MAREKVS_DROP_SECONDS"] = "8",
-
-            // Nodes live for minutes, at an easy pace: else compiling takes nearly half of their processor time.
-            ["DOTNET_TieredPGO"] = "0",
-            ["DOTNET_EnableWriteXorExecute"] = "0",
-            ["DOTNET_TC_CallCountThreshold"] = "0x800",
         };
         using ProcessCluster cluster = await ProcessCluster.StartAsync(0, secret: "hush", settings, network, showsLogs: false);
         await Task.WhenAll(Enumerable.Range(0, Nodes).Select(_ => cluster.AddAsync(within: ClusterWatch.Patience)));

@@ -4,11 +4,20 @@ namespace Marekvs.Testing.Processes;
 /// of the end-to-end tests run as they are shipped.</summary>
 public static class NodeRuntime
 {
+    /// <summary>The variables that say so.</summary>
+    public static IReadOnlyDictionary<string, string> QuickCompiling { get; } = new Dictionary<string, string>
+    {
+        ["DOTNET_TieredPGO"] = "0",
+        ["DOTNET_TC_CallCountThreshold"] = "0x800",
+        ["DOTNET_EnableWriteXorExecute"] = "0",
+    };
+
     /// <summary>Concerns all nodes that this process starts from now on.</summary>
     public static void CompileQuickly()
     {
-        Environment.SetEnvironmentVariable("DOTNET_TieredPGO", "0");
-        Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "0x800");
-        Environment.SetEnvironmentVariable("DOTNET_EnableWriteXorExecute", "0");
+        foreach ((string name, string value) in QuickCompiling)
+        {
+            Environment.SetEnvironmentVariable(name, value);
+        }
     }
 }
