@@ -10,7 +10,7 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
     public const string None = "none";
 
     public static readonly IReadOnlyList<string> Names =
-        ["kill", "kill-two", "kill-all", "restart", "wipe", "pause", "isolate", "split", "one-way", "loss"];
+        ["kill", "kill-two", "kill-all", "restart", "in-a-row", "wipe", "pause", "isolate", "split", "one-way", "loss"];
 
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan BeforeAndAfter = TimeSpan.FromSeconds(3);
@@ -40,6 +40,7 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
             "kill-two" => KillAsync(nodes[..2]),
             "kill-all" => KillAsync(nodes),
             "restart" => RestartAsync(nodes[0]),
+            "in-a-row" => InARowAsync(nodes),
             "wipe" => StartAsync(nodes[0]),
             "pause" => PauseAsync(nodes[0]),
             "isolate" => DisturbAsync(() => network.Isolate(numbers[0])),
@@ -68,6 +69,14 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
         node.Terminate();
         await node.WaitForExitAsync(ClusterWatch.Patience);
         await StartAsync(node);
+    }
+
+    /// <summary>Rounds begin at rest. Here nodes die while partitions still move for the restart of another.</summary>
+    private async Task InARowAsync(NodeProcess[] nodes)
+    {
+        await RestartAsync(nodes[0]);
+        await KillAsync(nodes[1..3]);
+        await KillAsync(nodes[2..]);
     }
 
     /// <summary>Clients go on until the node has joined, which may take longer than a test would wait.</summary>
