@@ -181,7 +181,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _view.Self.State != MemberState.Active && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)));
 
     /// <summary>Whether a node that leaves has nothing to wait for. When all stop at once, nobody takes anything over.</summary>
-    public bool MayStop => IsHandedOver || !_view!.Members.Any(m => m.State is MemberState.Active or MemberState.Joining);
+    public bool MayStop => IsHandedOver || AreAllLeaving;
+
+    /// <summary>Whether nodes keep a part, and none stays that would take over what another holds.</summary>
+    public bool AreAllLeaving => IsPartial && _view?.Members.Any(m => m.State is MemberState.Active or MemberState.Joining) == false;
 
     /// <summary>Whether neither a peer nor a client has been told what is here, or has written to it, since the start.</summary>
     private bool IsUnknown => !_hasMet && _view is null or { Self.State: MemberState.Joining };

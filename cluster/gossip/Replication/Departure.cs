@@ -15,7 +15,8 @@ internal sealed class Departure(Replicator replicator, PartitionKeeper keeper)
     /// <returns>Whether the node may go, as far as what was written before the wait is concerned.</returns>
     public bool Look()
     {
-        if (!keeper.MayStop || !replicator.IsTakenIn)
+        // When all leave, those that are still here count as the owners of partitions that they will never have.
+        if (!keeper.MayStop || !(keeper.AreAllLeaving ? replicator.IsStreamed : replicator.IsTakenIn))
         {
             return false;
         }

@@ -88,6 +88,9 @@ internal sealed class Replicator(
     public bool IsTakenIn => _ordered.All(session =>
         session.IsConnected ? IsTakenInBy(session) : !keeper.IsPartial || keeper.HasWrites(session.Node, through: Stamp.Latest));
 
+    /// <summary>Whether every connected peer has what the stream of this node can bring it.</summary>
+    public bool IsStreamed => _ordered.All(session => !session.IsConnected || IsStreamedTo(session));
+
     /// <summary>Whether the others have all that is here, if only in memory.</summary>
     public bool IsDispensable => !keeper.IsPartial || (keeper.IsDispensable && IsTakenIn);
 
@@ -162,8 +165,7 @@ internal sealed class Replicator(
     /// <summary>Whether a connected peer has all that this node wrote, and all that it has of those who write no more:
     /// who lost power may have lost what only this node has got. The end of the journal says nothing, for what others write
     /// moves it without a pause.</summary>
-    public bool IsTakenInBy(PeerSession session) =>
-        session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd && HasWhatNoStreamBrings(session);
+    public bool IsTakenInBy(PeerSession session) => IsStreamedTo(session) && HasWhatNoStreamBrings(session);
 
     /// <summary>Everything stamped up to here is applied on every active node that holds a partition.</summary>
     /// <param name="partition">The partition, or a number beyond the last for all of them.</param>
@@ -538,6 +540,8 @@ internal sealed class Replicator(
             .Where(session => session is { IsConnected: true, HasReported: true, Receiver.Obstacle: null })
             .Select(session => session.Status!.Value.Origin),
     ];
+
+    private bool IsStreamedTo(PeerSession session) => session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd;
 
     /// <summary>A place in the journal says nothing of holes before it. A peer that joins gets this node's from the others.
     /// </summary>

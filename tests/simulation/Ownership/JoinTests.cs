@@ -61,6 +61,7 @@ public sealed class JoinTests
         Assert.IsFalse(nodes[0].Keeper.MayStop);
         cluster.Run(3000);
         Assert.IsTrue(nodes[..2].All(node => node.Keeper is { MayStop: true, IsDispensable: false }));
+        Assert.IsTrue(cluster.RunUntil(() => nodes[..2].All(node => cluster.Of(node).Departure.Look()), 1000), "nor for anything else");
         Array.ForEach(nodes[..2], node => cluster.Stop(node, backAfter: 1000));
         cluster.Settle();
         Assert.AreEqual(2, cluster.Run(nodes[1], "INCR", key).Number);
