@@ -30,6 +30,11 @@ public interface IKeyLeases
     /// <param name="name">A key that is not leased.</param>
     bool IsOutOfReach(ReadOnlySpan<byte> name) => false;
 
+    /// <summary>Whether a copy may lack what this node wrote to the key under earlier incarnations: its owner was not known to have that.
+    /// </summary>
+    /// <param name="name">A key of a partition that is not held.</param>
+    bool MayLackOwnPast(ReadOnlySpan<byte> name) => false;
+
     /// <summary>Whether what is here of a key is looked after as a copy, be it leased, asked for or neither: nobody else
     /// may remove it.</summary>
     /// <param name="partition">0 to 4095.</param>

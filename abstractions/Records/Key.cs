@@ -149,6 +149,11 @@ public readonly ref struct Key
     /// <returns>True when it existed.</returns>
     public bool Delete() => _call.Delete(this);
 
+    /// <summary>The same for a client that wants the key gone, whatever it holds: what this node wrote to it and does not see, as it
+    /// may in a cut, goes too. Who has handed out or moved what was seen calls <see cref="Delete"/>, or the rest would be lost.</summary>
+    /// <returns>True when it was seen to exist.</returns>
+    public bool Discard() => _call.Discard(this);
+
     /// <summary>Sets or takes away the time to live of an existing key.</summary>
     /// <param name="deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>
     public void SetDeadline(long deadline) => _call.SetDeadline(this, deadline);

@@ -231,6 +231,10 @@ public abstract class KeyspaceCall
     /// <param name="key">The key.</param>
     public abstract bool Delete(Key key);
 
+    /// <summary>See <see cref="Key.Discard"/>.</summary>
+    /// <param name="key">The key.</param>
+    public virtual bool Discard(Key key) => Delete(key);
+
     /// <summary>See <see cref="Key.SetDeadline"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="deadline">Unix milliseconds, or <see cref="Cell.NoDeadline"/>.</param>

@@ -13,7 +13,7 @@ internal static class KeyExistence
         for (int i = 1; i < call.Args.Count; i++)
         {
             Key key = call.Open(call.Args[i]);
-            if (key.Delete())
+            if (key.Discard())
             {
                 deleted++;
                 call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);

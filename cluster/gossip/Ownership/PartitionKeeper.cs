@@ -260,6 +260,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Up to when a peer is known to have all that this node wrote in a partition.</summary>
     public Stamp OwnWritesAt(ushort node, ushort partition) => PeerOf(node).AppliedOf(partition, _replica.Origin);
 
+    /// <summary>Whether a peer is known to have all that this node wrote in a partition under earlier incarnations.</summary>
+    public bool HasOwnPast(ushort node, ushort partition) => PeerOf(node).Covers(partition, HandOver.OwnPast(_replica));
+
     /// <summary>Whether a peer has, in the partitions that it owns, all that this node wrote up to a stamp.</summary>
     public bool HasWrites(ushort node, Stamp through)
     {

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
@@ -60,6 +61,9 @@ internal sealed class OwnerQuestion(KeyFetch fetch, LeaseSource owner, long aske
 
     /// <summary>The owner's when it was asked.</summary>
     public int Epoch { get; } = owner.Epoch;
+
+    /// <summary>This node's origin when it asked, if the owner was known to have all that earlier ones wrote in the partition.</summary>
+    public Origin? HasPastOf { get; init; }
 
     /// <summary>Pieces joined.</summary>
     public uint Pieces { get; set; }

@@ -60,10 +60,10 @@ internal sealed class LeaseSource(ushort node, long now)
     public void BeginEpoch() => Interlocked.Increment(ref _epoch);
 
     /// <summary>A lease of this epoch. Keys that came together share one, which so is in the cache when they are used.</summary>
-    public Grant GrantFor(long now, long until) =>
-        _lastGrant is { } last && (last.Epoch, last.Since, last.Until) == (Epoch, now, until)
+    public Grant GrantFor(long now, long until, bool hasOwnPast) =>
+        _lastGrant is { } last && (last.Epoch, last.Since, last.Until, last.HasOwnPast) == (Epoch, now, until, hasOwnPast)
             ? last
-            : _lastGrant = new Grant(this, Epoch, now, until);
+            : _lastGrant = new Grant(this, Epoch, now, until) { HasOwnPast = hasOwnPast };
 
     /// <summary>Whether what was granted in an epoch still counts.</summary>
     public bool Keeps(int epoch, long now, long silence) =>
@@ -79,6 +79,9 @@ internal sealed record Grant(LeaseSource? Source, int Epoch, long Since, long Un
 {
     /// <summary>Whether nobody could be reached, and the key may only be written.</summary>
     public bool IsBlind { get; init; }
+
+    /// <summary>Whether the source had all that this node wrote in the partition under earlier incarnations.</summary>
+    public bool HasOwnPast { get; init; }
 
     /// <summary>Whether it counts, apart from its time.</summary>
     public bool IsKept(long now, long silence) => Source is null || Source.Keeps(Epoch, now, silence);

@@ -249,7 +249,7 @@ internal sealed class LeaseHolder
 
         source.Answered = (id, now);
         long until = question.AskedAt + _options.LeaseMilliseconds;
-        Grant grant = source.GrantFor(now, until);
+        Grant grant = source.GrantFor(now, until, hasOwnPast: question.HasPastOf == _replica.Origin);
         if (fetch.Lease is not { } lease)
         {
             _wholes.Keep(fetch.Key.Partition, grant, now);

@@ -53,6 +53,8 @@ internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fenc
 
     public bool IsOutOfReach(ReadOnlySpan<byte> name) => Use(name) is { IsBlind: true };
 
+    public bool MayLackOwnPast(ReadOnlySpan<byte> name) => Find(name)?.Grant is not { HasOwnPast: true };
+
     public bool KeepsCopy(ushort partition, ReadOnlySpan<byte> name) => Find(name) is not null;
 
     public void Bring(IReadOnlyList<KeyName> keys, Action done)

@@ -224,7 +224,10 @@ internal sealed class OwnerQuestions(
         FetchScope scope = fetch.Lease is null ? FetchScope.Partition
             : hash == 0 ? FetchScope.Key
             : FetchScope.KeyUnlessSame;
-        _asked.Add(id, new OwnerQuestion(fetch, owner, now));
+        _asked.Add(id, new OwnerQuestion(fetch, owner, now)
+        {
+            HasPastOf = partitions.HasOwnPast(owner.Node, fetch.Key.Partition) ? replica.Origin : null,
+        });
         fetch.Asked.Add(id);
 
         // Owners that are slow would get slower if they had to send a large key again and again.

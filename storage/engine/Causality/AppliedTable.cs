@@ -445,6 +445,22 @@ internal sealed class AppliedTable
         }
     }
 
+    /// <summary>Where those earlier incarnations of this node ended of which a partition lacks something; null for none.</summary>
+    public VersionVector? PastMissingIn(ushort partition, Origin self)
+    {
+        if (IsAttached(partition))
+        {
+            return null;
+        }
+
+        lock (_lock)
+        {
+            VersionVector past = _base.Clone();
+            past.Forget(dot => dot.Origin.Node != self.Node || dot.Origin == self || dot.Stamp <= Of(partition, dot.Origin));
+            return past.Count > 0 ? past : null;
+        }
+    }
+
     /// <summary>Something beyond the vector was heard of.</summary>
     public void Mention(ushort partition, Dot dot)
     {

@@ -36,6 +36,10 @@ internal sealed class Presence(
     /// <summary>Whether a key that cannot be answered from here cannot be brought either.</summary>
     public bool IsOutOfReach(ReadOnlySpan<byte> name) => cluster.Leases!.IsOutOfReach(name);
 
+    /// <summary>Up to where earlier incarnations of this node may have written to a key what is not here; null when all is.</summary>
+    public VersionVector? PastMissingOf(ushort partition, ReadOnlySpan<byte> name, Origin self) =>
+        IsHere(partition) || cluster.Leases!.MayLackOwnPast(name) ? applied.PastMissingIn(partition, self) : null;
+
     /// <summary>Whether single keys may have to be fetched from other nodes.</summary>
     public bool IsPartial => cluster.Leases is not null;
 

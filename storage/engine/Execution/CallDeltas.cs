@@ -146,6 +146,20 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return Join(entry, kind, element, old, CellDelta.RemoveHidden(old.ToCell(), Dot));
     }
 
+    /// <summary>Removes from a record what origins wrote up to a vector, here or not.</summary>
+    public RecordState RemoveThrough(KeyEntry entry, RecordKind kind, in RecordState old, VersionVector through)
+    {
+        var delta = new Cell();
+        foreach ((Origin origin, Stamp stamp) in through.Entries)
+        {
+            delta.AddDot(new CellDot(origin, stamp, DotState.Dead, default));
+            delta.AddDeadline(new CellDeadline(origin, stamp, Cell.DeadDeadline));
+        }
+
+        _hasRemoved = true;
+        return Join(entry, kind, element: default, old, delta);
+    }
+
     /// <summary>Removes an element together with what others write to it before they know. Where nobody else writes, that
     /// is a removal like others.</summary>
     public RecordState RemoveFinally(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old)

@@ -129,6 +129,32 @@ internal sealed class CallExpiry(
         }
     }
 
+    /// <summary>Deletes what this node wrote to a key under earlier incarnations, where it may not be here. The key shows nothing.</summary>
+    /// <remarks>An incarnation ends when the owners in reach lack something of it, and they are believed from then on. Increments stay,
+    /// since only a known sum can be reset.</remarks>
+    public void DeleteMissingPast(Key key)
+    {
+        VersionVector? past = key.Handle switch
+        {
+            KeyEntry known => context.Presence.PastMissingOf(known.Partition, known.Name, context.Origin),
+            AbsentKey absent => context.Presence.PastMissingOf(absent.Partition, call.Names.In(absent.Space, key.Name), context.Origin),
+            _ => null,
+        };
+        if (past is null)
+        {
+            return;
+        }
+
+        KeyEntry entry = call.Keys.ForWrite(key);
+        RemoveHidden(entry);
+        if (data.Types.Single is { } single)
+        {
+            values.RemoveThrough(entry, single.Kind, past);
+        }
+
+        elements.ClearBeyond(entry, past);
+    }
+
     private void RemoveHidden(KeyEntry entry)
     {
         if (data.Types.Single is { } single)

@@ -37,6 +37,13 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
         effects.EmptyElements(entry);
     }
 
+    /// <summary>Deletes the elements that a vector covers beyond the applied one, also those that have yet to come.</summary>
+    public void ClearBeyond(KeyEntry entry, VersionVector beyond, KeyspaceCall call)
+    {
+        var clear = new PendingClear(entry.Partition, entry.Name, new ClearVector(deltas.Clear(entry, beyond)), deltas.Dot.Stamp);
+        call.AfterCommit(() => context.Remember(clear));
+    }
+
     private void ClearLargeCopy(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call)
     {
         var newest = new VersionVector();
@@ -50,8 +57,7 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
             RemoveByName(entry, all, onlyCounters: true);
         }
 
-        var clear = new PendingClear(entry.Partition, entry.Name, new ClearVector(deltas.Clear(entry, newest)), deltas.Dot.Stamp);
-        call.AfterCommit(() => context.Remember(clear));
+        ClearBeyond(entry, newest, call);
     }
 
     private void RemoveUncovered(KeyEntry entry, IEnumerable<StoredElement> all)

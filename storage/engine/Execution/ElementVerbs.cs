@@ -209,6 +209,9 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     /// <summary>Deletes the collection.</summary>
     public void Clear(KeyEntry entry) => deletes.Delete(entry, ElementsOf(entry), call);
 
+    /// <summary>See <see cref="CollectionDeletes.ClearBeyond"/>.</summary>
+    public void ClearBeyond(KeyEntry entry, VersionVector beyond) => deletes.ClearBeyond(entry, beyond, call);
+
     /// <summary>Removes elements whose own deadline has passed, the key with the last of them.</summary>
     /// <returns>The tag of one that was removed, 0 when none was.</returns>
     public byte ReapDue(KeyEntry entry, long now, int atMost)

@@ -632,6 +632,17 @@ internal sealed class EngineCall : KeyspaceCall
         return existed;
     }
 
+    public override bool Discard(Key key)
+    {
+        bool existed = Delete(key);
+        if (_presence.IsPartial && Needs.IsEmpty)
+        {
+            Expiry.DeleteMissingPast(key);
+        }
+
+        return existed;
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override void SetDeadline(Key key, long deadline)
     {

@@ -75,6 +75,10 @@ internal sealed class ValueVerbs(CallDeltas deltas, CallEffects effects)
         }
     }
 
+    /// <summary>Removes what origins wrote up to a vector, here or not.</summary>
+    public void RemoveThrough(KeyEntry entry, RecordKind kind, VersionVector through) =>
+        effects.SetValue(entry, kind.Tag, deltas.RemoveThrough(entry, kind, entry.Value, through));
+
     public void Expire(KeyEntry entry, RecordKind kind, long deadline) =>
         effects.SetValue(entry, kind.Tag, deltas.Expire(entry, kind.Tag, default, entry.Value, deadline));
 }
