@@ -78,6 +78,9 @@ public sealed record RoutedCommand(byte[] Arguments)
     /// <summary>The same for the journals of third nodes, at which the client has written through the sender.</summary>
     public IReadOnlyList<(ushort Node, long Position)> AfterOthers { get; init; } = [];
 
+    /// <summary>Whether it raises a <see cref="Fence"/>, which waits for those journals by itself once their nodes are connected.</summary>
+    public bool RaisesFence { get; init; }
+
     /// <summary>The client's newest write in the receiver's own journal, 0 for none.</summary>
     public long LastWrite { get; init; }
 

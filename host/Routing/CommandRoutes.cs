@@ -218,13 +218,15 @@ internal sealed class CommandRoutes
         byte[] commands = isTransaction
             ? RoutedArguments.Write(TransactionParts.SentOf(session.Transaction.Commands), session.Database, rules)
             : RoutedArguments.Write(args, session.Database, rules);
+        bool spansPartitions = RoutingRules.SpansPartitions(session.Transaction, entry.Spec, args, keys);
         var command = new RoutedCommand(commands)
         {
             Partition = partition,
             ProtocolVersion = session.ProtocolVersion,
             IsTransaction = isTransaction,
             After = session.Ticket.JournalPosition,
-            AfterOthers = WritesToAwait(session, RoutingRules.SpansPartitions(session.Transaction, entry.Spec, args, keys)),
+            AfterOthers = routing.WritesToAwait(spansPartitions),
+            RaisesFence = spansPartitions && _owners.Here.UsesFences,
             WaitedMilliseconds = Waited(session),
         };
         if (_pipelines.TrySend(session, new FirstCommand(owner, command, copied, isLed), behind) is { } pipeline)
@@ -237,14 +239,6 @@ internal sealed class CommandRoutes
             copied is null ? _owners.Send(owner, command) : new CopyingCall(_router, owner, command, copied),
             partition);
         return true;
-    }
-
-    /// <summary>What the client has written at other nodes and the command is to find. A fence sees to that where there is one.
-    /// </summary>
-    private IReadOnlyList<(ushort Node, long Position)> WritesToAwait(Session session, bool spansPartitions)
-    {
-        session.Routing.SpansPartitions = spansPartitions;
-        return _owners.Here.UsesFences ? [] : session.Routing.WritesToAwait();
     }
 
     /// <summary>Has copies brought of the keys that a transaction counts up.</summary>
@@ -288,7 +282,7 @@ internal sealed class CommandRoutes
                 {
                     ProtocolVersion = session.ProtocolVersion,
                     After = session.Ticket.JournalPosition,
-                    AfterOthers = WritesToAwait(session, spansPartitions: false),
+                    AfterOthers = session.Routing.WritesToAwait(spansPartitions: false),
                     WaitedMilliseconds = Waited(session),
                 }),
                 partition: null);

@@ -13,6 +13,9 @@ internal sealed class SessionRouting
     /// <summary>Of <see cref="Writes"/>, the newest ones that may be in partitions of other owners.</summary>
     private Dictionary<ushort, long>? _spanningWrites;
 
+    /// <summary>Whether the command that was sent last uses keys of several partitions.</summary>
+    private bool _spansPartitions;
+
     /// <summary>The command under way at another node, or null; others may read it.</summary>
     public IRoutedCall? Call => Volatile.Read(ref _call);
 
@@ -32,9 +35,6 @@ internal sealed class SessionRouting
 
     /// <summary>The partition for whose soft owner the last call was; null when it was for none.</summary>
     public ushort? Partition { get; private set; }
-
-    /// <summary>Whether the command that was sent last uses keys of several partitions.</summary>
-    public bool SpansPartitions { get; set; }
 
     /// <summary>When the command came, as a timestamp.</summary>
     public long Since { get; private set; }
@@ -69,10 +69,14 @@ internal sealed class SessionRouting
 
     /// <summary>The client's writes at other nodes that the next command may meet. Where each keeps to one partition, they meet
     /// only at its owner.</summary>
-    public IReadOnlyList<(ushort Node, long Position)> WritesToAwait() =>
-        SpansPartitions && Writes is not null ? [.. Writes.Select(static write => (write.Key, write.Value.Position))]
-        : _spanningWrites is not null ? [.. _spanningWrites.Select(static write => (write.Key, write.Value))]
-        : [];
+    /// <param name="spansPartitions">Whether that command uses keys of several partitions.</param>
+    public IReadOnlyList<(ushort Node, long Position)> WritesToAwait(bool spansPartitions)
+    {
+        _spansPartitions = spansPartitions;
+        return spansPartitions && Writes is not null ? [.. Writes.Select(static write => (write.Key, write.Value.Position))]
+            : _spanningWrites is not null ? [.. _spanningWrites.Select(static write => (write.Key, write.Value))]
+            : [];
+    }
 
     /// <summary>It is on its way.</summary>
     /// <param name="call">The call.</param>
@@ -113,7 +117,7 @@ internal sealed class SessionRouting
         else if (reply.JournalPosition > 0)
         {
             (Writes ??= [])[call.Node] = new RemoteWrite(reply.JournalPosition, Partition);
-            if (SpansPartitions)
+            if (_spansPartitions)
             {
                 (_spanningWrites ??= [])[call.Node] = reply.JournalPosition;
             }

@@ -27,6 +27,9 @@ internal sealed record ReplicationOptions
     /// <summary>Nor for one that has taken nothing in for so long, as when its disk is full.</summary>
     public long StalledMilliseconds { get; init; } = 3000;
 
+    /// <summary>For so long a node is waited for that a peer has met. A link that is whole again is noticed within 1.5 s.</summary>
+    public long ExpectedMilliseconds { get; init; } = 5000;
+
     /// <summary>Time between words of how far a journal is complete, while it grows now and then.</summary>
     public long BeatMilliseconds { get; init; } = 100;
 

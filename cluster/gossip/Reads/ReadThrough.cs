@@ -38,7 +38,7 @@ internal sealed class ReadThrough : IPeerProtocol
     {
         (_options, _partitions, _outbox, _self, _wake) = (options, partitions, outbox, replica.Origin.Node, wake);
         (_copies, _isPartial) = (replica.Copies, partitions.IsPartial);
-        _journals = new PeerJournals(streams, outbox, wake);
+        _journals = new PeerJournals(streams, wake);
         var fences = new FenceTable(replica.Copies, wake);
         Table = new LeaseTable(options, seed, fences, wake);
         Fences = new FenceKeeper(replica, options, outbox, fences, Table.Marks, _journals);

@@ -19,6 +19,13 @@ internal interface IStreamProgress
     /// refuses writes then as well.</summary>
     bool IsHeldUp(ushort node);
 
+    /// <summary>Whether a node that is not connected is about to be; see <see cref="ExpectedPeers"/>.</summary>
+    bool IsExpected(ushort node);
+
     /// <summary>Tells a peer with the next message how far this node's journal is.</summary>
     void Hurry(ushort node);
+
+    /// <summary>Tells a peer, if it is connected, that somebody waits for a place in its journal. A stream that has nothing for this
+    /// node says only now and then how far it is.</summary>
+    void AskFor(ushort node, long position);
 }

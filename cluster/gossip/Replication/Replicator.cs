@@ -25,6 +25,7 @@ internal sealed class Replicator(
 
     private readonly BulkBudget _budget = new(options.BulkBytesPerSecond);
     private readonly Dictionary<ushort, PeerSession> _sessions = [];
+    private readonly ExpectedPeers _expected = new(options.ExpectedMilliseconds, outbox);
     private readonly RecordWriter _message = new();
     private PeerSession[] _ordered = [];
     private HashSet<ushort> _members = [];
@@ -94,7 +95,7 @@ internal sealed class Replicator(
     /// <summary>Whether the others have all that is here, if only in memory.</summary>
     public bool IsDispensable => !keeper.IsPartial || (keeper.IsDispensable && IsTakenIn);
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Pause;
+    public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Met;
 
     public void Follow(ClusterView view, long now)
     {
@@ -123,7 +124,7 @@ internal sealed class Replicator(
         PeerSession session = SessionOf(node, now);
         session.IsConnected = true;
         session.CanPause = version >= MessageVersions.Of(MessageKind.Pause);
-        session.FirstEnd = -1;
+        (session.FirstEnd, session.AskedFor) = (-1, 0);
         session.HeardAt = now;
         session.HasReported = false;
         session.Reported = (now - options.StatusMilliseconds, -1, keeper.Version);
@@ -131,6 +132,7 @@ internal sealed class Replicator(
         session.Receiver.Start(now);
         _rounds += 1000;
         session.Comparison.Start(now, _rounds);
+        _expected.Connect(node);
         UpdateWriters();
     }
 
@@ -142,6 +144,7 @@ internal sealed class Replicator(
             session.Sender.Stop();
             session.Comparison.Stop();
             Load.DownloadFrom(node)?.Stop();
+            _expected.Disconnect(node);
             UpdateWriters();
         }
     }
@@ -208,6 +211,7 @@ internal sealed class Replicator(
             UpdateActive(now);
         }
 
+        _expected.Tick(now);
         Stability.Advance();
         Load.Tick(_ordered, now);
         long retained = long.MaxValue;
@@ -243,9 +247,20 @@ internal sealed class Replicator(
 
     long IStreamProgress.FirstEndOf(ushort node) => _sessions[node].FirstEnd;
 
-    bool IStreamProgress.IsHeldUp(ushort node) => _sessions[node].Receiver.Obstacle is not null || Load.PausesStreams;
+    bool IStreamProgress.IsHeldUp(ushort node) => _sessions.GetValueOrDefault(node)?.Receiver.Obstacle is not null || Load.PausesStreams;
+
+    bool IStreamProgress.IsExpected(ushort node) => _expected.Contains(node);
 
     void IStreamProgress.Hurry(ushort node) => _sessions[node].Sender.Hurry();
+
+    void IStreamProgress.AskFor(ushort node, long position)
+    {
+        if (_sessions.GetValueOrDefault(node) is { IsConnected: true } session && session.AskedFor < position)
+        {
+            session.AskedFor = position;
+            Send(session, Lane.Prompt, [(byte)MessageKind.Hurry]);
+        }
+    }
 
     private PeerSession SessionOf(ushort node, long now)
     {
@@ -409,6 +424,9 @@ internal sealed class Replicator(
                 break;
             case MessageKind.Pause:
                 session.Sender.Stop();
+                break;
+            case MessageKind.Met:
+                _expected.Take(ref reader, now);
                 break;
             case MessageKind.Status:
                 bool isFirst = !session.HasReported;

@@ -81,6 +81,7 @@ internal sealed class RoutedRuns(
         if (IsBehind(run) || !HasRoom(run))
         {
             _behind.Add(run);
+            AskForOthers(run);
         }
         else
         {
@@ -203,12 +204,26 @@ internal sealed class RoutedRuns(
     private bool HasRoom(RoutedRun run) => _peers[run.Node].HeldBytes < options.HeldBytesMax;
 
     private bool IsBehind(RoutedRun run) =>
-        streams.TakenIn(run.Node) < run.Command.After || (run.Command.AfterOthers.Count > 0 && Missing(run).Any());
+        streams.TakenIn(run.Node) < run.Command.After || (run.Command.AfterOthers.Count > 0 && MissingOfOthers(run.Command).Any());
 
-    /// <summary>The connected nodes at which the client has written what is not here yet.</summary>
-    private IEnumerable<ushort> Missing(RoutedRun run) => run.Command.AfterOthers.Append((run.Node, Position: run.Command.After))
-        .Where(write => _peers.ContainsKey(write.Node) && streams.TakenIn(write.Node) < write.Position)
-        .Select(static write => write.Node);
+    /// <summary>The nodes at which the client has written what is not here yet, and will come.</summary>
+    private IEnumerable<ushort> Missing(RoutedRun run)
+    {
+        IEnumerable<ushort> others = MissingOfOthers(run.Command).Select(static write => write.Node);
+        return streams.TakenIn(run.Node) < run.Command.After ? others.Append(run.Node) : others;
+    }
+
+    private IEnumerable<(ushort Node, long Position)> MissingOfOthers(RoutedCommand command) => command.AfterOthers.Where(write =>
+        (_peers.ContainsKey(write.Node) ? !command.RaisesFence : streams.IsExpected(write.Node)) &&
+        streams.TakenIn(write.Node) < write.Position);
+
+    private void AskForOthers(RoutedRun run)
+    {
+        foreach ((ushort node, long position) in MissingOfOthers(run.Command))
+        {
+            streams.AskFor(node, position);
+        }
+    }
 
     private bool IsKnown(RoutedRun run) =>
         _peers.TryGetValue(run.Node, out Peer? peer) && peer.Runs.TryGetValue(run.Id, out RoutedRun? known) &&

@@ -9,8 +9,8 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// <code>
 /// kind u8 | id u64 | partition u16 | flags u8 | after i64 | last write i64 | its partition u16 | waited i64 | arguments
 /// </code>
-/// A partition of 65535 is none. Flags: 1 for RESP3, 2 for a transaction, 4 for never
-/// waits. Ids of one sender rise. One that waits for other nodes has their <see cref="JournalPositions"/> behind its kind.
+/// A partition of 65535 is none. Flags: 1 for RESP3, 2 for a transaction, 4 for never waits, 8 for raises a fence.
+/// Ids of one sender rise. One that waits for other nodes has their <see cref="JournalPositions"/> behind its kind.
 /// </summary>
 internal static class RequestMessage
 {
@@ -18,6 +18,7 @@ internal static class RequestMessage
     private const byte Resp3 = 1;
     private const byte Transaction = 2;
     private const byte NeverWaits = 4;
+    private const byte RaisesFence = 8;
 
     public static byte[] Write(ulong id, RoutedCommand command)
     {
@@ -31,7 +32,7 @@ internal static class RequestMessage
         writer.WriteUInt64(id);
         writer.WriteUInt16(command.Partition ?? NoPartition);
         writer.WriteByte((byte)((command.ProtocolVersion == 3 ? Resp3 : 0) | (command.IsTransaction ? Transaction : 0) |
-            (command.NeverWaits ? NeverWaits : 0)));
+            (command.NeverWaits ? NeverWaits : 0) | (command.RaisesFence ? RaisesFence : 0)));
         writer.WriteInt64(command.After);
         writer.WriteInt64(command.LastWrite);
         writer.WriteUInt16(command.LastPartition ?? NoPartition);
@@ -51,7 +52,7 @@ internal static class RequestMessage
         (long after, long lastWrite) = (reader.ReadInt64(), reader.ReadInt64());
         ushort? lastPartition = ReadPartition(ref reader);
         long waited = reader.ReadInt64();
-        if (flags > (Resp3 | Transaction | NeverWaits) || waited < 0)
+        if (flags > (Resp3 | Transaction | NeverWaits | RaisesFence) || waited < 0)
         {
             throw new RecordFormatException("no command is asked for so");
         }
@@ -64,6 +65,7 @@ internal static class RequestMessage
             NeverWaits = (flags & NeverWaits) != 0,
             After = after,
             AfterOthers = others,
+            RaisesFence = (flags & RaisesFence) != 0,
             LastWrite = lastWrite,
             LastPartition = lastPartition,
             WaitedMilliseconds = waited,

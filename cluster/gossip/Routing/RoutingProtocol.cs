@@ -92,7 +92,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     {
         if (_steps.ContainsKey(node))
         {
-            return Calls.Begin(caller, node, command.AfterOthers.Count == 0 ? command : WithAwaitable(node, command), now);
+            return Calls.Begin(caller, node, command is { AfterOthers: [], RaisesFence: false } ? command : WithAwaitable(node, command), now);
         }
 
         caller.Complete(new RoutedReply(RoutedEnd.NotRun, [], 0));
@@ -147,12 +147,13 @@ internal sealed class RoutingProtocol : IPeerProtocol
 
     /// <summary>Leaves the writes for which a node can wait. One that is not here was in a journal that has been lost since.
     /// </summary>
-    private RoutedCommand WithAwaitable(ushort node, RoutedCommand command) => command with
-    {
-        AfterOthers = _steps[node].Version < MessageVersions.Of(MessageKind.RoutedRequestAfter)
-            ? []
-            : [.. command.AfterOthers.Where(write => write.Node != node && write.Position <= _streams.TakenIn(write.Node))],
-    };
+    private RoutedCommand WithAwaitable(ushort node, RoutedCommand command) =>
+        _steps[node].Version < MessageVersions.Of(command.RaisesFence ? MessageKind.Met : MessageKind.RoutedRequestAfter)
+            ? command with { AfterOthers = [], RaisesFence = false }
+            : command with
+            {
+                AfterOthers = [.. command.AfterOthers.Where(write => write.Node != node && write.Position <= _streams.TakenIn(write.Node))],
+            };
 
     private void FallInStep()
     {

@@ -39,6 +39,9 @@ internal enum MessageKind : byte
     /// <summary>The sender takes nothing of the receiver's journal in until it asks for that again.</summary>
     Pause = 12,
 
+    /// <summary>Nodes with which the sender is connected, and the receiver may be soon.</summary>
+    Met = 13,
+
     /// <summary>Which partitions the sender has.</summary>
     Holding = 20,
 

@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 6;
+    public const byte Own = 7;
 
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
@@ -26,6 +26,7 @@ internal static class MessageVersions
         [MessageKind.Glanced] = 4,
         [MessageKind.RoutedRequestAfter] = 5,
         [MessageKind.Pause] = 6,
+        [MessageKind.Met] = 7,
     };
 
     /// <summary>The version that brought a kind.</summary>

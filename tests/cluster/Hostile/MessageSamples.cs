@@ -7,6 +7,7 @@ using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Publishing;
 using Marekvs.Cluster.Gossip.Reads;
+using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Routing;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -138,6 +139,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 break;
             case MessageKind.Hurry or MessageKind.Pause:
                 return [(byte)kind];
+            case MessageKind.Met:
+                return ExpectedPeers.Write([3, 4]);
             case MessageKind.Fence:
                 return new FenceClaim(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]).Write();
             case MessageKind.Fenced or MessageKind.Lift:

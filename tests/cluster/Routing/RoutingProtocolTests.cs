@@ -96,6 +96,7 @@ public sealed class RoutingProtocolTests
         sites[1].Send(1, Pop with { AfterOthers = [(3, 120), (1, 100)] });
         Site.Run(1, sites);
         Assert.IsEmpty(sites[0].Started);
+        Assert.AreEqual(3, sites[0].Asked.Single());
         if (isLost)
         {
             sites[0].Conversations.Disconnect(3);
@@ -110,16 +111,38 @@ public sealed class RoutingProtocolTests
     }
 
     [TestMethod]
-    [DataRow(100, MessageVersions.Own, DisplayName = "the third node has begun a new journal")]
-    [DataRow(120, (byte)4, DisplayName = "the owner is of an earlier version")]
-    public void Run_WaitsForNoThirdNode_WhereItCannot(int takenIn, byte version)
+    [DataRow(false, 0, DisplayName = "and then for its journal")]
+    [DataRow(true, 1, DisplayName = "and leaves the rest to its fence")]
+    public void Run_WaitsForAThirdNodeThatIsExpected(bool raisesFence, int startedOnceMet)
+    {
+        Site[] sites = Site.Cluster(1, 2, 3);
+        sites[0].Conversations.Disconnect(3);
+        sites[0].Expected = 3;
+        sites[1].TakeIn(sites[2], 120);
+        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)], RaisesFence = raisesFence });
+        Site.Run(1, sites);
+        Assert.IsEmpty(sites[0].Started);
+
+        sites[0].MeetAgain(sites[2]);
+        Site.Run(2, sites);
+        Assert.HasCount(startedOnceMet, sites[0].Started);
+        sites[0].TakeIn(sites[2], 120);
+        Site.Run(3, sites);
+        Assert.HasCount(1, sites[0].Started);
+    }
+
+    [TestMethod]
+    [DataRow(100, MessageVersions.Own, false, DisplayName = "the third node has begun a new journal")]
+    [DataRow(120, (byte)4, false, DisplayName = "the owner is of an earlier version")]
+    [DataRow(120, (byte)6, true, DisplayName = "the owner would wait beside the fence")]
+    public void Run_WaitsForNoThirdNode_WhereItCannot(int takenIn, byte version, bool raisesFence)
     {
         Site[] sites = Site.Cluster(1, 2, 3);
         sites[1].Conversations.Connect(1, 0, version);
         sites[1].TakeIn(sites[2], takenIn);
-        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)] });
+        sites[1].Send(1, Pop with { AfterOthers = [(3, 120)], RaisesFence = raisesFence });
         Site.Run(1, sites);
-        Assert.HasCount(1, sites[0].Started);
+        Assert.IsFalse(sites[0].Started.Single().Command.RaisesFence);
     }
 
     [TestMethod]

@@ -42,6 +42,12 @@ internal sealed class Site : IStreamProgress, IRoutingSink
 
     public List<ushort> Hurried { get; } = [];
 
+    /// <summary>The peers that were told that somebody waits for their journals.</summary>
+    public List<ushort> Asked { get; } = [];
+
+    /// <summary>A node that a peer has met.</summary>
+    public ushort Expected { get; set; }
+
     public int OwnerChanges { get; private set; }
 
     long IStreamProgress.OwnEnd => End;
@@ -128,6 +134,10 @@ internal sealed class Site : IStreamProgress, IRoutingSink
     bool IStreamProgress.IsHeldUp(ushort node) => IsFull;
 
     void IStreamProgress.Hurry(ushort node) => Hurried.Add(node);
+
+    bool IStreamProgress.IsExpected(ushort node) => node == Expected;
+
+    void IStreamProgress.AskFor(ushort node, long position) => Asked.Add(node);
 
     void IRoutingSink.Run(RoutedRun run) => Started.Add(run);
 

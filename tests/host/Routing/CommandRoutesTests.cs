@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
@@ -279,6 +280,25 @@ public sealed class CommandRoutesTests
         Assert.AreEqual(isNamed ? "(2, 120)" : "", string.Join(' ', _router.Calls[1].Command.AfterOthers));
     }
 
+    /// <summary>A fence reaches only the nodes that are connected with the one that raises it.</summary>
+    [TestMethod]
+    [DataRow("BAG.TAKE b 0", false)]
+    [DataRow("BAG.TAKE b 0; PROBE.SIZE a", true)]
+    public async Task Call_NamesThatWrite_AlsoWhereNodesUseFences(string second, bool raisesFence)
+    {
+        _router.OwnerOf[KeyAddress.PartitionOf("b"u8)] = 3;
+        await using NodeRunner node = new(_router);
+        ((IReplica)node.Keyspace).Copies.UseFences(new OpenFences());
+        MemoryConnection client = node.Connect();
+        await client.SendAsync($"MULTI; BAG.TAKE a 0; BAG.PUT b x v; EXEC; MULTI; {second}; EXEC; ".Replace("; ", "\r\n", StringComparison.Ordinal));
+        await WaitForAsync(() => _router.Calls.Count == 1);
+        _router.Calls[0].Answer("*0\r\n", 120);
+        await WaitForAsync(() => _router.Calls.Count == 2);
+        _router.Calls[1].Answer("*0\r\n");
+        Assert.AreEqual("(2, 120)", string.Join(' ', _router.Calls[1].Command.AfterOthers));
+        Assert.AreEqual(raisesFence, _router.Calls[1].Command.RaisesFence);
+    }
+
     /// <summary>Together such commands take something away.</summary>
     [TestMethod]
     public async Task Transaction_ThatReadsWhatItWrites_IsSentWhole()
@@ -400,5 +420,14 @@ public sealed class CommandRoutesTests
             patience.Token.ThrowIfCancellationRequested();
             await Task.Yield();
         }
+    }
+
+    private sealed class OpenFences : IKeyLeases
+    {
+        public bool IsLeased(ushort partition, ReadOnlySpan<byte> name) => true;
+
+        public void Bring(IReadOnlyList<KeyName> keys, Action done) => done();
+
+        public Stamp SeenThrough(ushort partition) => Stamp.Zero;
     }
 }
