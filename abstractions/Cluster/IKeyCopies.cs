@@ -23,6 +23,18 @@ public interface IKeyCopies
     /// <returns>Where to go on; -1 when the position is no longer kept.</returns>
     long ReadChanges(long from, long bytesMax, ChangeTaker take);
 
+    /// <summary>Has records named that a stream brings when a comparison has said all of them already. They do not change here, and
+    /// may in copies.</summary>
+    /// <param name="take">Receives them on the thread that takes streams in; it must not ask for anything here.</param>
+    void ReportOvertaken(ChangeTaker take)
+    {
+    }
+
+    /// <summary>The partitions in which, since this was asked last, comparisons have brought what no stream will: any copy of their keys
+    /// may hold what counts as removed here.</summary>
+    /// <param name="writers">The origins whose streams come.</param>
+    PartitionSet TakeOvertaken(IReadOnlyList<Origin> writers) => PartitionSet.None;
+
     /// <summary>Brings a key into memory, on other threads when it has to be read from disk. What is asked of it before it
     /// is here waits for the disk.</summary>
     /// <param name="partition">0 to 4095.</param>

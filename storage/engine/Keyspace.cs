@@ -133,13 +133,14 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
         _journalReader = new JournalReader(
             _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0);
+        var overtaken = new OvertakenStreams(_context.Applied);
         _applier = new EntryApplier(
-            _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, _waits.Memory, peerLock);
+            _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, overtaken, _waits.Memory, peerLock);
         var chunks = new ChunkReader(_data, _reader, store);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, _waits.Memory, peerLock);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, peerLock);
         _copies = new KeyCopies(
-            _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, peerLock);
+            _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, peerLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
         _holdings = new PartitionHoldings(
             _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, peerLock);

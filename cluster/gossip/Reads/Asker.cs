@@ -14,6 +14,7 @@ internal sealed class Asker(
     ushort node, IReplica replica, ReadOptions options, Queue<Outgoing> outbox, Action readChanges, Action wake)
 {
     private const int LifeShift = 32;
+    private const int EndedTogether = 1024;
 
     private readonly Queue<FetchMessage> _asked = new();
     private readonly Queue<ServedFetch> _served = new();
@@ -24,6 +25,7 @@ internal sealed class Asker(
     private readonly RecordWriter _chunk = new();
     private readonly ChangeWriter _told = new(replica, options);
     private readonly List<UpdateMessage> _updates = [];
+    private readonly List<KeyName> _doubted = [];
     private (long Mark, long Served)? _updated;
     private ulong _number;
     private long _bytesUnderWay;
@@ -50,6 +52,7 @@ internal sealed class Asker(
         _number = ((_number >> LifeShift) + 1) << LifeShift;
         Leave();
         _changes.Clear();
+        _doubted.Clear();
         _underWay.Clear();
         _bytesUnderWay = 0;
         Partitions.Clear();
@@ -127,12 +130,18 @@ internal sealed class Asker(
         }
     }
 
-    public void End(IReadOnlyList<KeyName> keys)
+    public void End(IEnumerable<KeyName> keys)
     {
-        Begin(MessageKind.Ended);
-        KeyNames.Write(_message, keys);
-        Send();
+        foreach (KeyName[] some in keys.Chunk(EndedTogether))
+        {
+            Begin(MessageKind.Ended);
+            KeyNames.Write(_message, some);
+            Send();
+        }
     }
+
+    /// <summary>Ends a lease once no piece of the key is left to send: earlier ones went with an earlier vector.</summary>
+    public void Doubt(KeyName key) => _doubted.Add(key);
 
     /// <summary>It has heard everything up to a number.</summary>
     public void Taken(ulong number)
@@ -163,6 +172,7 @@ internal sealed class Asker(
             }
         }
 
+        EndDoubted();
         if (_updated is var (mark, served) && _changes.Served >= served)
         {
             _updated = null;
@@ -179,6 +189,20 @@ internal sealed class Asker(
             _message.WriteUInt16(0);
             Send();
         }
+    }
+
+    private void EndDoubted()
+    {
+        if (_doubted.Count == 0)
+        {
+            return;
+        }
+
+        byte[][] begun = [.. _served.Concat(_coming).Where(fetch => fetch.Pieces > 0).Select(fetch => fetch.Asked.Key.Name)];
+        ILookup<bool, KeyName> keys = _doubted.ToLookup(key => Array.Exists(begun, name => name.AsSpan().SequenceEqual(key.Name)));
+        _doubted.Clear();
+        _doubted.AddRange(keys[true]);
+        End(keys[false]);
     }
 
     /// <summary>Has the next keys brought into memory; no more than are sent in one turn, for there they stay.</summary>
@@ -250,10 +274,7 @@ internal sealed class Asker(
         {
             // The rest is still told, for keys that are on their way.
             left.ForEach(_changes.Return);
-            foreach (KeyName[] keys in copies.Select(copy => copy.Key).Chunk(ushort.MaxValue))
-            {
-                End(keys);
-            }
+            End(copies.Select(copy => copy.Key));
         }
     }
 

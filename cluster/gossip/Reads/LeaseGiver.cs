@@ -100,6 +100,52 @@ internal sealed class LeaseGiver(
         }
     }
 
+    /// <summary>A record has changed, or may have in copies.</summary>
+    public void Note(Origin origin, ChangedKey key, ReadOnlySpan<byte> record)
+    {
+        if (key.Partition >= Abstractions.Limits.Partitions)
+        {
+            // Everything was deleted.
+            _overrun.UnionWith(_askers.Values);
+            return;
+        }
+
+        foreach ((ushort node, long until) in _registry.HoldersOf(key.Name))
+        {
+            if (node != origin.Node && until >= _now)
+            {
+                Note(_askers[node], key, record);
+            }
+        }
+
+        foreach (Asker asker in _askers.Values)
+        {
+            if (asker.Partitions.Count > 0 && asker.Node != origin.Node &&
+                asker.Partitions.TryGetValue(key.Partition, out long until) && until >= _now)
+            {
+                Note(asker, key, record);
+            }
+        }
+    }
+
+    /// <summary>Has all copies of keys of some partitions compared at their next use.</summary>
+    public void Doubt(PartitionSet partitions)
+    {
+        if (partitions.Count == 0)
+        {
+            return;
+        }
+
+        ResetWhere(partitions.Contains);
+        foreach (KeyName key in _registry.KeysWhere(partitions.Contains))
+        {
+            foreach ((ushort node, _) in _registry.HoldersOf(key.Name))
+            {
+                _askers[node].Doubt(key);
+            }
+        }
+    }
+
     public void Tick(long now)
     {
         _now = now;
@@ -134,7 +180,13 @@ internal sealed class LeaseGiver(
             End(key);
         }
 
-        foreach (Asker asker in _askers.Values.Where(asker => asker.Partitions.Keys.Any(partition => !replica.Holdings.IsHeld(partition))))
+        ResetWhere(partition => !replica.Holdings.IsHeld(partition));
+    }
+
+    /// <summary>Whoever has a lease on the whole of such a partition begins anew: its keys are not known.</summary>
+    private void ResetWhere(Func<ushort, bool> partition)
+    {
+        foreach (Asker asker in _askers.Values.Where(asker => asker.Partitions.Keys.Any(partition)))
         {
             Reset(asker);
         }
@@ -146,8 +198,7 @@ internal sealed class LeaseGiver(
         long end = replica.Copies.End;
         while (_changesAt < end && HasLeases)
         {
-            long next = replica.Copies.ReadChanges(
-                _changesAt, options.ChangesBytes, (origin, key, record) => Note(origin, key, record, _now));
+            long next = replica.Copies.ReadChanges(_changesAt, options.ChangesBytes, Note);
             if (next < 0)
             {
                 // The journal has gone on without it.
@@ -158,33 +209,6 @@ internal sealed class LeaseGiver(
         }
 
         _changesAt = Math.Max(_changesAt, end);
-    }
-
-    private void Note(Origin origin, ChangedKey key, ReadOnlySpan<byte> record, long now)
-    {
-        if (key.Partition >= Abstractions.Limits.Partitions)
-        {
-            // Everything was deleted.
-            _overrun.UnionWith(_askers.Values);
-            return;
-        }
-
-        foreach ((ushort node, long until) in _registry.HoldersOf(key.Name))
-        {
-            if (node != origin.Node && until >= now)
-            {
-                Note(_askers[node], key, record);
-            }
-        }
-
-        foreach (Asker asker in _askers.Values)
-        {
-            if (asker.Partitions.Count > 0 && asker.Node != origin.Node &&
-                asker.Partitions.TryGetValue(key.Partition, out long until) && until >= now)
-            {
-                Note(asker, key, record);
-            }
-        }
     }
 
     private void Note(Asker asker, ChangedKey key, ReadOnlySpan<byte> record)

@@ -45,6 +45,7 @@ internal sealed class ReadThrough : IPeerProtocol
         var strays = new StrayCopies(replica, options, partitions, background);
         Holder = new LeaseHolder(replica, options, outbox, Table, partitions, _journals, strays, wake);
         Giver = new LeaseGiver(replica, options, outbox, seed, _journals, wake);
+        _copies.ReportOvertaken(Giver.Note);
         _surveyor = new Surveyor(replica, options, Table, partitions, Send);
         _surveyServer = new SurveyServer(replica, options, partitions, _journals, Send, wake);
         _listener = new EventListener(replica, partitions, outbox);
@@ -180,6 +181,7 @@ internal sealed class ReadThrough : IPeerProtocol
             _seenAt = now + _options.SeenMilliseconds;
             _partitions.LookForHoles(now);
             _partitions.FindSeen(now, Table.SetSeen);
+            Giver.Doubt(_copies.TakeOvertaken([.. _partitions.Peers.Select(peer => peer.Origin).OfType<Origin>()]));
         }
 
         // Before a fence is granted: a peer says what it holds first.

@@ -117,6 +117,15 @@ internal sealed class AppliedTable
         }
     }
 
+    /// <inheritdoc cref="Streamed"/>
+    public Stamp StreamedOf(Origin origin)
+    {
+        lock (_lock)
+        {
+            return Streamed(origin);
+        }
+    }
+
     public bool IsAttached(ushort partition)
     {
         if (_detachedCount == 0)

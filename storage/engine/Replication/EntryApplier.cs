@@ -13,7 +13,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class EntryApplier(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, MemoryWaits waits, Lock peerLock)
+    ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, Lock peerLock)
     : IStreamTarget
 {
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
@@ -71,6 +71,7 @@ internal sealed class EntryApplier(
                 }
 
                 context.Applied.OpenGap(origin, floor);
+                overtaken.Lose(origin);
             }
 
             context.Applied.Begin(origin, filter, _brought.GetValueOrDefault(origin.Node, PartitionSet.None), floor);
@@ -162,6 +163,7 @@ internal sealed class EntryApplier(
         if (mask == 0)
         {
             // All of it is applied; only what it closes is new.
+            overtaken.Skipped?.Invoke(entry);
             context.Applied.RaiseStream(entry.Origin, entry.Closed);
             return true;
         }

@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>What the cluster asks of this node about single keys.</summary>
 internal sealed class KeyCopies(
     KeyspaceData data, CausalContext context, JournalLog journal, ColdReader reader, ChunkReader chunks, Tombstones tombstones,
-    ChangeCommit changes, CopyStamps stamps, PeerEvents events, Lock peerLock)
+    ChangeCommit changes, CopyStamps stamps, PeerEvents events, OvertakenStreams overtaken, Lock peerLock)
     : IKeyCopies
 {
     /// <summary>Behind more reads of the store than these, a glance would be answered too late.</summary>
@@ -26,14 +26,19 @@ internal sealed class KeyCopies(
 
     public long ReadChanges(long from, long bytesMax, ChangeTaker take) => journal.ReadWhile(from, bytesMax, entry =>
     {
-        JournalEntry.RecordEnumerator records = JournalEntry.Records(entry);
-        while (records.MoveNext())
-        {
-            Tell(JournalEntry.OriginOf(entry), records, take);
-        }
-
+        Tell(JournalEntry.OriginOf(entry), JournalEntry.Records(entry), take);
         return true;
     });
+
+    public void ReportOvertaken(ChangeTaker take) => overtaken.Skipped = entry => Tell(entry.Origin, entry.Records, take);
+
+    public PartitionSet TakeOvertaken(IReadOnlyList<Origin> writers)
+    {
+        lock (peerLock)
+        {
+            return overtaken.Take(writers);
+        }
+    }
 
     public KeptKey Keep(ushort partition, byte[] name, Action arrived)
     {
@@ -265,7 +270,15 @@ internal sealed class KeyCopies(
         (shard.Waiters.Count > 0 && shard.Waiters.Has(name.ToArray())) ||
         (shard.Watches.Count > 0 && shard.Watches.Has(name.ToArray()));
 
-    private void Tell(Origin origin, in JournalEntry.RecordEnumerator record, ChangeTaker take)
+    private void Tell(Origin origin, JournalEntry.RecordEnumerator records, ChangeTaker take)
+    {
+        while (records.MoveNext())
+        {
+            TellRecord(origin, records, take);
+        }
+    }
+
+    private void TellRecord(Origin origin, in JournalEntry.RecordEnumerator record, ChangeTaker take)
     {
         var key = new ChangedKey(record.Partition, record.Name);
         switch (record.Tag)

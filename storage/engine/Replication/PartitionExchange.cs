@@ -14,7 +14,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// peer has.</summary>
 internal sealed class PartitionExchange(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, ChunkReader chunks,
-    Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, Lock peerLock)
+    Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, Lock peerLock)
     : IPartitionStore
 {
     private static readonly ulong UntouchedRoot = XxHash3.HashToUInt64(new byte[Limits.DigestBuckets * sizeof(ulong)]);
@@ -132,6 +132,7 @@ internal sealed class PartitionExchange(
                 return false;
             }
 
+            overtaken.Note(behind, theirs, context.Origin);
             locks.Enter(locks.All);
             context.Applied.RaisePartitions(behind, theirs, context.Origin);
             locks.Leave(locks.All);

@@ -207,7 +207,10 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     }
 
     /// <summary>Waits until every partition is on its owners and nowhere else, and the same on all of them.</summary>
-    public void Settle() => Await(() => Now % 200 == 0 && !IsOnTheMove && FindMisplaced() is null, () => IsOnTheMove ? DescribeMoves() : FindMisplaced());
+    /// <param name="withCopies">Whether copies of single keys may be left.</param>
+    public void Settle(bool withCopies = false) => Await(
+        () => Now % 200 == 0 && !IsOnTheMove && FindMisplaced(withCopies) is null,
+        () => IsOnTheMove ? DescribeMoves() : FindMisplaced(withCopies));
 
     /// <summary>Waits until every node knows that all have applied what was written so far.</summary>
     public bool BecomesStable()
@@ -250,7 +253,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     private string DescribeMoves() => string.Join("; ", _members.Where(m => m.Node.IsUp && m.State != MemberState.Active).Select(
         m => $"{m.Node} is {m.State}, has all {m.Node.Keeper.HasAll}, may go {m.Node.Keeper.IsHandedOver}: {m.Node.Keeper.Missing}"));
 
-    private string? FindMisplaced()
+    private string? FindMisplaced(bool withCopies)
     {
         OwnerTable table = Owners;
         foreach (SimulatedNode node in Active)
@@ -280,7 +283,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
                     return $"the owners of {partition} differ";
                 }
 
-                if (!owned.Contains(partition) && node.Replica.Holdings.KeysIn(partition) > 0)
+                if (!withCopies && !owned.Contains(partition) && node.Replica.Holdings.KeysIn(partition) > 0)
                 {
                     return $"{node} has keys of {partition}, which it does not own: {node.Keeper.DescribeDelivery(partition)}";
                 }

@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
@@ -57,7 +58,7 @@ internal static class MovingOptions
             {
                 BacklogBytes = pace.Size(options.Replication.BacklogBytes),
             },
-            Reads = pace.Vary(HastyReads.Draw(random)),
+            Reads = Prolong(pace.Vary(HastyReads.Draw(random)), seed),
             Ownership = pace.Vary(options.Ownership) with
             {
                 StandInMilliseconds = random.Next(2) * pace.Time(500),
@@ -67,6 +68,12 @@ internal static class MovingOptions
             },
         };
     }
+
+    /// <summary>Whether leases outlast the faults of a run, as they do in earnest.</summary>
+    public static bool HasLongLeases(int seed) => seed % 12 == 4;
+
+    private static ReadOptions Prolong(ReadOptions options, int seed) =>
+        HasLongLeases(seed) ? options with { LeaseMilliseconds = 30_000 } : options;
 
     /// <summary>A round of a comparison takes as small a share of these partitions as it does of all in earnest.</summary>
     private static ReplicationOptions Scale(ReplicationOptions options, PartitionSet partitions) =>

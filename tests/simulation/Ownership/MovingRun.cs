@@ -58,6 +58,14 @@ internal static class MovingRun
                 workload.Write(random.Next(100, 2500));
             }
 
+            if (MovingOptions.HasLongLeases(seed))
+            {
+                // No renewal hides a change of which a copy was not told.
+                workload.Settle(withCopies: true);
+                cluster.Run((long)(500 * pace.Slowest));
+                workload.Check();
+            }
+
             workload.Settle();
             if (seed % 2 == 0 && cluster.Nodes.TrueForAll(node => node.IsUp || cluster.Active.All(
                 other => cluster.Of(other).View.Find(node.Number)?.State == MemberState.Left)))

@@ -92,11 +92,12 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     });
 
     /// <summary>Everything works again, and comes to rest.</summary>
-    public void Settle()
+    /// <param name="withCopies">Whether copies of single keys may be left.</param>
+    public void Settle(bool withCopies = false)
     {
         cluster.Heal();
         cluster.Await(() => GoOn() == 0, () => $"{_calls[0].Node} does not answer {string.Join(' ', _calls[0].Command)}");
-        cluster.Settle();
+        cluster.Settle(withCopies);
         cluster.Active.ToList().ForEach(node => node.Sync());
         _unsynced.Clear();
         _settledTexts = _texts.Count;
