@@ -75,6 +75,9 @@ internal static class CommandErrors
     private static byte[] Capitals(ReadOnlySpan<byte> name) =>
         Encoding.ASCII.GetBytes(Encoding.ASCII.GetString(name).ToUpperInvariant());
 
+    /// <summary>An error as a whole reply, where no writer is at hand.</summary>
+    public static byte[] AsReply(ReadOnlySpan<byte> error) => [(byte)'-', .. error, .. "\r\n"u8];
+
     private static ReadOnlySpan<byte> Shown(ReadOnlySpan<byte> text, int bytesMax)
     {
         int zero = text.IndexOf((byte)0);

@@ -6,6 +6,7 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 
 namespace Marekvs.Host.Debugging;
@@ -131,7 +132,7 @@ internal sealed class DebugData(ServerContext server)
         }
         catch (Exception e) when (e is StorageException or IOException or ObjectDisposedException)
         {
-            return [.. "-"u8, .. RespErrors.StorageFailed, .. "\r\n"u8];
+            return CommandErrors.AsReply(RespErrors.StorageFailed);
         }
     }
 
@@ -168,5 +169,5 @@ internal sealed class DebugData(ServerContext server)
     private Task<byte[]> DigestAsync() => GuardAsync(async () =>
         await new DatasetDigest(server.Keyspace).ComputeAsync() is { } digest
             ? Encoding.ASCII.GetBytes($"+{Convert.ToHexStringLower(digest)}\r\n")
-            : [.. "-"u8, .. NotDumped, .. "\r\n"u8]);
+            : CommandErrors.AsReply(NotDumped));
 }

@@ -40,7 +40,7 @@ internal sealed class CommandRoutes
         _owners = new ManyOwners(router, self, here, clients.Time);
         _pipelines = new PipelineRoutes(router, self, here, table, settings.SendsInParallel);
         here.Looks = IsRoutedAlone;
-        here.Pipelines = (partition => router.SoftOwnerOf(partition) == self, clients.Time);
+        here.Owns = partition => router.SoftOwnerOf(partition) == self;
         foreach (CommandEntry entry in table.All)
         {
             entry.MayBeRouted = IsRoutedAtAll(entry.Spec);

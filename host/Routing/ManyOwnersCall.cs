@@ -132,7 +132,7 @@ internal sealed class ManyOwnersCall : IRoutedCall
     }
 
     private byte[] Ending() => Volatile.Read(ref _stop) == (int)CallStop.Unblock
-        ? [.. "-"u8, .. CommandErrors.Unblocked, .. "\r\n"u8]
+        ? CommandErrors.AsReply(CommandErrors.Unblocked)
         : _form.ProtocolVersion == 3 ? "_\r\n"u8.ToArray()
         : "*-1\r\n"u8.ToArray();
 

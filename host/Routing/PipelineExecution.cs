@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Host.Commands;
 
 namespace Marekvs.Host.Routing;
 
@@ -40,7 +41,7 @@ internal sealed class PipelineExecution(
         catch (IOException)
         {
             // Nobody can say what of them will last.
-            byte[] error = [.. "-"u8, .. RespErrors.SyncFailed, .. "\r\n"u8];
+            byte[] error = CommandErrors.AsReply(RespErrors.SyncFailed);
             replies = replies.ConvertAll(reply => reply with { Bytes = error });
         }
 

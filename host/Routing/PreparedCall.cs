@@ -37,7 +37,7 @@ internal sealed class PreparedCall : IRoutedCall
 
     private static async Task<RoutedReply> WaitForLeadAsync(Task<LeadClaim> claim) =>
         await claim.ConfigureAwait(false) == LeadClaim.Open
-            ? new RoutedReply(RoutedEnd.Answered, [.. "-"u8, .. CommandErrors.NoLead, .. "\r\n"u8], 0)
+            ? new RoutedReply(RoutedEnd.Answered, CommandErrors.AsReply(CommandErrors.NoLead), 0)
             : NotRun;
 
     private async Task<RoutedReply> WaitForAgreementAsync(ushort refuser, Task<bool> agreement)

@@ -11,7 +11,7 @@ namespace Marekvs.Host.Routing;
 
 /// <summary>Runs commands of other nodes' clients: those only that a node sends because they must run in one place.
 /// Access rules were applied where the client is.</summary>
-internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILogger logger) : ICommandExecutor
+internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, TimeProvider time, ILogger logger) : ICommandExecutor
 {
     /// <summary>What else other nodes may ask.</summary>
     public IReadOnlyList<IPeerQuestions> Questions { get; set; } = [];
@@ -34,9 +34,9 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
     public Func<CommandSpec, CommandArgs, bool> Looks { get; set; } =
         (command, args) => command.Routing?.AppliesTo(args) == true;
 
-    /// <summary>What it takes to run the commands of a pipeline; null until this node routes. The cluster sees to it that a command
-    /// that comes alone is this node's own, but does not look into a pipeline.</summary>
-    public (Func<ushort, bool> Owns, TimeProvider Time)? Pipelines { get; set; }
+    /// <summary>Whether this node is the soft owner of a partition; null until it routes. The cluster sees to that for a command that
+    /// comes alone, but does not look into a pipeline.</summary>
+    public Func<ushort, bool>? Owns { get; set; }
 
     /// <summary>Whether fences keep others from the keys of a transaction.</summary>
     public bool UsesFences => keyspace.UsesFences;
@@ -111,7 +111,7 @@ internal sealed class RoutedExecutor(Keyspace keyspace, CommandTable table, ILog
             return null;
         }
 
-        if (Pipelines is var (owns, time) && PipelineFormat.TrySplit(command, words) is { } commands)
+        if (Owns is { } owns && PipelineFormat.TrySplit(command, words) is { } commands)
         {
             var pipeline = new PipelineExecution(
                 commands, (one, end) => owns(one.Partition!.Value) ? Start(one, end, asOwner: true, RunInPipeline) : null,

@@ -25,11 +25,9 @@ internal sealed class SentOn : IExecution
         byte[]? answer = reply.End switch
         {
             RoutedEnd.Answered => reply.Bytes,
-            RoutedEnd.InDoubt => InDoubt(),
+            RoutedEnd.InDoubt => CommandErrors.AsReply(CommandErrors.InDoubt),
             _ => null,
         };
         listener.Ended(answer, journalPosition: 0);
     }
-
-    private static byte[] InDoubt() => [.. "-"u8, .. CommandErrors.InDoubt, .. "\r\n"u8];
 }

@@ -220,7 +220,7 @@ internal sealed class Node : IAsyncDisposable
         Keyspace keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
         blueprint.Server.Swapped.Open(keyspace);
         blueprint.Following.Open(keyspace);
-        var executor = new RoutedExecutor(keyspace, blueprint.Server.Table, blueprint.Logs.CreateLogger("routing"))
+        var executor = new RoutedExecutor(keyspace, blueprint.Server.Table, blueprint.Server.Time, blueprint.Logs.CreateLogger("routing"))
         {
             Questions = [blueprint.Shared, blueprint.Lookups],
         };

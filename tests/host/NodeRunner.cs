@@ -50,7 +50,7 @@ internal sealed class NodeRunner : IAsyncDisposable
         Table = registry.ToTable();
         Nested.Open(Table, Clients);
         Clients.Users.Open(Table, [], "", []);
-        Executor = new RoutedExecutor(_runner.Keyspace, Table, NullLogger.Instance);
+        Executor = new RoutedExecutor(_runner.Keyspace, Table, _runner.Time, NullLogger.Instance);
         Dispatcher = new Dispatcher(_runner.Keyspace, Table, Clients, NullLogger<Dispatcher>.Instance)
         {
             Routes = router is null

@@ -376,7 +376,7 @@ public sealed class CommandRoutesTests
             await client.SendAsync("WATCH k\r\nMULTI\r\nBAG.PUT k a v\r\nEXEC\r\n");
             Assert.AreEqual("+OK\r\n+OK\r\n+QUEUED\r\n", await client.ReceiveAsync(19));
             var executor = new RoutedExecutor(
-                owner.Keyspace, owner.Table, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance);
+                owner.Keyspace, owner.Table, owner.Time, Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance);
             var listener = new ExecutionListener();
             executor.Start(_router.Calls[^1].Command, listener);
             string reply = (await listener.WhenEnded).Reply!;

@@ -136,7 +136,7 @@ public sealed class RoutedExecutorTests : IAsyncDisposable
         Assert.AreEqual(0, _node.Probe.Runs);
     }
 
-    private RoutedExecutor Executor() => new(_node.Keyspace, _node.Table, NullLogger.Instance);
+    private RoutedExecutor Executor() => new(_node.Keyspace, _node.Table, _node.Time, NullLogger.Instance);
 
     private static RoutedCommand Take(string key, string timeout = "0") => new(Bytes(["BAG.TAKE", key, timeout]))
     {
