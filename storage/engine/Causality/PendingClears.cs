@@ -77,8 +77,13 @@ internal sealed class PendingClears
     }
 
     /// <summary>Takes out of a record what is deleted already.</summary>
+    /// <param name="partition">The key's.</param>
+    /// <param name="name">The key.</param>
+    /// <param name="cell">The record.</param>
+    /// <param name="isValue">Whether it is the key's single record. The delete of a collection leaves that as it is, so it must
+    /// not take the place of a removal there.</param>
     /// <returns>Whether anything was taken out.</returns>
-    public bool Filter(ushort partition, ReadOnlySpan<byte> name, Cell cell)
+    public bool Filter(ushort partition, ReadOnlySpan<byte> name, Cell cell, bool isValue)
     {
         if (IsEmpty)
         {
@@ -98,7 +103,7 @@ internal sealed class PendingClears
 
             foreach (PendingClear clear in Of(partition))
             {
-                if (name.SequenceEqual(clear.Name))
+                if (!isValue && name.SequenceEqual(clear.Name))
                 {
                     cell.Clear(clear.Vector.Common);
                 }

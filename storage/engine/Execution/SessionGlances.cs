@@ -141,7 +141,7 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
     private bool KnowsMore(Shard shard, scoped in KeyIdentity key, Dot applied, in RecordState state) =>
         (shard.Has(key.Hash, key.Name) && shard.Table.Find(key.Hash, key.Name) is not { IsBlank: true, IsDirty: false }) ||
         applied.Origin != context.Origin || !context.Presence.HasOnlyCopies(key.Partition, applied.Stamp) ||
-        (!context.Clears.IsEmpty && context.Clears.Filter(key.Partition, key.Name, state.ToCell()));
+        (!context.Clears.IsEmpty && context.Clears.Filter(key.Partition, key.Name, state.ToCell(), isValue: true));
 
     private void Resume(bool mayRunHere)
     {

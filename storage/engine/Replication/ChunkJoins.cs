@@ -281,7 +281,7 @@ internal sealed class ChunkJoins(
     {
         Cell joined = CausalJoin.Of(
             left.State.ToCell(), right, dot => IsMine(partition, dot), dot => HasContext && theirs.Covers(dot), context.Clock.Tick());
-        context.Clears.Filter(partition, name, joined);
+        context.Clears.Filter(partition, name, joined, isValue: left.Suffix[0] == data.Types.Single?.Kind.Tag);
         RecordState state = StateOf(left.Suffix, left.State, right, joined, partition);
         if (IsSame(state, left.State))
         {

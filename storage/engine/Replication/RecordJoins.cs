@@ -322,7 +322,7 @@ internal sealed class RecordJoins(
             brought.DropApplied(dot => context.IsApplied(partition, dot));
         }
 
-        context.Clears.Filter(partition, entry.Name, brought);
+        context.Clears.Filter(partition, entry.Name, brought, isValue: kind is not null && ReferenceEquals(kind, data.Types.Single?.Kind));
         Cell cell = old.ToCell();
         cell.Join(brought);
         context.Prune(cell, partition);

@@ -8,6 +8,23 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 [TestClass]
 public sealed class StreamTests
 {
+    /// <summary>The vector of that delete covers the string, and takes only elements away.</summary>
+    [TestMethod]
+    public async Task Removal_OfAString_Counts_BehindALaterDeleteOfACollection()
+    {
+        await using var sites = new Sites(3);
+        sites.A.Run("SET k v");
+        sites.PullAll();
+        sites.B.Run("DEL k");
+        Sites.Pull(sites.C, sites.B);
+        sites.C.Run("BAG.PUT k x 1");
+        sites.C.Run("DEL k");
+
+        Sites.Pull(sites.A, sites.C);
+        Sites.Pull(sites.A, sites.B);
+        Assert.AreEqual(":0\r\n", sites.A.Run("EXISTS k"));
+    }
+
     [TestMethod]
     public async Task Apply_EveryKindOfWrite_ShowsTheSame()
     {
