@@ -33,6 +33,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     private readonly List<string> _gone = [];
     private readonly HashSet<string> _retired = [];
     private readonly List<(SimulatedNode Node, long Position, Action Doubt)> _unsynced = [];
+    private Dictionary<SimulatedNode, int> _settledLives = [];
     private int _settledTexts;
     private int _flushes;
     private long _lastDeadline;
@@ -83,7 +84,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     public void Flush(SimulatedNode node) => Send(node, ["FLUSHALL"], _ =>
     {
         node.Sync();
-        _gone.AddRange(_texts.Take(node.Replica.Holdings.Held.Count > 0 && IsStrict ? _settledTexts : 0));
+        _gone.AddRange(_texts.Take(IsStrict && KnowsWhatIsSettled(node) ? _settledTexts : 0));
         _texts.Clear();
         _registers.Clear();
         _retired.UnionWith(_counts.Keys);
@@ -101,6 +102,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         cluster.Active.ToList().ForEach(node => node.Sync());
         _unsynced.Clear();
         _settledTexts = _texts.Count;
+        _settledLives = cluster.Active.ToDictionary(node => node, node => node.Life);
     }
 
     /// <summary>Compares what every node shows with what must be there.</summary>
@@ -131,6 +133,11 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     }
 
     private static long ClockOf(SimulatedNode node) => node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>How far others have written in partitions that it does not hold, a node remembers in checkpoints only. After a crash
+    /// it has to hear that from a peer again.</summary>
+    private bool KnowsWhatIsSettled(SimulatedNode node) => node.Replica.Holdings.Held.Count > 0 &&
+        (_settledLives.GetValueOrDefault(node, -1) == node.Life || node.Replicator.Sessions.Any(session => session.HasReported));
 
     private void Begin(SimulatedNode node)
     {
