@@ -35,6 +35,9 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     /// <summary>Time from one turn of its protocols to the next, while it is starved of processor time.</summary>
     public long TurnMilliseconds { get; set; } = 1;
 
+    /// <summary>Whether it has ever lost its disk.</summary>
+    public bool WasWiped { get; private set; }
+
     public bool IsGone => !node.IsUp && UpAt == long.MaxValue;
 
     public void Start(long now)
@@ -55,6 +58,7 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     public void Wipe()
     {
         node.Wipe();
+        WasWiped = true;
         _heard.Clear();
         _remembered = [];
     }

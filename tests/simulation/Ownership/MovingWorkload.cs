@@ -237,7 +237,15 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     private void Replace(SimulatedNode node, string key)
     {
         string? value = random.Next(2) == 0 ? null : "v" + Unique();
-        Change(node, value is null ? ["DEL", key] : ["SET", key, value], _ => _registers[key] = value, () => _retired.Add(key));
+        Change(node, value is null ? ["DEL", key] : ["SET", key, value], _ =>
+        {
+            _registers[key] = value;
+            if (!IsStrict && cluster.Of(node).WasWiped)
+            {
+                // Neither it nor anybody in reach may know what it wrote before.
+                _registers.Remove(key);
+            }
+        }, () => _retired.Add(key));
     }
 
     private string Unique() => (++_written).ToString(CultureInfo.InvariantCulture);
