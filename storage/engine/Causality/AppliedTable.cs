@@ -444,13 +444,17 @@ internal sealed class AppliedTable
         }
     }
 
-    /// <summary>Up to where a partition has all that the common vector says of other origins than this node's.</summary>
-    public Stamp EvenThrough(ushort partition, Origin self)
+    /// <summary>Whether a partition has all that the common vector says of other origins than this node's.</summary>
+    public bool IsEven(ushort partition, Origin self)
     {
+        if (_detachedCount == 0)
+        {
+            return true;
+        }
+
         lock (_lock)
         {
-            return _base.Entries.Where(entry => entry.Key != self && Of(partition, entry.Key) < entry.Value)
-                .Select(entry => Of(partition, entry.Key)).Append(Stamp.Latest).Min();
+            return !_detached.Contains(partition) || ReachesBase(partition, self);
         }
     }
 

@@ -290,11 +290,13 @@ internal sealed class CausalContext
 
     /// <summary>The same for one key. A copy may be all that can tell the owners of its deadline. A partition that comes or
     /// goes may lack what has prolonged a life everywhere else, and its vector would tell the owners that the key was deleted.
-    /// </summary>
-    public long ReapedThroughOf(KeyEntry entry) =>
-        !Presence.IsWhole(entry.Partition) ? (Presence.IsSeen(entry) ? ReapedThrough : 0)
-        : Applied.IsAttached(entry.Partition) ? ReapedThrough
-        : Math.Min(ReapedThrough, Applied.EvenThrough(entry.Partition, Origin).UnixMilliseconds);
+    /// How far that vector reaches says nothing of deadlines, since stamps may be ahead of the clock.</summary>
+    public long ReapedThroughOf(KeyEntry entry)
+    {
+        // Read first: the common vector may grow meanwhile.
+        long through = ReapedThrough;
+        return (Presence.IsWhole(entry.Partition) ? Applied.IsEven(entry.Partition, Origin) : Presence.IsSeen(entry)) ? through : 0;
+    }
 
     /// <summary>Something expired is removed. A copy may have missed that its life was prolonged, so what this node
     /// wrote there must not count as deleted for being gone.</summary>
