@@ -105,12 +105,10 @@ internal static class KeptParameters
         .. Count(5, least: 0, int.MaxValue, "repl-diskless-sync-delay"),
         .. Count(0, least: 0, int.MaxValue, "repl-diskless-sync-max-replicas"),
         .. Switch("no", "repl-rdb-channel"),
-        .. Switch("yes", "replica-announced"),
         .. Size(0, least: 0, "replica-full-sync-buffer-limit"),
         .. Switch("no", "replica-ignore-disk-write-errors"),
         .. Switch("yes", "replica-ignore-maxmemory", "slave-ignore-maxmemory"),
         .. Switch("no", "replica-lazy-flush", "slave-lazy-flush"),
-        .. Count(100, least: 0, int.MaxValue, "replica-priority", "slave-priority"),
         .. Count(0, least: -1, long.MaxValue, "slot-migration-max-failover-repl-bytes"),
 
         // How it ends, and what it tells the system.

@@ -25,7 +25,9 @@ internal static class ReplicaReport
             WriteLink(link, text);
         }
 
+        text.Add("slave_priority", role.Priority);
         text.Add("slave_read_only", role.IsReadOnly);
+        text.Add("replica_announced", role.IsAnnounced);
     }
 
     public static Reply WriteRole(ReplicaStatus status, RespWriter writer)
@@ -75,6 +77,7 @@ internal static class ReplicaReport
         text.Add("master_sync_in_progress", link.Transfer is not null);
         text.Add("slave_repl_offset", link.Offset);
         text.Add("master_left_out", link.LeftOut);
+        text.Add("master_module_aux_skipped", link.ModuleAux);
         if (link.Masters is [MasterStatus only])
         {
             text.Add("master_link_replid", only.History);

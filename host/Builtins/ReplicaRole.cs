@@ -24,6 +24,12 @@ internal sealed class ReplicaRole(NodeSettings settings)
 
     public bool ServesStaleData { get; private set; } = true;
 
+    /// <summary>The rank in a Redis Sentinel's failover. The default, 0, keeps a node on trial from becoming the master.</summary>
+    public long Priority { get; private set; }
+
+    /// <summary>Whether a Redis Sentinel may offer this node to readers.</summary>
+    public bool IsAnnounced { get; private set; }
+
     /// <summary>Is told when clients are allowed more, or less.</summary>
     public Action? Changed { get; set; }
 
@@ -49,6 +55,8 @@ internal sealed class ReplicaRole(NodeSettings settings)
         Secret("masteruser", () => User, v => User = v) with { Alias = "primaryuser", Kept = SettingTable.MasterUser },
         Number("masterdb", () => Database, v => Database = v, -1, int.MaxValue) with { Kept = SettingTable.MasterDatabase },
         Number("repl-timeout", () => (long)Timeout.TotalSeconds, v => Timeout = TimeSpan.FromSeconds(v), 1, int.MaxValue),
+        YesNo("replica-announced", () => IsAnnounced, v => IsAnnounced = v),
+        Number("replica-priority", () => Priority, v => Priority = v, 0, int.MaxValue) with { Alias = "slave-priority" },
         YesNo("replica-read-only", () => IsReadOnly, SetReadOnly) with { Alias = "slave-read-only", Kept = SettingTable.IsReplicaReadOnly },
         YesNo("replica-serve-stale-data", () => ServesStaleData, SetStaleData) with { Alias = "slave-serve-stale-data" },
     ];

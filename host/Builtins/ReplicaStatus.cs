@@ -16,9 +16,11 @@ internal sealed record ReplicaStatus(ServerAddress Master, int Node, bool IsLoad
 /// <param name="Transfer">How far the file is, while one is received or loaded.</param>
 /// <param name="Masters">Those that were last connected.</param>
 /// <param name="LeftOut">Keys and commands of the masters that could not be taken since the last full synchronisation.</param>
+/// <param name="ModuleAux">Auxiliary records of modules that the last full synchronisation skipped.</param>
 /// <param name="Trouble">Why it does not go on, or null.</param>
 internal sealed record LinkStatus(
-    LinkPhase Phase, long Seconds, TransferProgress? Transfer, IReadOnlyList<MasterStatus> Masters, long LeftOut, string? Trouble)
+    LinkPhase Phase, long Seconds, TransferProgress? Transfer, IReadOnlyList<MasterStatus> Masters, long LeftOut, long ModuleAux,
+    string? Trouble)
 {
     public long Offset => Masters.Sum(master => master.Offset);
 }

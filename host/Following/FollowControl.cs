@@ -11,6 +11,8 @@ namespace Marekvs.Host.Following;
 /// order names this node.</summary>
 internal sealed class FollowControl
 {
+    private static readonly TimeSpan RefusalLogInterval = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
     private readonly ServerContext _server;
     private readonly FollowOrders _orders;
@@ -18,6 +20,7 @@ internal sealed class FollowControl
     private Keyspace? _keyspace;
     private bool _hasBegun;
     private Job? _job;
+    private long _refusalLoggedAt;
 
     public FollowControl(ServerContext server, ISharedMaps maps, ILogger logger)
     {
@@ -26,6 +29,9 @@ internal sealed class FollowControl
         map.OnChange(Obey);
         server.Replica.Changed = Obey;
     }
+
+    /// <summary>The current order if this node holds its link; otherwise null.</summary>
+    public FollowOrder? OwnOrder => _orders.Current is { } order && order.Node == Node ? order : null;
 
     private int Node => _server.Settings.Get(SettingTable.NodeId);
 
@@ -61,6 +67,31 @@ internal sealed class FollowControl
 
         _logger.LogInformation("From now on a replica of {Master}", master);
         return _orders.Give(new FollowOrder(ReplicationHistory.NewId(), master, database, Node, isOfSetting));
+    }
+
+    /// <summary>A Sentinel's REPLICAOF after a failover. It can change the master of an order, but never start following.
+    /// </summary>
+    /// <returns>As <see cref="Follow"/> does.</returns>
+    public Task? Redirect(FollowOrder order, ServerAddress master)
+    {
+        if (order.Master == master)
+        {
+            return null;
+        }
+
+        _logger.LogInformation("A Sentinel redirects replication from {Former} to {Master}", order.Master, master);
+        return _orders.Redirect(order, master);
+    }
+
+    public void LogSentinelRefusal(string sentinel, ServerAddress master)
+    {
+        if (_refusalLoggedAt == 0 || _server.Time.GetElapsedTime(_refusalLoggedAt) >= RefusalLogInterval)
+        {
+            _refusalLoggedAt = _server.Time.GetTimestamp();
+            _logger.LogWarning(
+                "Refused to become a replica of {Master} for the Redis Sentinel at {Sentinel}, which still sends its clients to " +
+                "that server. Run SENTINEL REMOVE on every Sentinel", master, sentinel);
+        }
     }
 
     /// <summary>REPLICAOF NO ONE. On a node alone it has happened when this returns.</summary>
@@ -105,7 +136,7 @@ internal sealed class FollowControl
                     _logger.LogWarning("The settings still name the master {Master}, which REPLICAOF has left; it is not followed again", master);
                 }
             }
-            else if (_orders.Current is { IsOfSetting: true } order && order.Node == Node)
+            else if (OwnOrder is { IsOfSetting: true } order)
             {
                 LogEnd(order);
                 await _orders.Unset(order);
@@ -194,8 +225,9 @@ internal sealed class FollowControl
 
         // A master that has taken another's place may know where that one was.
         string directory = _server.Settings.DataDirectory;
-        FollowState? from = former is not null ? await former
-            : FollowState.Take(directory) is { } kept && kept.Order == order ? kept
+        FollowState? from = former is null ? null : await former;
+        from ??= FollowState.Take(directory) is { } kept && kept.Order.Id == order.Id
+            ? kept
             : throw new IOException("this is not the data directory that followed it");
         FollowState reached = await Task.Factory.StartNew(
             () => new Follower(_server, _orders, order, monitor).Run(from, stop),

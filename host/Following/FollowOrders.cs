@@ -19,6 +19,7 @@ internal sealed record FollowOrder(string Id, ServerAddress Master, long? OnlyDa
 /// What all nodes know of following, in a shared map. Each change ends when the connected nodes have it.
 /// <code>
 /// order     the FollowOrder in force, as JSON
+/// redirect  the same order with the master that a Sentinel has named since; void once the order is another
 /// loading   there while the data is but a part of the master's
 /// linked    the id of the order, while its link is up
 /// setting   the master that was last followed because a setting named it
@@ -29,6 +30,7 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
     public const string MapName = "following";
 
     private static readonly byte[] OrderKey = [.. "order"u8];
+    private static readonly byte[] RedirectKey = [.. "redirect"u8];
     private static readonly byte[] LoadingKey = [.. "loading"u8];
     private static readonly byte[] LinkedKey = [.. "linked"u8];
     private static readonly byte[] SettingKey = [.. "setting"u8];
@@ -36,8 +38,14 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
 
     private readonly Lock _lock = new();
 
-    public FollowOrder? Current =>
-        map.Entries.TryGetValue(OrderKey, out byte[]? json) ? Decode(json, FollowJson.Default.FollowOrder) : null;
+    public FollowOrder? Current
+    {
+        get
+        {
+            (FollowOrder? order, FollowOrder? redirected) = (Read(OrderKey), Read(RedirectKey));
+            return redirected?.Id == order?.Id ? redirected : order;
+        }
+    }
 
     public bool IsLoading => map.Entries.ContainsKey(LoadingKey);
 
@@ -84,6 +92,13 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
         }
     }
 
+    /// <summary>Changes the master without writing the order's own key, so that it cannot undo a REPLICAOF NO ONE that
+    /// another node has accepted and this one has not received yet.</summary>
+    public Task Redirect(FollowOrder order, ServerAddress master) => ChangeIfInForce(order, new()
+    {
+        [RedirectKey] = JsonSerializer.SerializeToUtf8Bytes(order with { Master = master, IsOfSetting = false }, FollowJson.Default.FollowOrder),
+    });
+
     public Task End(FollowOrder order) => ChangeIfInForce(order, new() { [OrderKey] = null, [LoadingKey] = null });
 
     /// <summary>Ends an order whose setting is gone, and lets the setting give it again.</summary>
@@ -98,11 +113,14 @@ internal sealed class FollowOrders(ServerContext server, ISharedMap map, Action 
 
     private static byte[] BytesOf(ServerAddress master) => Encoding.UTF8.GetBytes(master.ToString());
 
+    private FollowOrder? Read(byte[] key) =>
+        map.Entries.TryGetValue(key, out byte[]? json) ? Decode(json, FollowJson.Default.FollowOrder) : null;
+
     private Task ChangeIfInForce(FollowOrder order, Dictionary<byte[], byte[]?> changes)
     {
         lock (_lock)
         {
-            return Current == order ? Change(changes) : Task.CompletedTask;
+            return Current?.Id == order.Id ? Change(changes) : Task.CompletedTask;
         }
     }
 

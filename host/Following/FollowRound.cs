@@ -82,7 +82,7 @@ internal sealed class FollowRound(
         using MasterCalls calls = NewCalls();
         MasterCommands commands = CommandsOf(index, calls);
         commands.Database = position.Database;
-        var stream = new MasterStream(_links[index], commands, server.Keyspace);
+        var stream = new MasterStream(_links[index], commands, server.Keyspace, monitor);
         calls.Waiting = stream.ReadAhead;
         try
         {
@@ -107,7 +107,7 @@ internal sealed class FollowRound(
         {
             monitor.Enter(LinkPhase.Receiving, elapsed => new TransferProgress(
                 _links.Sum(link => link.ReceivedBytes), _links.Aggregate((long?)0, (sum, link) => sum + link.FileBytes), 0, elapsed));
-            OnEachLink(i => surveys[i] = Receive(_links[i], files[i] = SpoolFile.Create(server.Settings.DataDirectory)));
+            OnEachLink(i => surveys[i] = Receive(i, files[i] = SpoolFile.Create(server.Settings.DataDirectory)));
             Load(files, surveys);
         }
         finally
@@ -123,10 +123,10 @@ internal sealed class FollowRound(
         PeerArrival.WaitAsync(server, _end.Token).GetAwaiter().GetResult();
     }
 
-    private RdbSurvey Receive(MasterLink link, FileStream file)
+    private RdbSurvey Receive(int index, FileStream file)
     {
-        link.ReceiveFile(file);
-        var survey = new RdbSurvey(file, now: 0, _end.Token);
+        _links[index].ReceiveFile(file);
+        var survey = new RdbSurvey(file, now: 0, _end.Token, masters[index].SlotFilter());
         int databases = Math.Max(survey.Databases, survey.StreamDatabase + 1);
         return onlyDatabase is not null || databases <= server.Keyspace.Databases
             ? survey
@@ -144,12 +144,7 @@ internal sealed class FollowRound(
             CommandsOf(0, calls).DeleteEverything();
         }
 
-        monitor.LeftOut = 0;
-        foreach ((string what, long count) in surveys.SelectMany(survey => survey.LeftOut))
-        {
-            monitor.CountLeftOut(what, count);
-        }
-
+        monitor.CountOmissions(surveys);
         var loads = new RdbCommands?[files.Length];
         long total = files.Sum(file => file.Length);
         monitor.Enter(LinkPhase.Loading, elapsed => new TransferProgress(
@@ -157,7 +152,11 @@ internal sealed class FollowRound(
         OnEachLink(i =>
         {
             using MasterCalls calls = NewCalls();
-            (loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply) { SortedBytes = Limits.SortedImportBytes / files.Length }).Send();
+            RdbCommands load = loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply, surveys[i].OwnsSlot)
+            {
+                SortedBytes = Limits.SortedImportBytes / files.Length,
+            };
+            load.Send();
         });
     }
 

@@ -11,7 +11,8 @@ namespace Marekvs.Host.Following;
 /// <param name="Order">What it carries out.</param>
 /// <param name="Positions">See <see cref="FollowRound.Positions"/>.</param>
 /// <param name="LeftOut">What the data lacks of the masters'.</param>
-internal sealed record FollowState(FollowOrder Order, Dictionary<string, StreamPosition> Positions, long LeftOut)
+/// <param name="ModuleAux">See <see cref="LinkMonitor.ModuleAux"/>.</param>
+internal sealed record FollowState(FollowOrder Order, Dictionary<string, StreamPosition> Positions, long LeftOut, long ModuleAux = 0)
 {
     /// <summary>Reads the file, and leaves it without positions.</summary>
     /// <returns>Null when there is none that can be read.</returns>

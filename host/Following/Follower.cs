@@ -26,7 +26,7 @@ internal sealed class Follower(ServerContext server, FollowOrders orders, Follow
     public FollowState Run(FollowState? from, CancellationToken cancellation)
     {
         Dictionary<string, StreamPosition> positions = from is not null && from.Order.OnlyDatabase == order.OnlyDatabase ? from.Positions : [];
-        monitor.LeftOut = from?.LeftOut ?? 0;
+        (monitor.LeftOut, monitor.ModuleAux) = (from?.LeftOut ?? 0, from?.ModuleAux ?? 0);
         while (!cancellation.IsCancellationRequested)
         {
             try
@@ -55,7 +55,7 @@ internal sealed class Follower(ServerContext server, FollowOrders orders, Follow
             }
         }
 
-        return new FollowState(order, positions, monitor.LeftOut);
+        return new FollowState(order, positions, monitor.LeftOut, monitor.ModuleAux);
     }
 
     private void RunRound(Dictionary<string, StreamPosition> positions, CancellationToken cancellation)

@@ -17,6 +17,9 @@ internal sealed class FollowingModule(FollowControl control) : IModule
 
     public string Name => "following";
 
+    private static ReadOnlySpan<byte> SentinelRefusal =>
+        "ERR a Sentinel may not make this node a replica; to replace its data, send REPLICAOF on its own from another client"u8;
+
     public void Register(IModuleRegistry registry) => registry.AddCommands(
         "server",
         Row("REPLICAOF", 3, Flags, ReplicaOf, "5.0.0", "O(1)", Summary),
@@ -34,9 +37,24 @@ internal sealed class FollowingModule(FollowControl control) : IModule
             return Reply.Error("ERR Invalid master port"u8);
         }
 
-        return ServerAddress.Parse($"{Encoding.UTF8.GetString(call.Args[1])} {port}") is { } master
-            ? Answer(call, () => control.Follow(master))
-            : Reply.Error("ERR Invalid master host"u8);
+        if (ServerAddress.Parse($"{Encoding.UTF8.GetString(call.Args[1])} {port}") is not { } master)
+        {
+            return Reply.Error("ERR Invalid master host"u8);
+        }
+
+        if (call.Session is not Session session || !SentinelRequests.IsSentinel(session))
+        {
+            return Answer(call, () => control.Follow(master));
+        }
+
+        if (control.OwnOrder is { } order)
+        {
+            return Answer(call, () => control.Redirect(order, master));
+        }
+
+        control.LogSentinelRefusal(session.RemoteAddress, master);
+        SentinelRequests.RefuseRestOfTransaction(session, SentinelRefusal);
+        return Reply.Error(SentinelRefusal);
     }
 
     private static Reply Answer(in CommandCall call, Func<Task?> change)

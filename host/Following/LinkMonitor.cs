@@ -1,4 +1,5 @@
 using Marekvs.Host.Builtins;
+using Marekvs.Host.RdbReading;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Following;
@@ -14,6 +15,7 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
     private long _upOrDownSince = time.GetTimestamp();
     private long _leftOut;
     private long _logged;
+    private bool _hasSeenSentinel;
 
     public ILogger Logger => logger;
 
@@ -28,6 +30,9 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
         set => Volatile.Write(ref _leftOut, value);
     }
 
+    /// <summary>The number of <see cref="RdbSurvey.ModuleAux"/> records in the last files.</summary>
+    public long ModuleAux { get; set; }
+
     public LinkStatus Read()
     {
         Stage stage = _stage;
@@ -40,6 +45,7 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
                     link.Connection.Address, link.Start.History, Math.Max(0, link.Applied), (long)link.Connection.Silence.TotalSeconds)),
             ],
             LeftOut,
+            ModuleAux,
             _trouble);
     }
 
@@ -75,6 +81,32 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
         if (Interlocked.Increment(ref _logged) <= LoggedMax)
         {
             logger.LogWarning("Left out of what the master sent ({Count}): {What}", count, what);
+        }
+    }
+
+    /// <summary>Restarts the counters with what these files hold and this node cannot load.</summary>
+    public void CountOmissions(params RdbSurvey[] files)
+    {
+        (LeftOut, ModuleAux) = (0, 0);
+        foreach ((string what, long count) in files.SelectMany(file => file.LeftOut))
+        {
+            CountLeftOut(what, count);
+        }
+
+        foreach ((string what, long count) in files.SelectMany(file => file.ModuleAux))
+        {
+            ModuleAux += count;
+            logger.LogWarning("Skipped ({Count}): {What}", count, what);
+        }
+    }
+
+    public void WarnOfSentinel()
+    {
+        if (!Interlocked.Exchange(ref _hasSeenSentinel, true))
+        {
+            logger.LogWarning(
+                "A Redis Sentinel monitors the master. Run SENTINEL REMOVE on every Sentinel before the cut-over, or they will " +
+                "keep a Redis writable and send their clients to it");
         }
     }
 

@@ -154,7 +154,10 @@ internal sealed class MasterCommands(ServerContext server, MasterCalls calls)
         {
             if (!Slots!.Contains(KeyAddress.SlotOf(args[key])))
             {
-                throw new FullSyncException($"the key \"{RdbFileReader.Shown(args[key])}\" has come to a master that had not its slot");
+                // A stray key was left out of the master's file, so its expiry or eviction changes nothing here.
+                return command.Name is "DEL" or "UNLINK" or "HDEL"
+                    ? false
+                    : throw new FullSyncException($"the key \"{RdbFileReader.Shown(args[key])}\" has come to a master that had not its slot");
             }
         }
 

@@ -17,6 +17,9 @@ internal sealed record Master(ServerAddress Address, string Slots)
         return Enumerable.Range(ends[0], Math.Max(0, ends[^1] - ends[0] + 1));
     }));
 
+    /// <summary>Tests whether it owns a slot; null when it has everything.</summary>
+    public Predicate<int>? SlotFilter() => ReadSlots() is { } slots ? slot => slots.Contains(slot) : null;
+
     private int ToSlot(string digits) =>
         int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int slot) && slot < Limits.Slots
             ? slot

@@ -7,7 +7,7 @@ namespace Marekvs.Host.Following;
 
 /// <summary>Applies the commands of one master as they come. However that ends, <see cref="Position"/> is exactly behind
 /// the last that has happened, and never within a transaction.</summary>
-internal sealed class MasterStream(MasterLink link, MasterCommands commands, Keyspace keyspace)
+internal sealed class MasterStream(MasterLink link, MasterCommands commands, Keyspace keyspace, LinkMonitor monitor)
 {
     /// <summary>Commands whose keys are asked for together when one had to wait for its own.</summary>
     private const int CommandsAhead = 128;
@@ -79,6 +79,10 @@ internal sealed class MasterStream(MasterLink link, MasterCommands commands, Key
             if (args.Count > 1 && Ascii.EqualsIgnoreCase(args[0], "REPLCONF"u8) && Ascii.EqualsIgnoreCase(args[1], "GETACK"u8))
             {
                 link.Acknowledge();
+            }
+            else if (args.Count > 1 && args[1].SequenceEqual(SentinelRequests.HelloChannel))
+            {
+                monitor.WarnOfSentinel();
             }
         }
     }

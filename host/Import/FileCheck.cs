@@ -45,6 +45,11 @@ internal static class FileCheck
             yield return ("needs", $"{SettingTable.Databases.Variable}={survey.Databases}");
         }
 
+        foreach ((string what, long count) in survey.ModuleAux)
+        {
+            yield return ("skipped", $"{what} ({count:N0})");
+        }
+
         foreach ((string what, long count) in survey.LeftOut)
         {
             yield return ("left out", $"{what} ({count:N0})");

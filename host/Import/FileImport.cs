@@ -24,7 +24,7 @@ internal sealed class FileImport
     {
         (_source, _node, _progress, _terminal) = (source, node, progress, terminal);
         _pipeline = new CommandPipeline(node, NoteRefused);
-        _commands = new RdbCommands(source.File, Send);
+        _commands = new RdbCommands(source.File, Send, source.Survey.OwnsSlot);
         _began = _savedAt = terminal.Time.GetTimestamp();
     }
 
@@ -52,6 +52,11 @@ internal sealed class FileImport
         _terminal.Tell(
             $"{_source.Name}: {survey.Keys:N0} keys{Remark(survey.KeysExpired, "of them expired")}{Remark(survey.Libraries, "libraries")}" +
             $"{Remark(skipped, "done before")}{Remark(_refused, "commands refused")}, in {Elapsed.TotalSeconds:N1} s");
+        foreach ((string what, long count) in survey.ModuleAux)
+        {
+            _terminal.Complain($"{_source.Name}: skipped ({count:N0}): {what}");
+        }
+
         foreach ((string what, long count) in survey.LeftOut)
         {
             _terminal.Complain($"{_source.Name}: left out ({count:N0}): {what}");

@@ -48,7 +48,8 @@ internal sealed class RdbSources(Terminal terminal, ServerUrls urls) : IDisposab
             terminal.Complain(doubt);
         }
 
-        List<RdbSource> sources = [.. masters.Select(master => Survey($"{master.Address}", Spool(file => Fetch(master, url.Access, file))))];
+        List<RdbSource> sources =
+            [.. masters.Select(master => Survey($"{master.Address}", Spool(file => Fetch(master, url.Access, file)), master.SlotFilter()))];
         return masters[0].Slots.Length == 0 || search.Find(url.Access, CancellationToken.None).SequenceEqual(masters)
             ? sources
             : throw new IOException("slots have moved while the masters were copied");
@@ -65,7 +66,16 @@ internal sealed class RdbSources(Terminal terminal, ServerUrls urls) : IDisposab
 
     private FileStream Spool(Action<Stream> fill)
     {
-        FileStream file = Keep(SpoolFile.Create(Path.GetTempPath()));
+        FileStream file;
+        try
+        {
+            file = Keep(SpoolFile.Create(Path.GetTempPath()));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException($"cannot create a temporary file: {e.Message} Set TMPDIR to a writable directory.", e);
+        }
+
         fill(file);
         return file;
     }
@@ -76,11 +86,12 @@ internal sealed class RdbSources(Terminal terminal, ServerUrls urls) : IDisposab
         return file;
     }
 
-    private RdbSource Survey(string name, Stream file)
+    private RdbSource Survey(string name, Stream file, Predicate<int>? ownsSlot = null)
     {
         try
         {
-            return new RdbSource(name, file, new RdbSurvey(file, terminal.Time.GetUtcNow().ToUnixTimeMilliseconds(), CancellationToken.None));
+            long now = terminal.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            return new RdbSource(name, file, new RdbSurvey(file, now, CancellationToken.None, ownsSlot));
         }
         catch (InvalidDataException e)
         {

@@ -38,7 +38,7 @@ internal sealed class ElementCommands(RdbFileReader file, CommandBuilder command
         }
         else
         {
-            long earliest = file.ValueType == HashMetadata ? _input.ReadInt64() : 0;
+            long earliest = file.EarliestFieldDeadline ?? 0;
             for (ulong left = _input.ReadLength(); left > 0; left--)
             {
                 AddPart(earliest);

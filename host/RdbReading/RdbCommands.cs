@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
@@ -24,9 +25,10 @@ internal sealed class RdbCommands
 
     /// <param name="file">One that can seek.</param>
     /// <param name="receiver">Takes the commands.</param>
-    public RdbCommands(Stream file, CommandReceiver receiver)
+    /// <param name="ownsSlot">See <see cref="RdbFileReader.OwnsSlot"/>.</param>
+    public RdbCommands(Stream file, CommandReceiver receiver, Predicate<int>? ownsSlot = null)
     {
-        _file = new RdbFileReader(file);
+        _file = new RdbFileReader(file) { OwnsSlot = ownsSlot };
         _sorted = new SortedCommands(receiver);
         (_command, _whole) = (new CommandBuilder(receiver), new CommandBuilder(_sorted.Add));
         _elements = new ElementCommands(_file, _command);
@@ -114,6 +116,13 @@ internal sealed class RdbCommands
 
     private void SendWhole(ReadOnlySpan<byte> value)
     {
+        if (_file.EarliestFieldDeadline is { } earliest)
+        {
+            byte[] prefixed = [.. new byte[sizeof(long)], .. value];
+            BinaryPrimitives.WriteInt64LittleEndian(prefixed, earliest);
+            value = prefixed;
+        }
+
         _whole.Add("RESTORE"u8).Add(_file.Name).Add(_file.Deadline == Cell.NoDeadline ? 0 : _file.Deadline);
         RdbPayload.Seal(_file.ValueType, value, _file.Version, _whole.Reserve(RdbPayload.SealedLength(value.Length)));
         _whole.Add("REPLACE"u8).Add("ABSTTL"u8).Send();

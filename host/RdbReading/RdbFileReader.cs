@@ -4,6 +4,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Host.RdbReading;
 
@@ -17,6 +18,12 @@ internal sealed class RdbFileReader
     private const int VersionMax = 80;
     private const int VersionOfChecksums = 5;
     private const int ShownBytesMax = 64;
+    private const int EndMarkBytes = 40;
+
+    // The release candidates of Redis 7.4 wrote HashMetadata and HashListpackMetadata under these numbers, without the earliest
+    // deadline in front. Their absolute deadlines equal relative ones with a base of 1.
+    private const byte PreviewHash = 22;
+    private const byte PreviewHashListpack = 23;
 
     private readonly RecordWriter _name = new();
 
@@ -56,6 +63,16 @@ internal sealed class RdbFileReader
 
     /// <summary>Is told in words of everything that is passed over because it has no place here.</summary>
     public Action<string>? LeftOut { get; init; }
+
+    /// <summary>Receives a description of each auxiliary record of a module. Modules write these even when unused.</summary>
+    public Action<string>? ModuleAux { get; init; }
+
+    /// <summary>The slots of the Redis Cluster master that wrote the file; keys of other slots are left out. Null for all.
+    /// </summary>
+    public Predicate<int>? OwnsSlot { get; init; }
+
+    /// <summary>The base of a hash's field deadlines, which precedes <see cref="ValueStart"/>; null for other encodings.</summary>
+    public long? EarliestFieldDeadline { get; private set; }
 
     /// <summary>The <see cref="RdbValueType"/> of the item, or <see cref="RdbOpcode.Function"/>.</summary>
     public byte ValueType { get; private set; }
@@ -105,7 +122,7 @@ internal sealed class RdbFileReader
     {
         int footerBytes = Version >= VersionOfChecksums ? sizeof(ulong) : 0;
         long beyond = Input.Length - Input.Position - footerBytes;
-        if (beyond != 0)
+        if (beyond != 0 && !(beyond == EndMarkBytes && HasEndMark()))
         {
             throw Damaged(beyond < 0 ? "it ends too early" : $"{beyond} bytes follow its end, as in an append-only file");
         }
@@ -119,6 +136,16 @@ internal sealed class RdbFileReader
 
     public InvalidDataException Damaged(string how) =>
         new($"the file cannot be read at byte {Input.Position} of {Input.Length}: {how}");
+
+    /// <summary><c>redis-cli --rdb -</c> cannot cut the end mark of a diskless transfer off its output.</summary>
+    private bool HasEndMark()
+    {
+        long position = Input.Position;
+        Input.Position = Input.Length - EndMarkBytes;
+        bool isHex = Input.ReadBytes(EndMarkBytes).ToArray().All(b => char.IsAsciiHexDigit((char)b));
+        Input.Position = position;
+        return isHex;
+    }
 
     private bool TryReadOpcode()
     {
@@ -154,7 +181,7 @@ internal sealed class RdbFileReader
             case RdbOpcode.ModuleData:
                 string module = RdbValueLayout.NameOfModule(Input.ReadLength());
                 RdbValueLayout.SkipModuleParts(Input);
-                LeftOut?.Invoke($"data that the module {module} keeps beside keys");
+                ModuleAux?.Invoke($"auxiliary data of the module {module}");
                 break;
             case RdbOpcode.ValkeySlotImport when IsValkey:
                 SkipSlotImport();
@@ -173,6 +200,12 @@ internal sealed class RdbFileReader
     private bool TryReadItem()
     {
         _name.Clear();
+        bool isPreview = !IsValkey && ValueType is PreviewHash or PreviewHashListpack;
+        if (isPreview)
+        {
+            ValueType = ValueType == PreviewHash ? RdbValueType.HashMetadata : RdbValueType.HashListpackMetadata;
+        }
+
         bool isKey = ValueType != RdbOpcode.Function;
         if (isKey)
         {
@@ -181,6 +214,9 @@ internal sealed class RdbFileReader
                 : throw new RecordFormatException($"{ValueType} is no known type of a value"));
         }
 
+        EarliestFieldDeadline = isPreview ? 1
+            : ValueType is RdbValueType.HashMetadata or RdbValueType.HashListpackMetadata ? Input.ReadInt64()
+            : null;
         ValueStart = Input.Position;
         RdbValueLayout.Skip(Input, isKey ? ValueType : RdbValueType.String, Templates);
         ValueEnd = Input.Position;
@@ -196,6 +232,12 @@ internal sealed class RdbFileReader
 
     private string? FindObstacle()
     {
+        if (ValueType != RdbOpcode.Function && OwnsSlot?.Invoke(KeyAddress.SlotOf(Name)) == false)
+        {
+            return $"keys of slot {KeyAddress.SlotOf(Name)} on a master that does not own it; " +
+                "redis-cli --cluster fix --cluster-search-multiple-owners moves them";
+        }
+
         if (ValueType == RdbValueType.Module)
         {
             Input.Position = ValueStart;

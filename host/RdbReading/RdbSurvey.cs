@@ -16,10 +16,16 @@ internal sealed class RdbSurvey
     /// <param name="file">One that can seek.</param>
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="cancellation">Gives up.</param>
+    /// <param name="ownsSlot">See <see cref="RdbFileReader.OwnsSlot"/>.</param>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
-    public RdbSurvey(Stream file, long now, CancellationToken cancellation)
+    public RdbSurvey(Stream file, long now, CancellationToken cancellation, Predicate<int>? ownsSlot = null)
     {
-        _reader = new RdbFileReader(file) { LeftOut = CountLeftOut };
+        _reader = new RdbFileReader(file)
+        {
+            LeftOut = what => Count(LeftOut, what),
+            ModuleAux = what => Count(ModuleAux, what),
+            OwnsSlot = ownsSlot,
+        };
         while (_reader.MoveNext())
         {
             cancellation.ThrowIfCancellationRequested();
@@ -70,6 +76,12 @@ internal sealed class RdbSurvey
     /// <summary>What has no place here, in words, and how often it came.</summary>
     public Dictionary<string, long> LeftOut { get; } = [];
 
+    /// <summary>Auxiliary records of modules, by description. They hold no keys, so they do not count as left out.</summary>
+    public Dictionary<string, long> ModuleAux { get; } = [];
+
+    /// <inheritdoc cref="RdbFileReader.OwnsSlot"/>
+    public Predicate<int>? OwnsSlot => _reader.OwnsSlot;
+
     private void CountKey(long now)
     {
         KeysByDatabase[_reader.Database] = KeysByDatabase.GetValueOrDefault(_reader.Database) + 1;
@@ -81,9 +93,9 @@ internal sealed class RdbSurvey
         }
     }
 
-    private void CountLeftOut(string what)
+    private static void Count(Dictionary<string, long> counts, string what)
     {
-        what = LeftOut.Count < KindsMax || LeftOut.ContainsKey(what) ? what : "other things";
-        LeftOut[what] = LeftOut.GetValueOrDefault(what) + 1;
+        what = counts.Count < KindsMax || counts.ContainsKey(what) ? what : "other things";
+        counts[what] = counts.GetValueOrDefault(what) + 1;
     }
 }

@@ -34,13 +34,12 @@ internal static class RdbValueLayout
     public static string NameOfModule(ulong id) =>
         string.Concat(Enumerable.Range(0, 9).Select(letter => ModuleLetters[(int)(id >> (58 - (6 * letter))) & 63]));
 
-    /// <summary>Passes over a value of an encoding that is known.</summary>
+    /// <summary>Passes over a value of an encoding that is known, from <see cref="RdbFileReader.ValueStart"/> on.</summary>
     public static void Skip(RdbInput input, byte valueType, HashTemplates templates)
     {
         switch (valueType)
         {
             case List or Set or Zset or Zset2 or Hash or ValkeyHash or ListQuicklist or ListQuicklist2 or HashMetadata:
-                input.Skip(valueType == HashMetadata ? sizeof(long) : 0u);
                 for (ulong left = input.ReadLength(); left > 0; left--)
                 {
                     SkipElement(input, valueType);
@@ -65,7 +64,6 @@ internal static class RdbValueLayout
                 input.SkipStrings((ulong)templates[input.ReadLength()].Count);
                 break;
             default:
-                input.Skip(valueType == HashListpackMetadata ? sizeof(long) : 0u);
                 input.SkipStrings(1);
                 break;
         }

@@ -240,8 +240,31 @@ public sealed class FollowingTests : IDisposable
         await using TestNode restored = await StartOnDiskAsync();
         using RedisConnection client = restored.Connect();
         await client.AwaitInfoAsync("master_link_trouble", "send REPLICAOF again");
+        using var successor = new ScriptedMaster();
+        client.Do("CLIENT SETNAME sentinel-0123abcd-cmd", $"SLAVEOF {successor.Address}", "CLIENT SETNAME admin");
+        await client.AwaitInfoAsync("master_link_trouble", "send REPLICAOF again");
         client.Do($"REPLICAOF {_master.Address}");
         Assert.AreEqual(ScriptedMaster.Everything, await _master.AcceptAsync());
+    }
+
+    [TestMethod]
+    public async Task RedirectBySentinel_KeepsThePosition_SurvivesARestart_AndEndsWithNoOne()
+    {
+        using var successor = new ScriptedMaster();
+        await using (TestNode node = await StartOnDiskAsync())
+        {
+            using RedisConnection sentinel = node.Connect();
+            await _master.SynchronizeAsync(Counter);
+            sentinel.Do("CLIENT SETNAME sentinel-0123abcd-cmd", $"SLAVEOF {successor.Address}");
+            Assert.AreEqual(_master.TheRest, await successor.AcceptAsync());
+        }
+
+        await using TestNode restarted = await StartOnDiskAsync();
+        using RedisConnection client = restarted.Connect();
+        Assert.AreEqual(_master.TheRest, await successor.AcceptAsync());
+        client.Do("REPLICAOF NO ONE", "CLIENT SETNAME sentinel-0123abcd-cmd");
+        Assert.StartsWith("-ERR a Sentinel may not", client.Run($"SLAVEOF {successor.Address}"));
+        Assert.AreEqual(":2\r\n", client.Run("INCR n"));
     }
 
     [TestMethod]

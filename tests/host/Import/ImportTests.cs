@@ -80,6 +80,47 @@ public sealed class ImportTests : IDisposable
     }
 
     [TestMethod]
+    public async Task Import_WithTheEndMarkOfADisklessTransfer_Loads()
+    {
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        Run(0, [.. With("k", "1"), .. "0123456789abcdef0123456789abcdef01234567"u8], [.. ImportTo(node), "-"]);
+        Assert.AreEqual(":2\r\n", client.Run("INCR k"));
+    }
+
+    [TestMethod]
+    [TestCategory(RedisServer.Category)]
+    public async Task Import_HashesOfRedis74ReleaseCandidates_EqualsWhatRedisLoads()
+    {
+        byte[] deadline = [0x81, .. BitConverter.GetBytes(Later).AsEnumerable().Reverse()];
+        string file = Save(HandMadeRdb.File(
+            "REDIS0012", (byte)22, "small", 3, deadline, "timed", "1", 0, "g", "2", 5000, "expired", "3",
+            (byte)22, "large", 3, deadline, "timed", "1", 5000, "expired", "3", 0, "g", 70_000, new byte[70_000],
+            Deadline, Later, (byte)23, "packed", Listpack("timed", "1", $"{Later}", "g", "2", "0")));
+        using var redis = new RedisServer(Environment.GetEnvironmentVariable("MAREKVS_TEST_REDIS8")!, options: ["--dir", _directory.Path]);
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+
+        Run(0, [], [.. ImportTo(node), file]);
+        Assert.AreEqual($"*3\r\n:{Later}\r\n:-1\r\n:-2\r\n", client.Run("HPEXPIRETIME small FIELDS 3 timed g expired"));
+        Assert.AreEqual(redis.Connection.ReadAll(), client.ReadAll());
+    }
+
+    [TestMethod]
+    public async Task AuxiliaryModuleData_IsReported_ButNotCountedAsLeftOut()
+    {
+        byte[] file = HandMadeRdb.File("REDIS0011", ModuleData, Json, 2, 2, 2, 0, 0, Text, "k", "v");
+        await using TestNode node = await AclNode.StartAsync();
+        using RedisConnection client = node.Connect();
+        Assert.Contains("skipped (1): auxiliary data of the module ReJSON-RL", Run(0, file, [.. ImportTo(node), "-"]));
+
+        using var master = new ScriptedMaster();
+        client.Do($"REPLICAOF {master.Address}");
+        await master.SynchronizeAsync(file);
+        Assert.AreEqual(("0", "1"), (client.Info("master_left_out"), client.Info("master_module_aux_skipped")));
+    }
+
+    [TestMethod]
     public async Task Import_WithOneFileThatCannotBeTaken_TouchesNothing()
     {
         await using TestNode node = await AclNode.StartAsync();
@@ -92,7 +133,8 @@ public sealed class ImportTests : IDisposable
             (sound[..^12], "ends too early"),
             ([.. sound[..^1], (byte)~sound[^1]], "checksum"),
             ([.. sound, .. "*1\r\n"u8], "4 bytes follow"),
-            (HandMadeRdb.File("REDIS0012", ValkeyHash, "k"), "22 is no known type"),
+            ([.. sound, .. "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$13\r\n0123456789abc\r\n"u8], "40 bytes follow"),
+            (HandMadeRdb.File("VALKEY080", (byte)23, "k"), "23 is no known type"),
             (HandMadeRdb.File("REDIS0009", Text, "k", int.MaxValue), "longer than any"),
             (HandMadeRdb.File("REDIS0009", SelectDatabase, 99, Text, "k", "v"), "database 99"),
         ];
@@ -166,7 +208,7 @@ public sealed class ImportTests : IDisposable
           libraries    0
           largest key  "h29", 29 bytes
           expired      1 keys by now
-          left out     data that the module ReJSON-RL keeps beside keys (1)
+          skipped      auxiliary data of the module ReJSON-RL (1)
           left out     keys of the module type ReJSON-RL (1)
           left out     what modules have attached to keys (1)
 
