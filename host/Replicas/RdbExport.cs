@@ -20,6 +20,8 @@ internal sealed class RdbExport(string directory, ScriptStatus scripts, Backgrou
         "this node keeps only a part of the data, and hands out all or nothing: add a node with MAREKVS_PARTIAL=false " +
         "and an empty directory, and ask that one";
 
+    public KnownRdbFiles KnownFiles => new(directory);
+
     /// <summary>Runs work that waits for disks and for its reader, on a thread of its own.</summary>
     /// <param name="work">Is told when to give up.</param>
     /// <param name="cancellation">Gives up, as the node does when it stops.</param>

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -83,9 +84,32 @@ internal sealed class RdbSaves(string path, RdbExport export, TimeProvider time,
         using KeyspaceSnapshot keys =
             data.TakeSnapshot(atMoment: null, cancellation) ?? throw new NotSupportedException(RdbExport.HasPartOnly);
         FileReplacement.Write(
-            path, file => export.Write(file, keys, new ReplicaWishes(), cancellation),
+            path,
+            file =>
+            {
+                export.Write(file, keys, new ReplicaWishes(), cancellation);
+                PreserveForeignFile();
+            },
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
+        export.KnownFiles.RecordSaved(path);
         logger.LogInformation("{Keys} keys are saved in {Path}", keys.Keys, path);
+    }
+
+    private void PreserveForeignFile()
+    {
+        if (!File.Exists(path) || export.KnownFiles.WasSaved(path))
+        {
+            return;
+        }
+
+        string preserved = $"{path}.original";
+        for (int number = 2; Path.Exists(preserved); number++)
+        {
+            preserved = $"{path}.original.{number}";
+        }
+
+        DiskSync.Rename(path, preserved);
+        logger.LogWarning("{Path} is not the file that this node saved last; it is preserved as {Preserved}", path, preserved);
     }
 }
 

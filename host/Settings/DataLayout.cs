@@ -4,6 +4,8 @@ namespace Marekvs.Host.Settings;
 internal static class DataLayout
 {
     public const string Inheriting = "inheriting";
+    public const string LoadedRdb = "rdb-loaded";
+    public const string SavedRdb = "rdb-saved";
     public const string Lock = "lock";
     public const string Journal = "journal";
     public const string RecordKinds = "record-kinds";

@@ -41,6 +41,9 @@ internal sealed class NodeSettings
     /// <summary>The settings for which a variable or an argument wins over the files, with its name.</summary>
     public Dictionary<Setting, string> Overrides { get; init; } = [];
 
+    /// <summary>Lines of redis.conf whose value an environment variable has replaced.</summary>
+    public IReadOnlyList<(string Directive, string Variable)> OverriddenDirectives { get; init; } = [];
+
     public ProviderChoice Storage { get; }
 
     public ProviderChoice Cluster { get; }

@@ -11,6 +11,9 @@ internal sealed class SettingsReader
 {
     private const string Prefix = "MAREKVS_";
 
+    /// <summary>The image's client address. It wins over any modules.json, but yields to <c>bind</c> and <c>port</c>.</summary>
+    private const string DefaultAddressVariable = "MAREKVS_DEFAULT_RESP_ADDR";
+
     private static readonly int SocketPathBytesMax = OperatingSystem.IsMacOS() ? 103 : 107;
 
     private readonly Dictionary<Setting, object> _values = [];
@@ -45,11 +48,16 @@ internal sealed class SettingsReader
         }
 
         JsonSettings.Read(file, reader);
+        if (environment.TryGetValue(DefaultAddressVariable, out string? address))
+        {
+            reader.Take(DefaultAddressVariable, SettingTable.RespAddress, address);
+        }
+
+        reader._sources.Clear();
         var conf = new ConfReader(redis ?? RedisArguments.None, mistakes);
         var start = new StartDirectives(reader);
         List<Directive> parameters = start.Take(conf.Directives.Where(directive => !directive.IsArgument));
-        reader._sources.Clear();
-        reader.ReadEnvironment(environment);
+        List<(string, string)> overridden = reader.OverrideFrom(environment);
         parameters.AddRange(start.Take(conf.Directives.Where(directive => directive.IsArgument)));
         reader.CheckBounds();
         var settings = new NodeSettings(
@@ -62,6 +70,7 @@ internal sealed class SettingsReader
             Directives = parameters,
             WorkingDirectory = conf.WorkingDirectory,
             Overrides = reader._sources,
+            OverriddenDirectives = overridden,
         };
         reader.CheckPorts(settings);
         return settings;
@@ -100,11 +109,20 @@ internal sealed class SettingsReader
 
     public void Report(string mistake) => _mistakes.Add(mistake);
 
+    /// <summary>Reads the environment, and returns the sources whose values it has replaced.</summary>
+    private List<(string Source, string Variable)> OverrideFrom(IReadOnlyDictionary<string, string> environment)
+    {
+        var before = _sources.Select(pair => (Setting: pair.Key, Source: pair.Value, Value: _values[pair.Key])).ToList();
+        _sources.Clear();
+        ReadEnvironment(environment);
+        return [.. before.Where(old => !old.Value.Equals(_values[old.Setting])).Select(old => (old.Source, old.Setting.Variable))];
+    }
+
     private void ReadEnvironment(IReadOnlyDictionary<string, string> environment)
     {
         foreach ((string variable, string text) in environment.OrderBy(v => v.Key, StringComparer.Ordinal))
         {
-            if (!variable.StartsWith(Prefix, StringComparison.Ordinal) || variable == SettingTable.ConfigVariable)
+            if (!variable.StartsWith(Prefix, StringComparison.Ordinal) || variable is SettingTable.ConfigVariable or DefaultAddressVariable)
             {
                 continue;
             }

@@ -2,6 +2,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Following;
 using Marekvs.Host.RdbReading;
+using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Microsoft.Extensions.Logging;
 
@@ -9,8 +10,8 @@ namespace Marekvs.Host.Startup;
 
 /// <summary>
 /// The RDB file that redis-server would have loaded from its <c>dir</c>. A node that has no data there yet loads it, or does not
-/// start: to come up empty would look like a loss, and the next SAVE would make it one. A mark lies beside it until all is on
-/// disk, so a load that broke off begins anew.
+/// start: to come up empty would look like a loss. A mark lies beside it until all is on disk, so a load that broke off
+/// begins anew.
 /// </summary>
 internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
 {
@@ -22,16 +23,20 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
         NodeSettings settings = server.Settings;
         string directory = settings.DataDirectory;
         string mark = Path.Combine(directory, DataLayout.Inheriting);
-        string path = settings.RdbFile ?? Path.Combine(directory, "dump.rdb");
+        var files = new RedisDataFiles(settings);
+        string path = files.Dump;
         if (!File.Exists(mark))
         {
-            if (settings.AllDirectives.Count == 0 || Directory.EnumerateDirectories(directory, $"{DataLayout.StorePrefix}*").Any())
+            if (Directory.EnumerateDirectories(directory, $"{DataLayout.StorePrefix}*").Any())
             {
                 return null;
             }
 
-            RefuseAppendOnlyFile(settings);
-            if (!File.Exists(path))
+            RefuseAppendOnlyFile(files, directory);
+
+            // A cluster member that saves to another volume must be able to rejoin with a new disk. The start banner reports the file.
+            bool isOutside = Path.GetRelativePath(directory, path) != Path.GetFileName(path);
+            if (!File.Exists(path) || (server.Cluster.IsDistributed && isOutside))
             {
                 return null;
             }
@@ -47,31 +52,18 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
     {
         logger.LogInformation("Loading the {Keys} keys of {File}, this once", survey.Keys, path);
         var monitor = new LinkMonitor(server.Time, logger);
-        foreach ((string what, long count) in survey.LeftOut)
-        {
-            monitor.CountLeftOut(what, count);
-        }
-
+        monitor.CountOmissions(survey);
         await Task.Factory.StartNew(
             () => Load(server, monitor), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        if (monitor.LeftOut > 0)
-        {
-            File.Copy(path, $"{path}.original", overwrite: true);
-            logger.LogWarning("Not all of the file has a place here; it is kept as {File}.original", path);
-        }
-
         await server.Keyspace.WhenSynced(server.Figures.JournalBytes);
+        new KnownRdbFiles(server.Settings.DataDirectory).RecordLoaded(path);
         File.Delete(mark);
         DiskSync.SyncDirectory(server.Settings.DataDirectory);
     }
 
-    private static string? ValueOf(NodeSettings settings, string name) => settings.AllDirectives.LastOrDefault(d => d.Name == name)?.Text;
-
-    private static void RefuseAppendOnlyFile(NodeSettings settings)
+    private static void RefuseAppendOnlyFile(RedisDataFiles files, string directory)
     {
-        string[] names = [ValueOf(settings, "appenddirname") ?? "appendonlydir", ValueOf(settings, "appendfilename") ?? "appendonly.aof"];
-        if ("yes".Equals(ValueOf(settings, "appendonly"), StringComparison.OrdinalIgnoreCase) &&
-            names.Select(name => Path.Combine(settings.DataDirectory, name)).FirstOrDefault(Path.Exists) is { } found)
+        if (files.IsAppendOnly && files.AppendOnlyFilesIn(directory).FirstOrDefault() is { } found)
         {
             throw new StartException(
                 $"Redis has its data in {found}, and only RDB files are read here: end Redis with SHUTDOWN SAVE, and start " +

@@ -36,6 +36,7 @@ internal static class StartBanner
             logger.LogInformation("Without \"bind\" only this machine is served; redis-server's own default is \"bind * -::*\"");
         }
 
+        WarnOfIgnoredInput(logger, settings);
         WarnOfProtectedMode(logger, settings);
         if (settings.MemoryMax > MachineMemory.Bytes / 3)
         {
@@ -57,6 +58,20 @@ internal static class StartBanner
         logger.LogInformation(
             "Ready with {Keys} keys after {Milliseconds} ms", blueprint.Server.Keyspace.KeyCount,
             (long)blueprint.Server.Uptime.TotalMilliseconds);
+    }
+
+    private static void WarnOfIgnoredInput(ILogger logger, NodeSettings settings)
+    {
+        foreach ((string directive, string variable) in settings.OverriddenDirectives)
+        {
+            logger.LogWarning("{Directive} is overridden by {Variable}", directive, variable);
+        }
+
+        foreach (string file in new RedisDataFiles(settings).FindUnloaded())
+        {
+            logger.LogWarning(
+                "{File} is not loaded. If its data is missing here, run \"marekvs import\" on an RDB file; otherwise move it away", file);
+        }
     }
 
     private static void WarnOfProtectedMode(ILogger logger, NodeSettings settings)
