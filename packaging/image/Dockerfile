@@ -6,9 +6,14 @@ USER 65532:65532
 WORKDIR /data
 VOLUME /data
 
-# The diagnostics of .NET would write to /tmp, which is not there.
-ENV MAREKVS_DATA_DIR=/data MAREKVS_RESP_ADDR=*:6379 MAREKVS_HTTP_ADDR=*:9121 DOTNET_EnableDiagnostics=0
+# "bind" and "port" in a mounted redis.conf win over this client address.
+ENV MAREKVS_DATA_DIR=/data MAREKVS_DEFAULT_RESP_ADDR=*:6379 MAREKVS_HTTP_ADDR=*:9121
+
+# There is no /tmp: "marekvs import" buffers on the volume, and .NET creates no diagnostic sockets.
+ENV TMPDIR=/data DOTNET_EnableDiagnostics=0
 
 # Clients, HTTP, and the other nodes.
 EXPOSE 6379 9121 7373 7946/udp
-ENTRYPOINT ["/app/marekvs"]
+
+# The kernel does not deliver SIGABRT to process 1, so a crashed node could keep running there.
+ENTRYPOINT ["/app/tini", "-s", "--", "/app/marekvs"]

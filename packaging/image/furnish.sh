@@ -13,6 +13,10 @@ PATH=$PATH:/usr/sbin:/sbin
     Microsoft.Extensions.Identity*.dll Microsoft.JSInterop.dll
 )
 
+# The init process.
+tini=$(command -v tini || true)
+install "${tini:?an image needs the package tini}" "$root/app/tini"
+
 # .NET opens OpenSSL by its name, so no file says that it is needed.
 openssl=$(ldconfig -p | awk '$1 == "libssl.so.3" && !found++ { print $NF }')
 {
@@ -24,7 +28,7 @@ openssl=$(ldconfig -p | awk '$1 == "libssl.so.3" && !found++ { print $NF }')
 done
 
 # Their terms go with them.
-for terms in /usr/share/doc/{libc6,libstdc++6,libssl3*}/copyright; do
+for terms in /usr/share/doc/{libc6,libstdc++6,libssl3*,tini}/copyright; do
   [[ ! -f $terms ]] || install -D -m 644 "$terms" "$root$terms"
 done
 
