@@ -49,12 +49,7 @@ public sealed class PluginTests
     [TestMethod]
     public async Task Plugins_BuiltAgainstTheFirstVersion_Work()
     {
-        if (EarlierVersion.Build(EarlierVersion.First) is not string earlier)
-        {
-            Assert.Inconclusive($"The history of this repository, with commit {EarlierVersion.First}, is not there.");
-            return;
-        }
-
+        string earlier = EarlierVersion.Build(EarlierVersion.First);
         using var data = new TemporaryDirectory();
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
         {

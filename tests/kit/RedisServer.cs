@@ -11,19 +11,22 @@ public sealed class RedisServer : IDisposable
     public const string Category = "redis-server";
 
     private static readonly TimeSpan Patience = Eventually.Patience;
+    private static readonly Lazy<string> Redis7 = new(FindRedis7);
 
-    private readonly TemporaryDirectory _directory = new();
+    private readonly TemporaryDirectory _directory;
     private readonly Process _process;
     private readonly List<RedisConnection> _connections = [];
 
-    /// <summary>Starts the server and connects to it.</summary>
-    /// <param name="program">Which one; that on the path is taken for Redis 7.0.</param>
+    /// <summary>Starts the server and connects to it. Skips the test if the program is not installed.</summary>
+    /// <param name="program">Which one; that on the path must be Redis 7.0.</param>
     /// <param name="port">Where it listens on loopback as well; 0 for nowhere.</param>
     /// <param name="configuration">A redis.conf.</param>
     /// <param name="options">More of its command line.</param>
     public RedisServer(string program = "redis-server", int port = 0, string? configuration = null, string[]? options = null)
     {
-        var start = new ProcessStartInfo(program)
+        string path = program == "redis-server" ? Redis7.Value : Prerequisites.Program(program);
+        _directory = new TemporaryDirectory();
+        var start = new ProcessStartInfo(path)
         {
             RedirectStandardOutput = true,
             ArgumentList =
@@ -75,6 +78,17 @@ public sealed class RedisServer : IDisposable
         _process.WaitForExit();
         _process.Dispose();
         _directory.Dispose();
+    }
+
+    /// <summary>Other versions reply differently, so comparisons with them would fail.</summary>
+    private static string FindRedis7()
+    {
+        string path = Prerequisites.Program("redis-server");
+        using Process process = Process.Start(new ProcessStartInfo(path, "--version") { RedirectStandardOutput = true })!;
+        string version = process.StandardOutput.ReadToEnd().Trim();
+        return version.Contains(" v=7.0.", StringComparison.Ordinal)
+            ? path
+            : throw Prerequisites.Missing($"redis-server 7.0 (Debian 12 package redis-server), but {path} is {version}");
     }
 
     private async Task WaitUntilReadyAsync()

@@ -34,23 +34,7 @@ internal static class FaultRun
 
     public static Task PassAsync(TimeSpan time) => Task.Delay(time, TimeProvider.System);
 
-    public static NodeNetwork MakeNetwork(int nodes)
-    {
-        if (Environment.GetEnvironmentVariable("MAREKVS_SKIP_NETNS") == "1")
-        {
-            Assert.Inconclusive("network namespaces are skipped, as MAREKVS_SKIP_NETNS asks");
-        }
-
-        try
-        {
-            return NodeNetwork.Create(nodes);
-        }
-        catch (InvalidOperationException e)
-        {
-            throw new AssertFailedException(
-                "network namespaces cannot be made here; run as root, or set MAREKVS_SKIP_NETNS=1: " + e.Message);
-        }
-    }
+    public static NodeNetwork MakeNetwork(int nodes) => NodeNetwork.Create(nodes);
 
     private static async Task RunAsync(ProcessCluster cluster, Func<Task> harm, Action heal)
     {

@@ -34,8 +34,9 @@ public sealed class LinkTests
     [Timeout(180_000)]
     public async Task Clocks_SecondsApart_Converge()
     {
+        Dictionary<string, string> fastClock = FakeClock("FAKETIME", "+4s");
         using ProcessCluster cluster = await ProcessCluster.StartAsync(1, isPatient: true);
-        await cluster.AddAsync(FakeClock("FAKETIME", "+4s"));
+        await cluster.AddAsync(fastClock);
         await cluster.AddAsync(FakeClock("FAKETIME", "-4s"));
         await cluster.WaitForMembersAsync(3);
         long before = ProcessCluster.SecondsOf(cluster.Nodes[0]);
@@ -58,8 +59,9 @@ public sealed class LinkTests
     [DataRow("-60s", "behind")]
     public async Task Clock_ThatIsWrong_KeepsItsNodeFromJoining(string offset, string how)
     {
+        Dictionary<string, string> clock = FakeClock("FAKETIME", offset);
         using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
-        NodeProcess wrong = await cluster.AddAsync(FakeClock("FAKETIME", offset).Concat(ProcessCluster.SlowRounds).ToDictionary());
+        NodeProcess wrong = await cluster.AddAsync(clock.Concat(ProcessCluster.SlowRounds).ToDictionary());
         await cluster.WaitAsync("the wrong one refuses", node => node != wrong || Refuses(node, how, "GET", "k"));
         await cluster.WaitAsync("the others serve", node => node == wrong ||
             (ProcessCluster.Ask(node, "SET", "k", "v") == "OK" && ProcessCluster.Ask(node, "PING") == "PONG"));
@@ -72,8 +74,9 @@ public sealed class LinkTests
         using var offset = new TemporaryDirectory();
         string file = Path.Combine(offset.Path, "clock");
         SetClock(file, "+0s");
+        Dictionary<string, string> clock = FakeClock("FAKETIME_TIMESTAMP_FILE", file);
         using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
-        NodeProcess wrong = await cluster.AddAsync(FakeClock("FAKETIME_TIMESTAMP_FILE", file));
+        NodeProcess wrong = await cluster.AddAsync(clock);
         await cluster.WaitForMembersAsync(3);
         await cluster.WaitAsync("all write", node => ProcessCluster.Ask(node, "MSET", "k", "v", "probe", "v") == "OK");
 
@@ -111,9 +114,7 @@ public sealed class LinkTests
     /// <summary>The variables that give a process another time of day.</summary>
     private static Dictionary<string, string> FakeClock(string variable, string offset) => new()
     {
-        ["LD_PRELOAD"] = Directory.GetDirectories("/usr/lib")
-            .Select(directory => Path.Combine(directory, "faketime", "libfaketimeMT.so.1"))
-            .FirstOrDefault(File.Exists) ?? throw new AssertFailedException("libfaketime is not installed"),
+        ["LD_PRELOAD"] = Prerequisites.FakeTimeLibrary,
         [variable] = offset,
         ["FAKETIME_DONT_FAKE_MONOTONIC"] = "1",
         ["DONT_FAKE_MONOTONIC"] = "1",

@@ -17,12 +17,7 @@ public sealed class UpgradeTests
     [DataRow(2, DisplayName = "more nodes than copies, which go over to keeping a part")]
     public async Task Nodes_ReplacedOneByOne_UnderLoad_LoseNothing(int copies)
     {
-        if (EarlierVersion.Build(EarlierVersion.First) is not string earlier)
-        {
-            Assert.Inconclusive($"The history of this repository, with commit {EarlierVersion.First}, is not there.");
-            return;
-        }
-
+        string earlier = EarlierVersion.Build(EarlierVersion.First);
         var settings = new Dictionary<string, string> { ["MAREKVS_REPLICAS"] = $"{copies}", ["MAREKVS_DROP_SECONDS"] = "1" };
         using ProcessCluster cluster = await ProcessCluster.StartAsync(3, secret: "hush", settings, assembly: earlier, isPatient: true);
         using var run = new RecordedRun();

@@ -66,9 +66,9 @@ internal static class SoakTool
         {
             return NodeNetwork.Create(SoakRun.Nodes);
         }
-        catch (InvalidOperationException e)
+        catch (AssertInconclusiveException e)
         {
-            Console.Error.WriteLine($"Network namespaces cannot be made here; run as root: {e.Message}");
+            Console.Error.WriteLine(e.Message);
             return null;
         }
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Reflection;
+using Marekvs.Testing;
 
 namespace Marekvs.Compat.Suite;
 
@@ -9,7 +10,7 @@ namespace Marekvs.Compat.Suite;
 internal static class SuiteSource
 {
     /// <summary>Puts the suite's files into a directory, so that each run has its own.</summary>
-    /// <exception cref="InvalidOperationException">They cannot be had.</exception>
+    /// <exception cref="AssertInconclusiveException">They cannot be had.</exception>
     public static void Unpack(SuiteEdition edition, string directory)
     {
         using var archive = new GZipStream(File.OpenRead(Fetch(edition)), CompressionMode.Decompress);
@@ -43,6 +44,6 @@ internal static class SuiteSource
         process.WaitForExit();
         return process.ExitCode == 0
             ? process.StandardOutput.ReadToEnd().TrimEnd()
-            : throw new InvalidOperationException($"Redis's test suite could not be fetched.\n{complaint}");
+            : throw Prerequisites.Missing($"Redis's test suite (Debian source package redis), which could not be fetched.\n{complaint}");
     }
 }

@@ -31,6 +31,7 @@ internal sealed class UnitRun : IDisposable
     /// <summary>Runs a unit to its end, or to the first test that hangs.</summary>
     public static async Task<IReadOnlyList<TestOutcome>> RunAsync(UnitOptions options)
     {
+        Prerequisites.Require("tclsh", "bash");
         using var run = new UnitRun(options);
         SuiteSource.Unpack(options.Edition, run._directory.Path);
         await run.RunAsync();

@@ -17,12 +17,7 @@ public sealed class BrowserTests
     [TestMethod]
     public async Task Console_InChromium_ShowsTheNodeAndItsKeysAfterALogin()
     {
-        if (!Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
-            .Any(folder => File.Exists(Path.Combine(folder, "chromium"))))
-        {
-            Assert.Inconclusive("chromium is not installed");
-        }
-
+        Prerequisites.Require("chromium");
         using var directory = new TemporaryDirectory();
         using NodeScripts scripts = await NodeScripts.InstallAsync("console");
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings

@@ -24,13 +24,14 @@ internal sealed class NodeScripts : IDisposable
     /// <param name="folder">Where in <c>node</c> they lie.</param>
     public static async Task<NodeScripts> InstallAsync(string folder = "")
     {
+        Prerequisites.Require("node", "npm");
         var scripts = new NodeScripts(folder);
-        (int exitCode, string log) =
-            await scripts.RunAsync(InstallWithin, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts");
+        (int exitCode, string log) = await scripts.RunAsync(
+            InstallWithin, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts", "--prefer-offline", "--fetch-retry-mintimeout=300");
         if (exitCode != 0)
         {
             scripts.Dispose();
-            Assert.Inconclusive($"npm could not install the clients: {log}");
+            throw Prerequisites.Missing($"the npm packages in node/{folder}, which could not be installed: {log}");
         }
 
         return scripts;

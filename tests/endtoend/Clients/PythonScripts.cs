@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Marekvs.Testing;
 
 namespace Marekvs.EndToEnd.Clients;
 
@@ -9,9 +10,14 @@ internal static class PythonScripts
 
     private static readonly TimeSpan Within = TimeSpan.FromMinutes(5);
 
-    /// <summary>Whether libraries are installed.</summary>
-    public static async Task<bool> HasAsync(params string[] libraries) =>
-        File.Exists(Python) && (await RunAsync("-c", $"import {string.Join(", ", libraries)}")).ExitCode == 0;
+    /// <summary>Skips the test unless these libraries are installed.</summary>
+    public static async Task RequireAsync(params string[] libraries)
+    {
+        if (!File.Exists(Python) || (await RunAsync("-c", $"import {string.Join(", ", libraries)}")).ExitCode != 0)
+        {
+            throw Prerequisites.Missing($"Python libraries (Debian package python3-{string.Join(" and python3-", libraries)})");
+        }
+    }
 
     /// <summary>Runs a program, which ends with 0 when all is well.</summary>
     public static async Task AssertAsync(string script, params string[] arguments)
@@ -23,7 +29,7 @@ internal static class PythonScripts
 
     private static async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)
     {
-        using Process process = Process.Start(new ProcessStartInfo(Python, arguments)
+        using Process process = Process.Start(new ProcessStartInfo(Prerequisites.Program(Python), arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -57,11 +57,7 @@ public sealed class ScriptLibraryTests
     [DataRow(3)]
     public async Task Jobs_OfCelery_HaveTheirResults(int nodes)
     {
-        if (!await PythonScripts.HasAsync("celery", "redis"))
-        {
-            Assert.Inconclusive("python3-celery and python3-redis are not installed");
-        }
-
+        await PythonScripts.RequireAsync("celery", "redis");
         await PythonScripts.AssertAsync(
             "celery_jobs.py", [.. (await NodesAsync(nodes)).Select(node => $"{node.Resp}")]);
     }

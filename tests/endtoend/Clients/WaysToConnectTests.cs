@@ -50,11 +50,7 @@ public sealed class WaysToConnectTests
         string[] arguments = [tls, sentinel, socket, authority.RootFile, own.Certificate, own.Key];
         using NodeScripts scripts = await NodeScripts.InstallAsync();
         await scripts.AssertAsync("ways.mjs", arguments);
-        if (!await PythonScripts.HasAsync("redis"))
-        {
-            Assert.Inconclusive("python3-redis is not installed");
-        }
-
+        await PythonScripts.RequireAsync("redis");
         await PythonScripts.AssertAsync("ways.py", arguments);
     }
 }

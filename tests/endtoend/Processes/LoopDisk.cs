@@ -10,12 +10,14 @@ internal sealed class LoopDisk : IDisposable
 {
     private const string Ext4 = "ext4";
 
-    private readonly TemporaryDirectory _directory = new();
+    private readonly TemporaryDirectory _directory;
     private readonly string _options;
     private bool _isMounted;
 
     public LoopDisk(int megabytes, string fileSystem = Ext4)
     {
+        Prerequisites.Require("mkfs." + fileSystem, "mount");
+        _directory = new TemporaryDirectory();
         _options = fileSystem == Ext4 ? "loop,errors=remount-ro" : "loop";
         Directory.CreateDirectory(Path);
         using (FileStream image = File.Create(Image))
@@ -32,7 +34,7 @@ internal sealed class LoopDisk : IDisposable
         if (exitCode != 0)
         {
             Dispose();
-            Assert.Inconclusive($"Mounting a file system needs privileges and mkfs.{fileSystem}: {output}");
+            throw Prerequisites.Missing($"root, and a kernel with loop devices and {fileSystem}: {output}");
         }
     }
 
@@ -48,7 +50,7 @@ internal sealed class LoopDisk : IDisposable
         if (!File.Exists(trigger))
         {
             Dispose();
-            Assert.Inconclusive($"{trigger} is not there");
+            throw Prerequisites.Missing($"a kernel with {trigger}");
         }
 
         File.WriteAllText(trigger, "test\n");

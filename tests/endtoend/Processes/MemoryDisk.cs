@@ -17,7 +17,7 @@ internal sealed class MemoryDisk : IDisposable
         if (exitCode != 0)
         {
             _mountPoint.Dispose();
-            Assert.Inconclusive($"Mounting a tmpfs needs privileges: {output}");
+            throw Prerequisites.Missing($"root, to mount a tmpfs: {output}");
         }
     }
 

@@ -11,11 +11,6 @@ public sealed class DeadPeerTests
     [TestMethod]
     public async Task Worker_WhoseLineIsCut_TakesNoJobWithIt()
     {
-        if (Environment.GetEnvironmentVariable("MAREKVS_SKIP_NETNS") == "1")
-        {
-            Assert.Inconclusive("no network namespaces");
-        }
-
         using var data = new TemporaryDirectory();
         using NodeNetwork network = NodeNetwork.Create(2);
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings

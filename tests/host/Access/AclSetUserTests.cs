@@ -25,7 +25,7 @@ public sealed partial class AclSetUserTests
     [ClassCleanup]
     public static async Task StopAsync()
     {
-        s_redis!.Dispose();
+        s_redis?.Dispose();
         await s_node!.DisposeAsync();
     }
 

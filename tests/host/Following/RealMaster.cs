@@ -10,12 +10,7 @@ internal sealed class RealMaster : IDisposable
 
     public RealMaster(bool isNewest = false, bool isInCluster = false)
     {
-        string? program = isNewest ? Environment.GetEnvironmentVariable("MAREKVS_TEST_REDIS8") : "redis-server";
-        if (string.IsNullOrEmpty(program))
-        {
-            Assert.Inconclusive("MAREKVS_TEST_REDIS8 names no redis-server");
-        }
-
+        string program = isNewest ? Prerequisites.Redis8 : "redis-server";
         (Port, BusPort) = (_ports.Next(), _ports.Next());
         string[] cluster = isInCluster ? ["--cluster-enabled", "yes", "--cluster-port", $"{BusPort}", "--cluster-node-timeout", "300000"] : [];
         Server = new RedisServer(program, Port, options: ["--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb", .. cluster]);

@@ -77,7 +77,8 @@ public sealed class RdbFileTests
     private static async Task FetchAsync(TestNode node, string option, TemporaryDirectory directory)
     {
         string[] arguments = ["-p", $"{node.Server.RespEndPoint!.Port}", option, directory.Combine("dump.rdb")];
-        using Process cli = Process.Start(new ProcessStartInfo("redis-cli", arguments) { RedirectStandardError = true })!;
+        using Process cli = Process.Start(
+            new ProcessStartInfo(Prerequisites.Program("redis-cli"), arguments) { RedirectStandardError = true })!;
         string said = await cli.StandardError.ReadToEndAsync().WaitAsync(Eventually.Patience);
         await cli.WaitForExitAsync();
         Assert.AreEqual(0, cli.ExitCode, said);

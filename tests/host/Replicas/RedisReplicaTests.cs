@@ -18,21 +18,10 @@ public sealed class RedisReplicaTests
     public Task Redis7_UnderWritesAndCuts_HasTheSameData() => FollowAsync("redis-server", []);
 
     [TestMethod]
-    public Task Redis8_UnderWritesAndCuts_HasTheSameData() => FollowAsync(ProgramIn("MAREKVS_TEST_REDIS8"), RandomWrites.OfRedis8);
+    public Task Redis8_UnderWritesAndCuts_HasTheSameData() => FollowAsync(Prerequisites.Redis8, RandomWrites.OfRedis8);
 
     [TestMethod]
-    public Task Valkey9_UnderWritesAndCuts_HasTheSameData() => FollowAsync(ProgramIn("MAREKVS_TEST_VALKEY9"), RandomWrites.OfFieldDeadlines);
-
-    private static string ProgramIn(string variable)
-    {
-        string? program = Environment.GetEnvironmentVariable(variable);
-        if (string.IsNullOrEmpty(program))
-        {
-            Assert.Inconclusive($"Set {variable} to the path of that server");
-        }
-
-        return program;
-    }
+    public Task Valkey9_UnderWritesAndCuts_HasTheSameData() => FollowAsync(Prerequisites.Valkey9, RandomWrites.OfFieldDeadlines);
 
     private static async Task FollowAsync(string program, string[] further)
     {

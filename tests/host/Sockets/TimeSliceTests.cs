@@ -1,5 +1,6 @@
 using System.Globalization;
 using Marekvs.Host.Sockets;
+using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Sockets;
 
@@ -14,8 +15,7 @@ public sealed class TimeSliceTests
     {
         if (Environment.OSVersion.Version < new Version(6, 12) || await OnNewThread(ReadSlice) is not { } usual)
         {
-            Assert.Inconclusive("This kernel has no slices that a thread may choose, or does not tell of them.");
-            return;
+            throw Prerequisites.Missing($"Linux 6.12 or later, with time slices in {Statistics}");
         }
 
         (long? own, Task<long?> started) = await OnNewThread(() =>

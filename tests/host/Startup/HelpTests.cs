@@ -27,7 +27,7 @@ public sealed class HelpTests
             try --repa; try a.conf --maxmemory-p; try --node.i; try --lazyfree; try tool --o; try too
             """;
 
-        using Process bash = Process.Start(new ProcessStartInfo("bash", ["-c", script])
+        using Process bash = Process.Start(new ProcessStartInfo(Testing.Prerequisites.Program("bash"), ["-c", script])
         {
             RedirectStandardOutput = true,
             WorkingDirectory = AppContext.BaseDirectory,

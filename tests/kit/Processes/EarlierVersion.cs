@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Formats.Tar;
 
 namespace Marekvs.Testing.Processes;
 
@@ -8,11 +9,13 @@ public static class EarlierVersion
     /// <summary>The version whose clusters, data and plugins every later one works with.</summary>
     public const string First = "42c6c2a";
 
-    /// <summary>Builds a version, or finds it built.</summary>
+    private const string SourceUnreachable = "error NU1301";
+
+    /// <summary>Builds a version, or finds it built. Skips the test in a source archive or a shallow clone.</summary>
     /// <param name="commit">Which one.</param>
-    /// <returns>The node's assembly, or null where the history is not there: in an archive or a shallow clone.</returns>
+    /// <returns>The node's assembly.</returns>
     /// <exception cref="InvalidOperationException">It does not build.</exception>
-    public static string? Build(string commit)
+    public static string Build(string commit)
     {
         // Several test assemblies want it, each in a process of its own.
         using var gate = new Mutex(initiallyOwned: false, $"marekvs-build-{commit}");
@@ -27,21 +30,27 @@ public static class EarlierVersion
                 return assembly;
             }
 
+            Prerequisites.Require("git");
             string repository = Path.GetDirectoryName(artifacts)!;
             if (Run(repository, "git", "cat-file", "-e", commit + "^{commit}") is not null)
             {
-                return null;
+                throw Prerequisites.Missing($"the git history with commit {commit}");
             }
 
             // Built elsewhere and moved, so that what is there is whole.
             string fresh = Directory.CreateDirectory(sources + ".new").FullName;
             string archive = Path.Combine(fresh, "sources.tar");
-            string? mistake = Run(repository, "git", "archive", "--output", archive, commit) ??
-                Run(fresh, "tar", "-xf", archive) ??
-                Run(fresh, "dotnet", "build", "-c", "Release", "--nologo", "-v", "q", "-p:RunAnalyzers=false", "host");
-            if (mistake is not null)
+            if (Run(repository, "git", "archive", "--output", archive, commit) is { } gitError)
             {
-                throw new InvalidOperationException($"{commit} does not build: {mistake}");
+                throw new InvalidOperationException($"{commit} cannot be exported: {gitError}");
+            }
+
+            TarFile.ExtractToDirectory(archive, fresh, overwriteFiles: true);
+            if (Run(fresh, "dotnet", "build", "-c", "Release", "--nologo", "-v", "q", "-p:RunAnalyzers=false", "host") is { } error)
+            {
+                throw error.Contains(SourceUnreachable, StringComparison.Ordinal)
+                    ? Prerequisites.Missing($"a NuGet source for the packages of commit {commit}")
+                    : new InvalidOperationException($"{commit} does not build: {error}");
             }
 
             Directory.Move(fresh, sources);

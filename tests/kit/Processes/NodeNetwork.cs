@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
@@ -30,21 +29,26 @@ public sealed class NodeNetwork : IDisposable
         _subnet = string.Create(CultureInfo.InvariantCulture, $"10.{100 + (number / 250 % 150)}.{number % 250}");
     }
 
-    /// <summary>Makes the network.</summary>
+    /// <summary>Makes the network. Skips the test if tools, privileges or kernel features are missing.</summary>
     /// <param name="count">How many nodes.</param>
-    /// <exception cref="InvalidOperationException">This machine cannot, or this user may not.</exception>
     public static NodeNetwork Create(int count)
     {
+        if (Environment.GetEnvironmentVariable("MAREKVS_SKIP_NETNS") == "1")
+        {
+            throw Prerequisites.Missing("network namespaces, which MAREKVS_SKIP_NETNS turns off");
+        }
+
+        Prerequisites.Require("ip", "tc", "iptables");
         var network = new NodeNetwork(count);
         try
         {
             network.Build();
             return network;
         }
-        catch
+        catch (InvalidOperationException e)
         {
             network.Dispose();
-            throw;
+            throw Prerequisites.Missing($"root, and a kernel with network namespaces and iptables: {e.Message}");
         }
     }
 
@@ -162,6 +166,9 @@ public sealed class NodeNetwork : IDisposable
             Run("ip", "-n", inside, "link", "set", "eth0", "up");
             Run("ip", "-n", inside, "link", "set", "lo", "up");
         }
+
+        // Fails if the kernel has no packet filter.
+        Inside(1, "iptables", "-F", "INPUT");
     }
 
     private string NamespaceOf(int node) => $"{_name}-{node}";
@@ -178,29 +185,17 @@ public sealed class NodeNetwork : IDisposable
 
     private static string[] Run(params string[] command)
     {
-        using Process process = Start(command);
+        using Process process = Process.Start(new ProcessStartInfo(command[0], command[1..])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
         Task<string> errors = process.StandardError.ReadToEndAsync();
         string output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode == 0
             ? output.Split('\n')
             : throw new InvalidOperationException($"{string.Join(' ', command)}: {errors.Result}");
-    }
-
-    private static Process Start(string[] command)
-    {
-        try
-        {
-            return Process.Start(new ProcessStartInfo(command[0], command[1..])
-            {
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-            })!;
-        }
-        catch (Win32Exception e)
-        {
-            throw new InvalidOperationException($"{command[0]}: {e.Message}", e);
-        }
     }
 
     private static void TryRun(params string[] command)

@@ -233,6 +233,7 @@ public sealed partial class NodeProcess : IDisposable
 
     private static (Process Process, ProcessLog Log) Launch(NodeSettings settings)
     {
+        Prerequisites.Require([.. settings.Launcher.Take(1)]);
         string[] command =
             [.. settings.Launcher, .. BuiltFiles.CommandOf(settings.Assembly), .. settings.Arguments];
         var start = new ProcessStartInfo(command[0], command[1..])
