@@ -21,10 +21,10 @@ internal static class OperatorCommand
             Description = "The image of this program, for backups and restores.",
             DefaultValueFactory = _ => $"marekvs-operator:{typeof(OperatorCommand).Assembly.GetName().Version!.ToString(3)}",
         };
-        var transfers = new TransferCommands();
+        var transfers = new TransferCommands(time);
         var command = new RootCommand("Runs clusters of Marekvs on Kubernetes.")
         {
-            kubeconfig, inCluster, space, identity, image, transfers.Backup(), transfers.Restore(), TransferCommands.Hold(time),
+            kubeconfig, inCluster, space, identity, image, transfers.Backup(), transfers.Restore(), transfers.Hold(),
         };
         command.Validators.Add(given =>
         {

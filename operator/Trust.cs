@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Marekvs.Operator;
@@ -14,7 +15,7 @@ internal static class Trust
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
-        policy.CustomTrustStore.ImportFromPem(authorities);
+        policy.CustomTrustStore.AddRange(Parse(authorities));
         return policy;
     }
 
@@ -25,4 +26,22 @@ internal static class Trust
         RemoteCertificateValidationCallback = (_, _, _, errors) =>
             errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch,
     };
+
+    /// <summary>.NET accepts a chain only if it ends at a self-signed certificate, so an intermediate CA alone verifies nothing.</summary>
+    public static bool HasRoot(string authorities) => Parse(authorities).Any(certificate => certificate.Subject == certificate.Issuer);
+
+    /// <summary>Damaged PEM yields no certificates.</summary>
+    private static X509Certificate2Collection Parse(string pem)
+    {
+        try
+        {
+            X509Certificate2Collection certificates = [];
+            certificates.ImportFromPem(pem);
+            return certificates;
+        }
+        catch (CryptographicException)
+        {
+            return [];
+        }
+    }
 }

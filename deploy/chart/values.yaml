@@ -1,3 +1,6 @@
+# The name of the cluster and its objects; that of the release if empty. Set it in a subchart. Choose it once.
+fullnameOverride: ""
+
 # Nodes. Before lowering it, read "Removing a node" in docs/kubernetes.md.
 size: 3
 # Copies of each partition. Choose it once.
@@ -11,7 +14,7 @@ image:
   tag: ""
   pullSecrets: []
 
-# A Secret of yours with the keys password, cluster-secret and, optionally, users. Named as the release if empty.
+# A Secret of yours with the keys password, cluster-secret and, optionally, users. Named as the cluster if empty.
 secretName: ""
 # A Secret with tls.crt, tls.key and ca.crt. With it clients, HTTP and nodes speak TLS only. Choose it once.
 tlsSecretName: ""
@@ -27,6 +30,13 @@ resources:
     memory: 2Gi
   limits:
     memory: 2Gi
+
+security:
+  # The user and group ID.
+  user: 65532
+  seLinuxLevel: "s0:c532,c655"
+  # Sets neither, as OpenShift requires.
+  assignedByPlatform: false
 
 # Further variables of docs/settings.md, such as MAREKVS_SYNC: "always".
 settings: {}

@@ -42,6 +42,8 @@ metadata:
     app.kubernetes.io/instance: "marekvs"
 spec:
   maxUnavailable: 1
+  # A pod that is not ready serves nobody, and must not block the drain of its machine.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: marekvs
@@ -121,6 +123,7 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         fsGroup: 65532
+        seLinuxOptions: {level: "s0:c532,c655"}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:

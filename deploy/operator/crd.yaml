@@ -92,8 +92,12 @@ spec:
                             secretName:
                               type: string
                               minLength: 1
-                              description: "A Secret with access-key-id, secret-access-key and, optionally, ca.crt."
+                              description: >-
+                                A Secret with access-key-id, secret-access-key and, optionally, session-token, ca.crt,
+                                proxy-username and proxy-password.
                             region: {type: string, default: us-east-1, pattern: "^[-A-Za-z0-9]+$"}
+                            virtualHostedStyle: {type: boolean, description: Requests name the bucket in the host name.}
+                            proxy: {type: string, pattern: "^https?://[^/@?# ]+/?$", description: An HTTP proxy.}
                     everyHours: {type: integer, minimum: 1, maximum: 8784}
                     request: {type: string, pattern: "^[-_.:A-Za-z0-9]{1,63}$", description: Each new value makes one backup.}
                     beforeDeletion: {type: boolean, description: Deleting the resource waits for a last backup.}
@@ -106,18 +110,29 @@ spec:
                   properties:
                     from: *store
                     backup: {type: string, pattern: "^[-_A-Za-z0-9]+(/[-_A-Za-z0-9]+)*$", description: Its name.}
+                    timeoutMinutes: {type: integer, default: 1440, minimum: 1, maximum: 10080, description: For each node.}
                 paused: {type: boolean, description: The operator changes nothing while it is set.}
                 settings: {type: object, additionalProperties: {type: string}, description: Further MAREKVS_ variables.}
                 resources:
                   type: object
+                  description: Of each node. CPU and memory each keep their default unless a request or a limit names them.
                   default: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 2Gi}}
+                  properties: &resources
+                    requests: &quantities
+                      type: object
+                      additionalProperties:
+                        # No schema type means "string or decimal". "not" matches negative numbers and all other types.
+                        x-kubernetes-preserve-unknown-fields: true
+                        pattern: '^[0-9]+(\.[0-9]+)?([mkMGT]|[KMGT]i)?$'
+                        not: {maxLength: 0, maximum: 0, exclusiveMaximum: true}
+                    limits: *quantities
+                jobResources: {type: object, properties: *resources, description: Of backup and restore Jobs.}
+                security:
+                  type: object
                   properties:
-                    requests:
-                      type: object
-                      additionalProperties: {x-kubernetes-int-or-string: true, pattern: '^[0-9]+(\.[0-9]+)?([mkMGT]|[KMGT]i)?$'}
-                    limits:
-                      type: object
-                      additionalProperties: {x-kubernetes-int-or-string: true, pattern: '^[0-9]+(\.[0-9]+)?([mkMGT]|[KMGT]i)?$'}
+                    user: {type: integer, minimum: 1, maximum: 2147483647, description: The user and group ID of nodes and Jobs.}
+                    seLinuxLevel: {type: string, pattern: "^s[0-9][-0-9sc:,.]*$", description: Shared by nodes and Jobs.}
+                    assignedByPlatform: {type: boolean, description: "Sets neither, as OpenShift requires."}
                 podAnnotations: {type: object, additionalProperties: {type: string}, description: A change restarts the nodes in turn.}
                 nodeSelector: {type: object, additionalProperties: {type: string}}
                 tolerations:
@@ -172,6 +187,7 @@ spec:
                     nodes: {type: integer}
                     done: {type: integer}
                     request: {type: string}
+                    warning: {type: string}
                 backups:
                   type: object
                   properties:

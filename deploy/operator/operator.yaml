@@ -12,9 +12,9 @@ rules:
   - {apiGroups: [marekvs.internal], resources: [marekvsclusters/status], verbs: [update]}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get, create, patch]}
   - {apiGroups: [batch], resources: [jobs], verbs: [list, watch, create, delete]}
-  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create]}
+  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create, patch]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update]}
-  - {apiGroups: [""], resources: [services], verbs: [list, create]}
+  - {apiGroups: [""], resources: [services], verbs: [list, create, patch]}
   - {apiGroups: [""], resources: [pods], verbs: [list, watch, delete]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, patch]}
   - {apiGroups: [""], resources: [secrets], verbs: [get]}
@@ -42,8 +42,8 @@ spec:
     spec:
       serviceAccountName: marekvs-operator
       securityContext:
+        # The user is that of the image, or one that the platform assigns.
         runAsNonRoot: true
-        runAsUser: 65532
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
@@ -57,7 +57,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
           resources:
             requests: {cpu: 50m, memory: 128Mi}
-            limits: {memory: 256Mi}
+            limits: {cpu: 500m, memory: 256Mi}
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false

@@ -1,45 +1,27 @@
-using Amazon.Runtime;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Marekvs.Operator.Objects;
 
 namespace Marekvs.Operator.Archives;
 
-/// <summary>Backups in a bucket, at the given address and with the given keys; nothing is discovered.</summary>
+/// <summary>Backups in an S3 bucket.</summary>
 internal sealed class S3Store : IBackupStore, IDisposable
 {
     private readonly AmazonS3Client _client;
     private readonly string _bucket;
     private readonly string _prefix;
+    private readonly TimeProvider _time;
 
-    /// <summary>The library has no other switch for this.</summary>
-    static S3Store() => Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-
-    /// <param name="url">Endpoint, bucket and, optionally, a folder.</param>
-    /// <param name="region">What requests are signed for.</param>
-    /// <param name="secret">Has the keys, and may have authorities to trust in the place of the usual ones.</param>
-    public S3Store(Uri url, string region, MountedSecret secret)
+    public S3Store(S3Connection connection, TimeProvider time)
     {
-        if (url.AbsolutePath.Split('/', StringSplitOptions.RemoveEmptyEntries) is not [string bucket, .. var folders])
+        if (connection.Url.AbsolutePath.Split('/', StringSplitOptions.RemoveEmptyEntries) is not [string bucket, .. var folders])
         {
-            throw new IOException($"{url} names no bucket");
+            throw new IOException($"{connection.Url} names no bucket");
         }
 
         (_bucket, _prefix) = (bucket, string.Concat(folders.Select(folder => folder + "/")));
-        _client = new AmazonS3Client(
-            new BasicAWSCredentials(secret.Read(Names.AccessKey).Trim(), secret.Read(Names.SecretAccessKey).Trim()),
-            new AmazonS3Config
-            {
-                ServiceURL = url.GetLeftPart(UriPartial.Authority),
-                AuthenticationRegion = region,
-                ForcePathStyle = true,
-                DefaultConfigurationMode = DefaultConfigurationMode.Standard,
-                HttpClientFactory = new Sockets(secret),
-
-                // Not every server knows the newer checksums. The signature covers the content.
-                RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-                ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-            });
+        (_client, _time) = (connection.CreateClient(), time);
     }
 
     /// <summary>One part is in memory at a time, and a file may have 10,000.</summary>
@@ -62,8 +44,23 @@ internal sealed class S3Store : IBackupStore, IDisposable
         }
     }
 
-    public async Task<Stream> OpenAsync(string key, CancellationToken cancellation) =>
-        (await _client.GetObjectAsync(_bucket, _prefix + key, cancellation)).ResponseStream;
+    public async Task<Stream> OpenAsync(string key, CancellationToken cancellation)
+    {
+        GetObjectResponse first = await _client.GetObjectAsync(_bucket, _prefix + key, cancellation);
+        return new ResumingDownload(key, first.ResponseStream, ResumeAsync, _time);
+
+        async Task<Stream> ResumeAsync(long offset, CancellationToken stopping)
+        {
+            var rest = new GetObjectRequest
+            {
+                BucketName = _bucket,
+                Key = _prefix + key,
+                EtagToMatch = first.ETag,
+                ByteRange = new(offset, first.ContentLength - 1),
+            };
+            return offset == first.ContentLength ? Stream.Null : (await _client.GetObjectAsync(rest, stopping)).ResponseStream;
+        }
+    }
 
     public IAsyncEnumerable<(string Key, long Bytes)> ListAsync(string folder) =>
         _client.Paginators.ListObjectsV2(new() { BucketName = _bucket, Prefix = _prefix + folder }).S3Objects
@@ -74,6 +71,7 @@ internal sealed class S3Store : IBackupStore, IDisposable
 
     public void Dispose() => _client.Dispose();
 
+    [SuppressMessage("Security", "CA5351", Justification = "Buckets with Object Lock require this checksum.")]
     private async Task SendPartsAsync(CompleteMultipartUploadRequest upload, Stream content, CancellationToken cancellation)
     {
         byte[] buffer = GC.AllocateUninitializedArray<byte>(PartBytes);
@@ -86,23 +84,10 @@ internal sealed class S3Store : IBackupStore, IDisposable
                 UploadId = upload.UploadId,
                 PartNumber = upload.PartETags.Count + 1,
                 InputStream = new MemoryStream(buffer, 0, read),
+                MD5Digest = Convert.ToBase64String(MD5.HashData(buffer.AsSpan(0, read))),
                 UseChunkEncoding = false,
             };
             upload.AddPartETags(await _client.UploadPartAsync(part, cancellation));
-        }
-    }
-
-    private sealed class Sockets(MountedSecret secret) : HttpClientFactory
-    {
-        public override HttpClient CreateHttpClient(IClientConfig clientConfig)
-        {
-            var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false };
-            if (secret.Has(Names.AuthoritiesKey))
-            {
-                handler.SslOptions.CertificateChainPolicy = Trust.Only(secret.Read(Names.AuthoritiesKey));
-            }
-
-            return new HttpClient(handler) { Timeout = TimeSpan.FromMinutes(10) };
         }
     }
 }

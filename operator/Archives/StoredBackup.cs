@@ -18,6 +18,9 @@ internal sealed partial class StoredBackup(IBackupStore store, string name, stri
     private const int FilesSearchedMax = 10_000;
     private const int NamesShownMax = 10;
 
+    public async Task<bool> IsCompleteAsync(CancellationToken cancellation) =>
+        (await ListAsync(cancellation)).ContainsKey(name + ManifestFile);
+
     public Task WriteAsync(int node, string folder, IEnumerable<string> files, CancellationToken cancellation) =>
         DataArchive.PackAsync(folder, files, archive => store.WriteAsync(KeyOf(node), archive, cancellation));
 

@@ -3,7 +3,7 @@ using System.CommandLine;
 namespace Marekvs.Operator.Archives;
 
 /// <summary>What the operator's Jobs run beside a node. They know nothing of the API server.</summary>
-internal sealed class TransferCommands
+internal sealed class TransferCommands(TimeProvider time)
 {
     private readonly Option<string> _name = Required<string>("--name", "The name of the backup.");
     private readonly Option<string> _layout = Required<string>("--layout", "What original and copy must have in common.");
@@ -12,6 +12,8 @@ internal sealed class TransferCommands
     private readonly Option<string> _store = Required<string>("--store", "A folder, or the URL of a bucket.");
     private readonly Option<string> _s3Secret = new("--s3-secret") { Description = "A folder with the keys of the bucket." };
     private readonly Option<string> _region = new("--region") { Description = "The region of the bucket." };
+    private readonly Option<string> _proxy = new("--proxy") { Description = "The URL of an HTTP proxy for the bucket." };
+    private readonly Option<bool> _isVirtualHosted = new("--virtual-hosted-style") { Description = "Put the bucket in the host name." };
 
     public Command Backup()
     {
@@ -20,26 +22,32 @@ internal sealed class TransferCommands
         Option<string> secret = Required<string>("--secret", "A folder with its password.");
         Option<string> tls = new("--tls") { Description = "A folder with certificate, key and authorities." };
         Option<int> keep = new("--keep") { Description = "This is the last node: complete the backup, and keep so many." };
-        return Transfer(new("backup", "Stores the data of one node.") { host, port, secret, tls, keep }, async (given, backup, stopping) =>
+        Option<string> warningFile = new("--warning-file") { Description = "Receives a warning that does not fail the backup." };
+        var command = new Command("backup", "Stores the data of one node.") { host, port, secret, tls, keep, warningFile };
+        return Transfer(command, async (given, backup, stopping) =>
         {
-            var node = new NodeBackup(
-                given.GetRequiredValue(host), given.GetValue(port), new(given.GetRequiredValue(secret)),
-                given.GetValue(tls) is string files ? new(files) : null);
-            try
+            bool isLast = given.GetValue(keep) > 0;
+
+            // Kubernetes may run a Job's program twice, and files must not change under their manifest.
+            if (!await backup.IsCompleteAsync(stopping))
             {
-                string folder = Path.Combine(given.GetRequiredValue(_data), "backupdir");
-                await backup.WriteAsync(given.GetValue(_node), folder, await node.SealAsync(stopping), stopping);
-            }
-            finally
-            {
-                // What stays is discarded before the next backup.
-                await node.DiscardAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var node = new NodeBackup(
+                    given.GetRequiredValue(host), given.GetValue(port), new(given.GetRequiredValue(secret)),
+                    given.GetValue(tls) is string files ? new(files) : null);
+                await StoreAsync(given, node, backup, stopping);
+                if (isLast)
+                {
+                    await backup.CompleteAsync(given.GetValue(_node), stopping);
+                }
             }
 
-            if (given.GetValue(keep) > 0)
+            if (isLast && await TryPruneAsync(backup, given.GetValue(keep), stopping) is string warning)
             {
-                await backup.CompleteAsync(given.GetValue(_node), stopping);
-                await backup.PruneAsync(given.GetValue(keep), stopping);
+                given.InvocationConfiguration.Error.WriteLine(warning);
+                if (given.GetValue(warningFile) is string file)
+                {
+                    await File.WriteAllTextAsync(file, warning, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
             }
         });
     }
@@ -49,7 +57,7 @@ internal sealed class TransferCommands
         (given, backup, stopping) => backup.RestoreAsync(given.GetValue(_node), given.GetRequiredValue(_data), stopping));
 
     /// <summary>Never succeeds, for then the node would start.</summary>
-    public static Command Hold(TimeProvider time)
+    public Command Hold()
     {
         var command = new Command("hold", "Waits until it is stopped, while a volume is restored.");
         command.SetAction(async (_, stopping) =>
@@ -60,9 +68,37 @@ internal sealed class TransferCommands
         return command;
     }
 
+    private async Task StoreAsync(ParseResult given, NodeBackup node, StoredBackup backup, CancellationToken stopping)
+    {
+        try
+        {
+            string folder = Path.Combine(given.GetRequiredValue(_data), "backupdir");
+            await backup.WriteAsync(given.GetValue(_node), folder, await node.SealAsync(stopping), stopping);
+        }
+        finally
+        {
+            // What stays is discarded before the next backup.
+            await node.DiscardAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Returns a warning instead of failing: the backup is complete, and its credentials often may not delete.</summary>
+    private static async Task<string?> TryPruneAsync(StoredBackup backup, int keep, CancellationToken stopping)
+    {
+        try
+        {
+            await backup.PruneAsync(keep, stopping);
+            return null;
+        }
+        catch (Exception e)
+        {
+            return $"older backups were not deleted: {e.Message}";
+        }
+    }
+
     private Command Transfer(Command command, Func<ParseResult, StoredBackup, CancellationToken, Task> run)
     {
-        Array.ForEach<Option>([_name, _layout, _node, _data, _store, _s3Secret, _region], command.Add);
+        Array.ForEach<Option>([_name, _layout, _node, _data, _store, _s3Secret, _region, _proxy, _isVirtualHosted], command.Add);
         command.SetAction(async (given, stopping) =>
         {
             try
@@ -85,7 +121,8 @@ internal sealed class TransferCommands
     private IBackupStore Open(ParseResult given) =>
         (given.GetRequiredValue(_store), given.GetValue(_s3Secret), given.GetValue(_region)) switch
         {
-            (string url, string secret, string region) => new S3Store(new Uri(url), region, new MountedSecret(secret)),
+            (string url, string secret, string region) => new S3Store(
+                new S3Connection(new(url), region, new(secret), given.GetValue(_isVirtualHosted), given.GetValue(_proxy)), time),
             (string folder, null, null) when Directory.Exists(folder) => new FolderStore(folder),
             _ => throw new IOException("--store must be a folder, or a URL with --s3-secret and --region"),
         };

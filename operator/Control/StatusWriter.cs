@@ -40,7 +40,8 @@ internal sealed class StatusWriter(IKubernetes api, TextWriter log)
             NamespaceProperty = cluster.Namespace(),
             Uid = cluster.Uid(),
         },
-        Type = (decision.Phase, cluster.Status?.Phase) is (Phase.Paused or Phase.BackupFailed, _) or (Phase.Waiting, nameof(Phase.Ready))
+        Type = decision.IsWarning ||
+            (decision.Phase, cluster.Status?.Phase) is (Phase.Paused or Phase.BackupFailed, _) or (Phase.Waiting, nameof(Phase.Ready))
             ? "Warning"
             : "Normal",
         Reason = decision.Phase.ToString(),

@@ -23,7 +23,10 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         Step.Create(V1PodDisruptionBudget budget) =>
             api.PolicyV1.CreateNamespacedPodDisruptionBudgetAsync(budget, _space, cancellationToken: cancellation),
         Step.Scale(int size) => PatchAsync(seen.Set!, ("/spec/replicas", size), Annotation(seen.Set!, Names.Size, $"{size}")),
-        Step.SetTemplate(var template) => PatchAsync(seen.Set!, ("/spec/template", template)),
+        Step.SetTemplate(var template, var hash) =>
+            PatchAsync(seen.Set!, ("/spec/template", template), Annotation(seen.Set!, Names.StoredTemplate, hash)),
+        Step.Adopt(var orphan) => AdoptAsync(orphan),
+        Step.SetEvictionPolicy(var budget) => PatchAsync(budget, ("/spec/unhealthyPodEvictionPolicy", ClusterObjects.EvictionPolicy)),
         Step.Expand(var volume, var size) => PatchAsync(volume, ("/spec/resources/requests/storage", size)),
         Step.Mark(var volume, var at) =>
             PatchAsync(volume, Annotation(volume, Names.RetiredAt, at?.ToString("O", CultureInfo.InvariantCulture))),
@@ -39,6 +42,14 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         _ => throw new UnreachableException(),
     };
 
+    private async Task AdoptAsync(IMetadata<V1ObjectMeta> orphan)
+    {
+        // This empty patch fails if the resource was deleted after it was read. Kubernetes would delete what such an owner adopts.
+        await PatchAsync(seen.Cluster);
+        V1OwnerReference[] owners = [.. orphan.OwnerReferences() ?? [], ClusterObjects.Owner(seen.Cluster)];
+        await PatchAsync(orphan, ("/metadata/ownerReferences", owners));
+    }
+
     private Task PatchAsync(IMetadata<V1ObjectMeta> target, params (string Path, object Value)[] changes)
     {
         string operations = KubernetesJson.Serialize(changes.Append((Path: "/metadata/resourceVersion", Value: target.ResourceVersion()))
@@ -47,6 +58,9 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         return target switch
         {
             V1StatefulSet => api.AppsV1.PatchNamespacedStatefulSetAsync(patch, target.Name(), _space, cancellationToken: cancellation),
+            V1Service => api.CoreV1.PatchNamespacedServiceAsync(patch, target.Name(), _space, cancellationToken: cancellation),
+            V1PodDisruptionBudget =>
+                api.PolicyV1.PatchNamespacedPodDisruptionBudgetAsync(patch, target.Name(), _space, cancellationToken: cancellation),
             MarekvsCluster => api.CustomObjects.PatchNamespacedCustomObjectAsync(
                 patch, MarekvsCluster.Group, MarekvsCluster.Version, _space, MarekvsCluster.Plural, target.Name(), cancellationToken: cancellation),
             _ => api.CoreV1.PatchNamespacedPersistentVolumeClaimAsync(patch, target.Name(), _space, cancellationToken: cancellation),

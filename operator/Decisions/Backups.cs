@@ -51,7 +51,7 @@ internal static class Backups
         var running => seen.Job switch
         {
             { HasSucceeded: true } when running.Done + 1 == running.Nodes =>
-                Note($"The backup {running.Name} is complete", new(Last: running with { Done = running.Nodes })),
+                Complete(running with { Done = running.Nodes, Warning = seen.Job.Warning }),
             { HasSucceeded: true } => Proceed(seen, running with { Done = running.Done + 1 }),
             { Failure: string why } => Fail(seen, why),
             { Obstacle: string why, Job: var job } when seen.Now - job.CreationTimestamp() >= StartWithin =>
@@ -103,6 +103,10 @@ internal static class Backups
     private static string Doing(Transfer running) => $"Backing up node {running.Done + 1} to {running.Name}";
 
     private static Decision Proceed(Observation seen, Transfer running) => Note(Doing(running), Status(seen) with { Running = running });
+
+    private static Decision Complete(Transfer backup) => backup.Warning is null
+        ? Note($"The backup {backup.Name} is complete", new(Last: backup))
+        : Note($"The backup {backup.Name} is complete, but {backup.Warning}", new(Last: backup)) with { IsWarning = true };
 
     private static Decision Note(string message, BackupsStatus status) => new(Phase.BackingUp, message, new Step.NoteBackups(status));
 

@@ -5,7 +5,11 @@ using Marekvs.Operator.Model;
 namespace Marekvs.Operator.Decisions;
 
 /// <summary>What is to be said of a cluster, and the one thing to do now, if any.</summary>
-internal sealed record Decision(Phase Phase, string Message, Step? Step = null);
+internal sealed record Decision(Phase Phase, string Message, Step? Step = null)
+{
+    /// <summary>Makes the event a warning in any phase.</summary>
+    public bool IsWarning { get; init; }
+}
 
 internal enum Phase
 {
@@ -34,7 +38,11 @@ internal abstract record Step
 
     public sealed record Scale(int Size) : Step;
 
-    public sealed record SetTemplate(V1PodTemplateSpec Template) : Step;
+    public sealed record SetTemplate(V1PodTemplateSpec Template, string? StoredHash = null) : Step;
+
+    public sealed record Adopt(IKubernetesObject<V1ObjectMeta> Orphan) : Step;
+
+    public sealed record SetEvictionPolicy(V1PodDisruptionBudget Budget) : Step;
 
     public sealed record Drain(ObservedNode Node) : Step;
 

@@ -7,14 +7,18 @@ namespace Marekvs.Operator.Decisions;
 /// <summary>The next step for a cluster, as a function of what was observed. The first rule that applies decides.</summary>
 internal static class Planner
 {
+    private static readonly TimeSpan StuckAfterGracePeriod = TimeSpan.FromMinutes(2);
+
     public static Decision Decide(Observation seen) =>
         Backups.GuardDeletion(seen) ??
         Pause(seen) ??
-        CreateCompanion(seen) ??
-        CreateSet(seen) ??
+        OwnedObjects.Adopt(seen) ??
+        OwnedObjects.CreateCompanion(seen) ??
+        OwnedObjects.CreateSet(seen) ??
         Volumes.Reinstate(seen) ??
         Volumes.Expand(seen) ??
-        UpdateTemplate(seen) ??
+        OwnedObjects.UpdateTemplate(seen) ??
+        ReportStuckPod(seen) ??
         AwaitKubernetes(seen) ??
         UndoForeignScaling(seen) ??
         Recall(seen) ??
@@ -30,36 +34,21 @@ internal static class Planner
         Roll(seen) ??
         Scale(seen) ??
         Backups.BeginScheduled(seen) ??
+        OwnedObjects.UpdateBudget(seen) ??
         Volumes.AwaitExpansion(seen) ??
         new Decision(Phase.Ready, "Every partition has its copies" + Backups.Remark(seen));
 
     private static Decision? Pause(Observation seen) =>
         Preconditions.Unmet(seen) is string why ? new(Phase.Paused, why) : null;
 
-    private static Decision? CreateCompanion(Observation seen) => ClusterObjects.Companions(seen.Cluster)
-        .Where(wanted => !seen.Companions.Any(found => found.GetType() == wanted.GetType() && found.Name() == wanted.Name()))
-        .Select(wanted => new Decision(Phase.Creating, $"Creating the {wanted.Kind} {wanted.Name()}", new Step.Create(wanted)))
+    /// <summary>Only a person can know that a machine is off; a pod forced away from one that runs would exist twice.</summary>
+    private static Decision? ReportStuckPod(Observation seen) => seen.Nodes.Select(node => node.Pod).Concat(seen.Job?.Pods ?? [])
+        .Where(pod => seen.Now - pod.DeletionTimestamp() >= StuckAfterGracePeriod)
+        .Select(pod => new Decision(
+            Phase.Paused,
+            $"The pod {pod.Name()} is stuck terminating. If its machine is powered off, give that the taint " +
+            $"node.kubernetes.io/out-of-service, or run: kubectl delete pod {pod.Name()} --force"))
         .FirstOrDefault();
-
-    /// <summary>Volumes of an earlier cluster all get their nodes, whatever size is wanted: each may hold an only copy.</summary>
-    private static Decision? CreateSet(Observation seen)
-    {
-        if (seen.Set is not null)
-        {
-            return null;
-        }
-
-        int size = Volumes.LastInUse(seen) is > 0 and int earlier ? Math.Max(earlier, seen.Spec.Replicas) : seen.Spec.Size;
-        V1StatefulSet set = ClusterObjects.StatefulSet(seen.Cluster, size, Template(seen));
-        return Restores.RefuseVolumes(seen) ?? Volumes.RefuseStale(seen, size) ??
-            new(Phase.Creating, $"Creating a StatefulSet of size {size}", new Step.Create(set));
-    }
-
-    private static Decision? UpdateTemplate(Observation seen)
-    {
-        V1PodTemplateSpec wanted = Template(seen);
-        return IsCurrent(seen, wanted.Metadata) ? null : new(Phase.Rolling, "Updating the template of pods", new Step.SetTemplate(wanted));
-    }
 
     private static Decision? AwaitKubernetes(Observation seen) => Await(
         seen.Set!.Status?.ObservedGeneration != seen.Set.Generation() ? "Kubernetes has not yet acted on the StatefulSet"
@@ -104,7 +93,7 @@ internal static class Planner
         }
 
         ObservedNode[] idle = [.. seen.Nodes.Where(node => node.IsIdle && !NodePod.IsHeld(node.Pod.Spec))];
-        return idle is [.., var broken] && seen.Nodes.Count == seen.Size && !idle.Any(node => IsCurrent(seen, node.Pod.Metadata))
+        return idle is [.., var broken] && seen.Nodes.Count == seen.Size && !idle.Any(node => Revision.IsCurrent(node.Pod, seen.Set!))
             ? new(Phase.Rolling, $"Replacing node {broken.Id}, which is outdated and does not serve", new Step.Restart(broken))
             : null;
     }
@@ -112,7 +101,7 @@ internal static class Planner
     /// <summary>Takes back a change, such as another secret, that has cut off the node it reached first: the
     /// cluster cannot get healthy before that node is replaced.</summary>
     private static Decision? RestartIsolated(Observation seen) =>
-        seen.Size > 1 && seen.Nodes.Where(node => !IsCurrent(seen, node.Pod.Metadata)).ToArray() is [var outdated] &&
+        seen.Size > 1 && seen.Nodes.Where(node => !Revision.IsCurrent(node.Pod, seen.Set!)).ToArray() is [var outdated] &&
         outdated.Id == seen.Size && Health.IsApartFromTheLast(seen)
             ? new(Phase.Rolling, $"Replacing node {outdated.Id}, which is outdated and cut off", new Step.Restart(outdated))
             : null;
@@ -147,7 +136,7 @@ internal static class Planner
     }
 
     private static Decision? Roll(Observation seen) =>
-        seen.Nodes.LastOrDefault(node => !IsCurrent(seen, node.Pod.Metadata)) is { } outdated
+        seen.Nodes.LastOrDefault(node => !Revision.IsCurrent(node.Pod, seen.Set!)) is { } outdated
             ? new(Phase.Rolling, $"Restarting node {outdated.Id} with the new template", new Step.Restart(outdated))
             : null;
 
@@ -166,10 +155,5 @@ internal static class Planner
 
     private static Decision? Await(string? trouble) => trouble is null ? null : new(Phase.Waiting, $"Waiting because {trouble}");
 
-    private static V1PodTemplateSpec Template(Observation seen) =>
-        NodePod.Template(seen.Cluster, heldBy: Restores.IsUnderWay(seen) ? seen.OperatorImage : null);
-
     private static bool IsToGo(Observation seen, int id) => id == seen.Size && id > Autoscaler.WantedSize(seen.Cluster);
-
-    private static bool IsCurrent(Observation seen, V1ObjectMeta pod) => Revision.IsSame(pod, seen.Set!.Spec.Template.Metadata);
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using k8s.Models;
 using Marekvs.Operator.Model;
 using Marekvs.Operator.Objects;
@@ -12,11 +13,11 @@ internal static class Preconditions
         OfSpec(seen.Cluster) ??
         OfSecret(seen, seen.Spec.SecretName, Names.PasswordKey, Names.ClusterSecretKey) ??
         OfSecret(seen, seen.Spec.TlsSecretName, "tls.crt", "tls.key", Names.AuthoritiesKey) ??
-        OfSet(seen);
+        OfAuthorities(seen, seen.Spec.TlsSecretName);
 
     /// <summary>What only a backup or a restore needs.</summary>
     public static string? OfStore(Observation seen, StoreSpec store) =>
-        OfSecret(seen, store.S3?.SecretName, Names.AccessKey, Names.SecretAccessKey);
+        OfSecret(seen, store.S3?.SecretName, Names.AccessKey, Names.SecretAccessKey) ?? OfAuthorities(seen, store.S3?.SecretName);
 
     private static string? OfSpec(MarekvsCluster cluster) => cluster.Spec switch
     {
@@ -40,7 +41,9 @@ internal static class Preconditions
         : keys.Where(key => secret.Data?.Any(entry => entry.Key == key && entry.Value is { Length: > 0 }) != true)
             .Select(key => $"The Secret {name} has no {key}").FirstOrDefault();
 
-    private static string? OfSet(Observation seen) =>
-        seen.Set is null || seen.OwnsSet ? null
-        : $"The StatefulSet {seen.Set.Name()} belongs to somebody else";
+    private static string? OfAuthorities(Observation seen, string? name) =>
+        name is not null && seen.Secrets[name].Data.TryGetValue(Names.AuthoritiesKey, out byte[]? pem) &&
+        !Trust.HasRoot(Encoding.UTF8.GetString(pem ?? []))
+            ? $"{Names.AuthoritiesKey} of the Secret {name} has no self-signed root certificate; an intermediate CA is not enough"
+            : null;
 }

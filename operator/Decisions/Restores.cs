@@ -18,7 +18,7 @@ internal static class Restores
         : null;
 
     public static V1Job? WantedJob(Observation seen) =>
-        IsUnderWay(seen) ? TransferJob.Restore(seen, seen.Spec.Restore!.From, Progress(seen)) : null;
+        IsUnderWay(seen) ? TransferJob.Restore(seen, seen.Spec.Restore!, Progress(seen)) : null;
 
     public static Decision? Advance(Observation seen)
     {
@@ -32,7 +32,7 @@ internal static class Restores
             return new(Phase.Restoring, $"Restoring to {seen.Spec.Size} nodes", new Step.Scale(seen.Spec.Size));
         }
 
-        if (seen.Nodes.FirstOrDefault(node => !Revision.IsSame(node.Pod.Metadata, seen.Set!.Spec.Template.Metadata)) is { } outdated)
+        if (seen.Nodes.FirstOrDefault(node => !Revision.IsCurrent(node.Pod, seen.Set!)) is { } outdated)
         {
             return new(Phase.Restoring, $"Replacing the pod of node {outdated.Id}", new Step.Restart(outdated));
         }

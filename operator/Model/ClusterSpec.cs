@@ -34,6 +34,10 @@ internal sealed record ClusterSpec
 
     public V1ResourceRequirements? Resources { get; init; }
 
+    public V1ResourceRequirements? JobResources { get; init; }
+
+    public SecuritySpec Security { get; init; } = new();
+
     public Dictionary<string, string> PodAnnotations { get; init; } = [];
 
     public Dictionary<string, string>? NodeSelector { get; init; }
@@ -46,6 +50,12 @@ internal sealed record ClusterSpec
 /// <summary>The volume of each node.</summary>
 internal sealed record StorageSpec(ResourceQuantity Size, string? ClassName = null);
 
+/// <summary>The identity that nodes and Jobs run with.</summary>
+/// <param name="User">The ID of user and group.</param>
+/// <param name="SeLinuxLevel">Without one each pod gets a random level, and a Job would relabel the volume of its running node.</param>
+/// <param name="AssignedByPlatform">Sets neither, for platforms such as OpenShift that assign both per namespace.</param>
+internal sealed record SecuritySpec(int User = 65532, string SeLinuxLevel = "s0:c532,c655", bool AssignedByPlatform = false);
+
 /// <summary>How far the cluster may grow by itself, and what the average node should bear at most.</summary>
 internal sealed record AutoscalingSpec(
     int MaxSize, int? MemoryPercent = null, int? DiskPercent = null, int? CommandsPerSecond = null, int PeriodSeconds = 300);
@@ -56,9 +66,10 @@ internal sealed record BackupsSpec(
     int TimeoutMinutes = 360);
 
 /// <summary>The backup that a new cluster begins with.</summary>
-internal sealed record RestoreSpec(StoreSpec From, string Backup);
+internal sealed record RestoreSpec(StoreSpec From, string Backup, int TimeoutMinutes = 1440);
 
 /// <summary>Where backups lie: on a volume or in a bucket.</summary>
 internal sealed record StoreSpec(string? ClaimName = null, S3Spec? S3 = null);
 
-internal sealed record S3Spec(string Url, string SecretName, string Region = "us-east-1");
+internal sealed record S3Spec(
+    string Url, string SecretName, string Region = "us-east-1", bool VirtualHostedStyle = false, string? Proxy = null);

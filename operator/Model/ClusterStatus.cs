@@ -24,7 +24,8 @@ internal sealed record BackupsStatus(Transfer? Running = null, Transfer? Last = 
 /// <param name="Nodes">It takes in the nodes from 1 to this.</param>
 /// <param name="Done">How many of them are done.</param>
 /// <param name="Request">The request that a backup answers.</param>
-internal sealed record Transfer(string Name, DateTime StartedAt, int Nodes, int Done = 0, string? Request = null);
+/// <param name="Warning">A problem that did not fail the backup.</param>
+internal sealed record Transfer(string Name, DateTime StartedAt, int Nodes, int Done = 0, string? Request = null, string? Warning = null);
 
 /// <summary>Why a backup failed, and with which generation of the spec.</summary>
 internal sealed record BackupFailure(DateTime At, string Reason, long? Generation);

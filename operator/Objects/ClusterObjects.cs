@@ -7,6 +7,8 @@ namespace Marekvs.Operator.Objects;
 /// <summary>The objects that a resource owns. Volumes are not among them, so they outlive it.</summary>
 internal static class ClusterObjects
 {
+    public const string EvictionPolicy = "AlwaysAllow";
+
     public static IKubernetesObject<V1ObjectMeta>[] Companions(MarekvsCluster cluster) =>
     [
         new V1Service
@@ -28,7 +30,12 @@ internal static class ClusterObjects
         new V1PodDisruptionBudget
         {
             Metadata = Owned(cluster, cluster.Name()),
-            Spec = new() { MaxUnavailable = 1, Selector = new() { MatchLabels = Names.Labels(cluster) } },
+            Spec = new()
+            {
+                MaxUnavailable = 1,
+                UnhealthyPodEvictionPolicy = EvictionPolicy,
+                Selector = new() { MatchLabels = Names.Labels(cluster) },
+            },
         }.Initialize(),
     ];
 
@@ -67,9 +74,9 @@ internal static class ClusterObjects
         Name = name,
         Annotations = annotations,
         Labels = Names.Labels(cluster),
-        OwnerReferences =
-        [
-            new() { ApiVersion = cluster.ApiVersion, Kind = cluster.Kind, Name = cluster.Name(), Uid = cluster.Uid(), Controller = true },
-        ],
+        OwnerReferences = [Owner(cluster)],
     };
+
+    public static V1OwnerReference Owner(MarekvsCluster cluster) =>
+        new() { ApiVersion = cluster.ApiVersion, Kind = cluster.Kind, Name = cluster.Name(), Uid = cluster.Uid(), Controller = true };
 }

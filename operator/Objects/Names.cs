@@ -16,6 +16,9 @@ internal static class Names
     /// <summary>On the StatefulSet: the size that the operator last gave it.</summary>
     public const string Size = MarekvsCluster.Group + "/size";
 
+    /// <summary>On the StatefulSet: a hash of the pod spec as the API server stored it.</summary>
+    public const string StoredTemplate = MarekvsCluster.Group + "/stored-template";
+
     /// <summary>On the resource: its deletion waits for a backup.</summary>
     public const string Finalizer = MarekvsCluster.Group + "/last-backup";
 

@@ -9,7 +9,6 @@ internal static class NodePod
 {
     public const string Machine = "kubernetes.io/hostname";
 
-    private const int User = 65532;
     private const string Hold = "hold";
 
     public static V1ContainerPort Resp => new() { Name = "resp", ContainerPort = 6379 };
@@ -34,7 +33,7 @@ internal static class NodePod
             Metadata = new() { Labels = Names.Labels(cluster), Annotations = cluster.Spec.PodAnnotations.ToDictionary() },
             Spec = Pod(cluster),
         };
-        template.Spec.InitContainers = heldBy is null ? null : [TransferJob.Container(heldBy, Hold)];
+        template.Spec.InitContainers = heldBy is null ? null : [TransferJob.Container(heldBy, Hold, ContainerResources.OfNode(cluster.Spec))];
         template.Metadata.Annotations[Names.Revision] = Revision.For(template);
         return template;
     }
@@ -46,19 +45,22 @@ internal static class NodePod
     {
         EnableServiceLinks = false,
         AutomountServiceAccountToken = false,
-        SecurityContext = new()
-        {
-            RunAsNonRoot = true,
-            RunAsUser = User,
-            RunAsGroup = User,
-            FsGroup = User,
-            FsGroupChangePolicy = "OnRootMismatch",
-            SeccompProfile = new() { Type = "RuntimeDefault" },
-        },
+        SecurityContext = Security(spec.Security.AssignedByPlatform ? null : spec.Security),
         ImagePullSecrets = spec.ImagePullSecrets,
         Tolerations = spec.Tolerations,
         Containers = [container],
         Volumes = [],
+    };
+
+    private static V1PodSecurityContext Security(SecuritySpec? own) => new()
+    {
+        RunAsNonRoot = true,
+        RunAsUser = own?.User,
+        RunAsGroup = own?.User,
+        FsGroup = own?.User,
+        SeLinuxOptions = own is null ? null : new() { Level = own.SeLinuxLevel },
+        FsGroupChangePolicy = "OnRootMismatch",
+        SeccompProfile = new() { Type = "RuntimeDefault" },
     };
 
     private static V1PodSpec Pod(MarekvsCluster cluster)
@@ -89,7 +91,7 @@ internal static class NodePod
         LivenessProbe = Probe(cluster.Spec, "/alive", everySeconds: 10, failures: 6),
         ReadinessProbe = Probe(cluster.Spec, "/ready", everySeconds: 2, failures: 2),
         Lifecycle = new() { PreStop = new() { Sleep = new() { Seconds = 5 } } },
-        Resources = cluster.Spec.Resources,
+        Resources = ContainerResources.OfNode(cluster.Spec),
         SecurityContext = NoRights,
         VolumeMounts = [new() { Name = Names.DataVolume, MountPath = "/data" }, new() { Name = "tmp", MountPath = "/tmp" }],
     };

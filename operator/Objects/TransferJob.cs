@@ -22,16 +22,17 @@ internal static class TransferJob
 
         if (backup.Done + 1 == backup.Nodes)
         {
+            Pass(pod, "warning-file", "/dev/termination-log");
             Pass(pod, "keep", $"{backups.Keep}");
         }
 
         return Job(cluster, pod, backups.TimeoutMinutes * 60);
     }
 
-    public static V1Job Restore(Observation seen, StoreSpec from, Transfer restore) =>
-        Job(seen.Cluster, Pod(seen, restore, from, isRestore: true), seconds: null);
+    public static V1Job Restore(Observation seen, RestoreSpec spec, Transfer restore) =>
+        Job(seen.Cluster, Pod(seen, restore, spec.From, isRestore: true), spec.TimeoutMinutes * 60);
 
-    private static V1Job Job(MarekvsCluster cluster, V1PodSpec pod, int? seconds)
+    private static V1Job Job(MarekvsCluster cluster, V1PodSpec pod, int seconds)
     {
         var spec = new V1JobSpec
         {
@@ -47,7 +48,11 @@ internal static class TransferJob
     private static V1PodSpec Pod(Observation seen, Transfer transfer, StoreSpec store, bool isRestore)
     {
         int node = transfer.Done + 1;
-        V1PodSpec pod = NodePod.Confined(seen.Spec, Container(seen.OperatorImage, isRestore ? "restore" : "backup"));
+        V1PodSpec pod = NodePod.Confined(
+            seen.Spec, Container(seen.OperatorImage, isRestore ? "restore" : "backup", ContainerResources.OfJob(seen.Spec)));
+
+        // The node may be older than the spec. Another group or SELinux level would take the volume away from it.
+        pod.SecurityContext = seen.Node(node)?.Pod.Spec.SecurityContext ?? pod.SecurityContext;
         pod.RestartPolicy = "Never";
         pod.Affinity = Beside(seen.Cluster, node);
         Pass(pod, "name", transfer.Name);
@@ -58,6 +63,8 @@ internal static class TransferJob
         {
             Pass(pod, "store", s3.Url);
             Pass(pod, "region", s3.Region);
+            Pass(pod, "virtual-hosted-style", s3.VirtualHostedStyle ? "true" : null);
+            Pass(pod, "proxy", s3.Proxy);
             Mount(pod, Secret("s3-secret", s3.SecretName));
         }
         else
@@ -69,7 +76,7 @@ internal static class TransferJob
     }
 
     /// <summary>Runs a command of the operator's program.</summary>
-    public static V1Container Container(string image, string command) => new()
+    public static V1Container Container(string image, string command, V1ResourceRequirements resources) => new()
     {
         Name = command,
         Image = image,
@@ -77,11 +84,7 @@ internal static class TransferJob
         VolumeMounts = [],
         TerminationMessagePolicy = "FallbackToLogsOnError",
         SecurityContext = NodePod.NoRights,
-        Resources = new()
-        {
-            Requests = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("50m"), ["memory"] = new("128Mi") },
-            Limits = new Dictionary<string, ResourceQuantity> { ["memory"] = new("384Mi") },
-        },
+        Resources = resources,
     };
 
     private static V1Affinity Beside(MarekvsCluster cluster, int node)
@@ -99,7 +102,13 @@ internal static class TransferJob
         Pass(pod, volume.Name, $"/{volume.Name}");
     }
 
-    private static void Pass(V1PodSpec pod, string option, string value) => pod.Containers[0].Args.Add($"--{option}={value}");
+    private static void Pass(V1PodSpec pod, string option, string? value)
+    {
+        if (value is not null)
+        {
+            pod.Containers[0].Args.Add($"--{option}={value}");
+        }
+    }
 
     private static V1Volume Secret(string name, string secret) => new() { Name = name, Secret = new() { SecretName = secret } };
 

@@ -69,6 +69,15 @@ public sealed class BackupTests : ModelTest
     }
 
     [TestMethod]
+    public async Task Backup_WithAWarning_IsCompleteAndReportsIt()
+    {
+        World.Jobs.Warning = "older backups were not deleted";
+        await World.SettleAsync(spec => spec with { Backups = Once });
+        Assert.EndsWith($"is complete, but {World.Jobs.Warning}", World.Store.All<Corev1Event>().Single(item => item.Type == "Warning").Message);
+        Assert.AreEqual(All, History);
+    }
+
+    [TestMethod]
     public async Task Backup_ThatCannotBegin_FailsWithTheReason()
     {
         World.Ask(spec => spec with { Backups = Once with { To = new(S3: new("http://127.0.0.1/bucket", "keys")) } });

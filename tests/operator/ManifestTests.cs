@@ -21,7 +21,7 @@ public sealed class ManifestTests
 
     [TestMethod]
     [DataRow(Manifests, 5, "readinessProbe")]
-    [DataRow("operator/operator.yaml", 4, "runAsUser")]
+    [DataRow("operator/operator.yaml", 4, "runAsNonRoot")]
     [DataRow("operator/crd.yaml", 1, "minimum")]
     public void File_FitsTheSchemasOfKubernetes_AndWouldNotWithATypo(string file, int objects, string field)
     {
@@ -60,17 +60,33 @@ public sealed class ManifestTests
         {
             TlsSecretName = "tls",
             Settings = new() { ["MAREKVS_SYNC"] = "always" },
+            Security = new(1_000_000_000, "s0:c1"),
             NodeSelector = new() { ["disk"] = "fast" },
             Tolerations = [new() { Key = "db" }],
             ImagePullSecrets = [new() { Name = "pull" }],
         };
         string yaml = await HelmAsync(
             "template marekvs --set tlsSecretName=tls,settings.MAREKVS_SYNC=always,nodeSelector.disk=fast,tolerations[0].key=db," +
-            "image.pullSecrets[0].name=pull,storage.className=fast,podAnnotations.team=shop");
+            "image.pullSecrets[0].name=pull,storage.className=fast,podAnnotations.team=shop,security.user=1000000000,security.seLinuxLevel=s0:c1");
         AssertSame(Example with { Spec = spec }, Deploy.Parse(yaml));
     }
 
     [TestMethod]
+    public async Task Chart_ForOpenShift_HasThePodsOfTheOperator() => AssertSame(
+        Example with { Spec = Example.Spec with { Security = new(AssignedByPlatform: true) } },
+        Deploy.Parse(await HelmAsync("template marekvs --set security.assignedByPlatform=true")));
+
+    [TestMethod]
+    public async Task Chart_WithTheValuesOfASubchart_TakesNoNameFromTheRelease()
+    {
+        const string Options = "--set serviceMonitor.enabled=true,tlsSecretName=tls";
+        Assert.AreEqual(
+            await HelmAsync($"template marekvs {Options}"), await HelmAsync($"template shop {Options},enabled=true,fullnameOverride=marekvs"));
+    }
+
+    [TestMethod]
+    [DataRow("security=null", "runAsUser: 65532")]
+    [DataRow("serviceMonitor.enabled=true", "targetLabel: instance")]
     [DataRow("size=2", "size is less than replicas")]
     [DataRow("sise=5", "sise")]
     [DataRow("settings.MAREKVS_DATA_DIR=/tmp", "the chart sets it")]

@@ -124,7 +124,7 @@ public sealed class StoredBackupTests : IAsyncDisposable
         Directory.CreateDirectory($"{Volume}/lost+found");
         await _bucket.StartAsync();
         _store = kind == "s3"
-            ? new S3Store(new Uri(_bucket.Url), "us-east-1", new MountedSecret(_directory.Combine("keys"))) { PartBytes = 50_000 }
+            ? new S3Store(new(new(_bucket.Url), "us-east-1", new(_directory.Combine("keys"))), TimeProvider.System) { PartBytes = 50_000 }
             : new FolderStore(_directory.Combine("backups"));
     }
 

@@ -1,11 +1,15 @@
+{{- define "marekvs.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{- define "marekvs.labels" -}}
 app.kubernetes.io/name: marekvs
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/instance: {{ include "marekvs.name" . | quote }}
 {{- end }}
 
 {{/* The variables that make a pod a member. */}}
 {{- define "marekvs.env" -}}
-{{- $secret := .Values.secretName | default .Release.Name | quote -}}
+{{- $secret := .Values.secretName | default (include "marekvs.name" .) | quote -}}
 - name: POD_NAME
   valueFrom: {fieldRef: {fieldPath: metadata.name}}
 - name: POD_NAMESPACE
@@ -23,11 +27,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 - name: MAREKVS_USERS
   valueFrom: {secretKeyRef: {name: {{ $secret }}, key: users, optional: true}}
 - {name: MAREKVS_CLUSTER, value: gossip}
-- {name: MAREKVS_CLUSTER_NAME, value: {{ .Release.Name | quote }}}
+- {name: MAREKVS_CLUSTER_NAME, value: {{ include "marekvs.name" . | quote }}}
 - {name: MAREKVS_REPLICAS, value: {{ .Values.replicas | quote }}}
 - {name: MAREKVS_PARTIAL, value: {{ .Values.partial | quote }}}
-- {name: MAREKVS_SEEDS, value: "{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc"}
-- {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).{{ .Release.Name }}-nodes.$(POD_NAMESPACE).svc"}
+- {name: MAREKVS_SEEDS, value: "{{ include "marekvs.name" . }}-nodes.$(POD_NAMESPACE).svc"}
+- {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).{{ include "marekvs.name" . }}-nodes.$(POD_NAMESPACE).svc"}
 - {name: MAREKVS_DATA_DIR, value: /data}
 - {name: MAREKVS_RESP_ADDR, value: "*:6379"}
 - {name: MAREKVS_HTTP_ADDR, value: "*:9121"}

@@ -2,7 +2,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "marekvs.name" . }}
   labels:
     {{- include "marekvs.labels" . | nindent 4 }}
 spec:

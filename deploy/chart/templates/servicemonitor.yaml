@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "marekvs.name" . }}
   labels:
     {{- include "marekvs.labels" . | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}
@@ -15,10 +15,13 @@ spec:
       {{- include "marekvs.labels" . | nindent 6 }}
   endpoints:
     - port: http
+      # A replaced pod has a new address but the same name.
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
       {{- with .Values.tlsSecretName }}
       scheme: https
       tlsConfig:
-        serverName: {{ $.Release.Name }}.{{ $.Release.Namespace }}.svc
+        serverName: {{ include "marekvs.name" $ }}.{{ $.Release.Namespace }}.svc
         ca:
           secret: {name: {{ quote . }}, key: ca.crt}
       {{- end }}

@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "marekvs.name" . }}
   labels:
     {{- include "marekvs.labels" . | nindent 4 }}
 spec:
@@ -13,7 +13,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-nodes
+  name: {{ include "marekvs.name" . }}-nodes
   labels:
     {{- include "marekvs.labels" . | nindent 4 }}
 spec:

@@ -10,12 +10,12 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "marekvs.name" . }}
   labels:
     {{- include "marekvs.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.size }}
-  serviceName: {{ .Release.Name }}-nodes
+  serviceName: {{ include "marekvs.name" . }}-nodes
   # The ordinal is the node's number, and there is no node 0.
   ordinals:
     start: 1
@@ -39,9 +39,14 @@ spec:
       terminationGracePeriodSeconds: 60
       securityContext:
         runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
+        {{- /* "helm upgrade --reuse-values" does not bring the defaults of newer values. */}}
+        {{- if not (.Values.security).assignedByPlatform }}
+        {{- $user := (.Values.security).user | default 65532 | int }}
+        runAsUser: {{ $user }}
+        runAsGroup: {{ $user }}
+        fsGroup: {{ $user }}
+        seLinuxOptions: {level: {{ (.Values.security).seLinuxLevel | default "s0:c532,c655" | quote }}}
+        {{- end }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       {{- with .Values.image.pullSecrets }}

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -22,6 +24,17 @@ internal sealed class Bucket : IAsyncDisposable
     /// <summary>The parts of those that are neither completed nor aborted.</summary>
     public ConcurrentDictionary<string, SortedList<int, byte[]>> Uploads { get; } = [];
 
+    public bool HasObjectLock { get; set; }
+
+    /// <summary>Returns status and error code for a request that is to fail.</summary>
+    public Func<HttpRequest, (int, string)?> Refuse { get; set; } = _ => null;
+
+    /// <summary>Each download is interrupted after this many bytes.</summary>
+    public int DownloadBytesMax { get; set; } = int.MaxValue;
+
+    /// <summary>Whether an interrupted download keeps its connection open.</summary>
+    public bool Stalls { get; set; }
+
     public string Url => $"{_server.Urls.Single()}{Root}some/folder";
 
     public Task StartAsync() => _server.StartAsync();
@@ -32,19 +45,38 @@ internal sealed class Bucket : IAsyncDisposable
     {
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
-        bool isKnown = $"{context.Request.Headers.Authorization}".Contains($"Credential={AccessKey}/", StringComparison.Ordinal);
-        byte[] answer = isKnown
-            ? Answer(context.Request, body.ToArray())
-            : Xml("Error", "<Code>InvalidAccessKeyId</Code><Message>the key is unknown</Message>");
-        context.Response.StatusCode = isKnown ? 200 : 403;
-        context.Response.Headers.ETag = "\"of-parts\"";
-        context.Response.ContentLength = answer.Length;
-        await context.Response.Body.WriteAsync(answer);
+        (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
+        if ((Refuse(request) ?? Check(request, body.ToArray())) is (int status, string error))
+        {
+            response.StatusCode = status;
+            await response.Body.WriteAsync(Xml("Error", $"<Code>{error}</Code><Message>{error}</Message>"));
+            return;
+        }
+
+        bool isVirtualHosted = request.Host.Host.StartsWith("bucket.", StringComparison.Ordinal);
+        string key = string.Concat(request.Path.Value!.Skip(isVirtualHosted ? 1 : Root.Length));
+        long from = request.GetTypedHeaders().Range?.Ranges.Single().From ?? 0;
+        byte[] answer = Answer(request, key, body.ToArray())[(int)from..];
+        int sent = request.Method == "GET" && key != "" ? Math.Min(answer.Length, DownloadBytesMax) : answer.Length;
+        response.StatusCode = from > 0 ? 206 : 200;
+        response.Headers.ETag = "\"of-parts\"";
+        response.ContentLength = answer.Length;
+        await response.Body.WriteAsync(answer.AsMemory(0, sent));
+        if (sent < answer.Length && Stalls)
+        {
+            await new TaskCompletionSource().Task.WaitAsync(context.RequestAborted);
+        }
     }
 
-    private byte[] Answer(HttpRequest request, byte[] body)
+    [SuppressMessage("Security", "CA5351", Justification = "S3 defines this checksum.")]
+    private (int, string)? Check(HttpRequest request, byte[] body) =>
+        !$"{request.Headers.Authorization}".Contains($"Credential={AccessKey}/", StringComparison.Ordinal) ? (403, "the key is unknown")
+        : HasObjectLock && request.Method == "PUT" && request.Headers.ContentMD5 != Convert.ToBase64String(MD5.HashData(body))
+            ? (400, "Object Lock requires Content-MD5")
+        : null;
+
+    private byte[] Answer(HttpRequest request, string key, byte[] body)
     {
-        string key = string.Concat(request.Path.Value!.Skip(Root.Length));
         switch (request.Method, request.Query.ContainsKey("uploadId"))
         {
             case ("GET", _):

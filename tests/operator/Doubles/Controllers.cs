@@ -36,7 +36,7 @@ internal sealed class Controllers(ObjectStore store, IKubelet kubelet)
             store.Put(volume, isStatus: true);
         }
 
-        set.Status = new() { ObservedGeneration = set.Generation(), Replicas = pods.Count };
+        set.Status = new() { ObservedGeneration = set.Generation(), Replicas = pods.Count, UpdateRevision = Revision.For(set.Spec.Template) };
         store.Put(set, isStatus: true);
     }
 
@@ -65,6 +65,7 @@ internal sealed class Controllers(ObjectStore store, IKubelet kubelet)
         var pod = new V1Pod { Metadata = template.Metadata, Spec = template.Spec };
         pod.Metadata.Name = $"{set.Name()}-{id}";
         pod.SetLabel("apps.kubernetes.io/pod-index", $"{id}");
+        pod.SetLabel("controller-revision-hash", Revision.For(set.Spec.Template));
 
         V1PersistentVolumeClaim claim = set.Spec.VolumeClaimTemplates.Single();
         var volume = new V1ObjectMeta { Name = $"{claim.Name()}-{pod.Name()}", Labels = set.Spec.Selector.MatchLabels };

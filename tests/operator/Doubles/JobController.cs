@@ -8,6 +8,9 @@ internal sealed class JobController(ObjectStore store, IKubelet kubelet)
     /// <summary>What keeps pods pending.</summary>
     public string? Obstacle { get; set; }
 
+    /// <summary>The termination message of pods that succeed.</summary>
+    public string? Warning { get; set; }
+
     public async Task StepAsync()
     {
         if (store.All<V1Job>() is not [var job])
@@ -47,7 +50,7 @@ internal sealed class JobController(ObjectStore store, IKubelet kubelet)
         pod.Status = new()
         {
             Phase = failure is null ? "Succeeded" : "Failed",
-            ContainerStatuses = [new() { State = new() { Terminated = new() { Message = failure } } }],
+            ContainerStatuses = [new() { State = new() { Terminated = new() { Message = failure ?? Warning } } }],
         };
         (string type, string reason) = failure is null ? ("Complete", "CompletionsReached") : ("Failed", "BackoffLimitExceeded");
         job.Status = new() { Conditions = [new() { Type = type, Reason = reason, Status = "True" }] };

@@ -70,6 +70,7 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
         {
             ["--host", _] => "--host=127.0.0.1",
             ["--port", _] => $"--port={TlsPort(id)}",
+            ["--warning-file", _] => $"--warning-file={_volumes.Combine("termination-log")}",
             [string option, ['/', ..] path] => $"{option}={Mount(path, pod, store)}",
             _ => argument,
         })];
