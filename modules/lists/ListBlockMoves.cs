@@ -41,7 +41,7 @@ internal static class ListBlockMoves
         long count = Math.Min(block.Count, source.Count(ListRecord.Type));
         if (count < block.Least)
         {
-            return block.IsExact ? Reply.NilArray : Reply.EmptyArray;
+            return Reply.NilArray;
         }
 
         var taken = new List<(byte[] Position, byte[] Value)>();

@@ -23,18 +23,21 @@ internal readonly record struct GeoPoint(double Longitude, double Latitude)
     /// <summary>Metres along the surface.</summary>
     internal double DistanceTo(GeoPoint other)
     {
-        double v = Math.Sin((other.Longitude - Longitude) * Radian / 2);
+        double v = Math.Sin(RadiansBetween(Longitude, other.Longitude) / 2);
         if (v == 0)
         {
             return LatitudeDistanceTo(other);
         }
 
-        double u = Math.Sin((other.Latitude - Latitude) * Radian / 2);
+        double u = Math.Sin(RadiansBetween(Latitude, other.Latitude) / 2);
         double a = (u * u) + (Math.Cos(Latitude * Radian) * Math.Cos(other.Latitude * Radian) * v * v);
         return 2 * EarthRadius * Math.Asin(Math.Sqrt(a));
     }
 
     /// <summary>Metres to the other's latitude.</summary>
     internal double LatitudeDistanceTo(GeoPoint other) =>
-        EarthRadius * Math.Abs((other.Latitude - Latitude) * Radian);
+        EarthRadius * Math.Abs(RadiansBetween(Latitude, other.Latitude));
+
+    /// <summary>Converts before subtracting, which rounds as Redis does: STOREDIST exposes every digit.</summary>
+    private static double RadiansBetween(double from, double to) => (to * Radian) - (from * Radian);
 }

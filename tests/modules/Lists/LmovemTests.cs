@@ -39,7 +39,9 @@ public sealed class LmovemTests : ListCommandTests
     {
         Given("RPUSH s 1");
         Expect(Resp.NilArray, "LMOVEM s d LEFT LEFT EXACTLY 2 OBO");
-        Expect(Resp.Array(), "LMOVEM none d LEFT LEFT COUNT 2 OBO");
+        Expect(Resp.NilArray, "LMOVEM none d LEFT LEFT COUNT 2 OBO");
+        Expect(Resp.NilArray, "LMOVEM none d LEFT LEFT");
+        Assert.AreEqual(Resp.Array(Resp.NilArray), Keyspace.Connection.RunTransaction([["BLMOVEM", "none", "d", "LEFT", "LEFT", "0"]]));
         Expect(Resp.NilArray, "LMOVEM none d LEFT LEFT EXACTLY 2 OBO");
         Expect(Resp.Integer(1), "LLEN s");
         Expect(Resp.SyntaxError, "LMOVEM s d LEFT LEFT COUNT 2");

@@ -34,6 +34,16 @@ public sealed class GeoTests : ZsetCommandTests
         Expect(Resp.Bulk("2.5"), "ZSCORE kept m");
     }
 
+    /// <summary>The scores are those of Redis 8.8.</summary>
+    [TestMethod]
+    public void StoreDist_EqualsRedisToTheLastDigit()
+    {
+        Given(Sicily, "GEOADD sicily 15.087269 37.6 north", "GEOSEARCHSTORE d sicily FROMLONLAT 15 37 BYRADIUS 200 km STOREDIST");
+        Expect(Resp.Bulks("56.4412578701582", "67.18085892886852", "190.44242984775784"), "ZMSCORE d Catania north Palermo");
+        Given("GEORADIUSBYMEMBER sicily Catania 200 km STOREDIST d");
+        Expect(Resp.Bulks("0", "10.82574006600625", "166.27415156960032"), "ZMSCORE d Catania north Palermo");
+    }
+
     [TestMethod]
     public void Geoadd_Options_AreThoseOfZadd()
     {
