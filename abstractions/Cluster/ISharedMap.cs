@@ -10,8 +10,8 @@ public interface ISharedMaps
 }
 
 /// <summary>
-/// A map of bytes to bytes. Any node changes it, connected or not; of two changes of one key the later one stays. It is
-/// written as a whole whenever it changes, so it suits what changes seldom.
+/// A map of bytes to bytes. Any node changes it, connected or not; of two changes of one key the later one stays. Every
+/// change is synced to disk and sent to all nodes, so it suits what changes seldom.
 /// </summary>
 public interface ISharedMap
 {
@@ -42,6 +42,10 @@ public interface ISharedMap
     /// <param name="changed">Called by any thread, never twice at once, and before the other node's change counts as
     /// known here.</param>
     void OnChange(Action changed);
+
+    /// <summary>As <see cref="OnChange"/>, for listeners that update their state incrementally.</summary>
+    /// <param name="changed">Receives the keys that were set or removed, or null when any may have been.</param>
+    void OnKeysChange(Action<IReadOnlyCollection<byte[]>?> changed) => OnChange(() => changed(null));
 }
 
 /// <summary>A shared map cannot be changed.</summary>

@@ -61,6 +61,13 @@ public abstract class KeyspaceCall
     public virtual void AwaitTime(long milliseconds) =>
         throw new InvariantException("only a command whose row names keys waits for them");
 
+    /// <summary>Names the condition that a call is about to wait for with <see cref="Commands.Reply.WaitForKeys"/>. When a key
+    /// changes and one call has to go on waiting, the calls with an equal condition are not woken.</summary>
+    /// <param name="condition">Equal for two calls only if any key that can end the wait of one can end that of the other.</param>
+    public virtual void AwaitCondition(object condition)
+    {
+    }
+
     /// <summary>
     /// What a call that answers <see cref="Commands.Reply.WaitForKeys"/> wants to find when it runs again, such as where
     /// "from now on" was; null in its first run. It is kept only by an answer to wait.

@@ -1,3 +1,4 @@
+using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 
@@ -39,9 +40,13 @@ internal static class GroupReads
             }
         }
 
-        return answer.Count == 0 && options.Blocks && call.Retry != CallRetry.TimedOut
-            ? Reply.WaitForKeys(options.Timeout, StreamRecords.Type, orAnother: true)
-            : answer.Complete();
+        if (answer.Count > 0 || !options.Blocks || call.Retry == CallRetry.TimedOut)
+        {
+            return answer.Complete();
+        }
+
+        call.Keyspace.AwaitCondition(new EntriesFor(Encoding.Latin1.GetString(call.Args[options.Group]), options.MinIdle));
+        return Reply.WaitForKeys(options.Timeout, StreamRecords.Type, orAnother: true);
     }
 
     /// <summary>Checks all streams, groups and ids before anything is given away.</summary>
@@ -152,4 +157,7 @@ internal static class GroupReads
         // An empty list says that nothing more is pending, which a full answer cannot tell.
         consumer.MarkSeen(stream.Key, call.Now, isActive: answer.End(evenIfEmpty: !answer.IsFull) > 0);
     }
+
+    /// <summary>All that decides whether a stream has an entry for a blocked consumer.</summary>
+    private sealed record EntriesFor(string Group, long? MinIdle);
 }

@@ -469,7 +469,7 @@ internal sealed class CallRunner(
         var queues = new List<WaitQueue>();
         work.FindQueues(data, call, ticket.KeyIndexes, queues);
         ticket.RunAgainAfter(time, call.AwaitedMilliseconds);
-        ticket.Block(waits.Counts, queues, time, wait, call.WaitState);
+        ticket.Block(waits.Counts, queues, time, wait, call.WaitState, call.Condition);
         if (call.AwaitsArrivals)
         {
             waits.Arrivals.Add(ticket);

@@ -44,6 +44,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     private CallCounts? _blockedIn;
     private KeyType? _awaitedType;
     private bool _awaitsOtherType;
+    private WaitCondition? _condition;
     private int _runsAgain;
     private volatile bool _isRevoked;
     private (ColdReader Reader, ElementStream Stream)? _stream;
@@ -218,6 +219,8 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     bool IKeyWaiter.AwaitsOtherType => _awaitsOtherType;
 
+    WaitCondition? IKeyWaiter.Condition => _condition;
+
     bool IKeyWaiter.AwaitsKeyOf(KeyType? type) => AwaitsKeyOf(type);
 
     bool IKeyWaiter.TryTakeTurn(WaitQueue queue) => TryTakeTurn(queue);
@@ -305,11 +308,14 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <param name="time">The clock.</param>
     /// <param name="wait">What it waits for, and for how long.</param>
     /// <param name="state">What it wants to find when it runs again.</param>
-    internal void Block(CallCounts counts, List<WaitQueue> keys, TimeProvider time, Reply wait, object? state)
+    /// <param name="condition">The condition that it shares with other calls, if any.</param>
+    internal void Block(
+        CallCounts counts, List<WaitQueue> keys, TimeProvider time, Reply wait, object? state, WaitCondition? condition = null)
     {
         LeavePeers();
         Park();
         WaitState = state;
+        _condition = condition;
         _awaitedType = wait.AwaitedType;
         _awaitsOtherType = wait.AwaitsOtherType;
         if (_blockedIn is null)

@@ -38,6 +38,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     private Moment _moment;
     private long _now;
+    private object? _condition;
     private bool _readOnly;
     private bool _sessionNoTouch;
     private bool _runsCommands;
@@ -130,6 +131,10 @@ internal sealed class EngineCall : KeyspaceCall
 
     /// <summary>After how long a call that waits runs again in any case; <see cref="long.MaxValue"/> for never.</summary>
     public long AwaitedMilliseconds { get; private set; }
+
+    /// <summary>The condition that a waiting call has named, if any.</summary>
+    public WaitCondition? Condition =>
+        _condition is null ? null : new(_condition, _now + Math.Min(AwaitedMilliseconds, long.MaxValue - _now));
 
     public override object? WaitState { get; set; }
 
@@ -264,6 +269,7 @@ internal sealed class EngineCall : KeyspaceCall
         WaitState = ticket?.WaitState;
         Found = null;
         AwaitsArrivals = false;
+        _condition = null;
         AwaitedMilliseconds = long.MaxValue;
         _deltas.Begin(dot);
         _elements.AreValuesRead = false;
@@ -291,6 +297,8 @@ internal sealed class EngineCall : KeyspaceCall
     }
 
     public override void AwaitArrivals() => AwaitsArrivals = true;
+
+    public override void AwaitCondition(object condition) => _condition = condition;
 
     public override void AwaitTime(long milliseconds) => AwaitedMilliseconds = Math.Min(AwaitedMilliseconds, milliseconds);
 

@@ -11,6 +11,9 @@ internal interface IKeyWaiter
     /// <summary>Whether it also ends when a key is gone or has become another type.</summary>
     bool AwaitsOtherType { get; }
 
+    /// <summary>The condition it waits for; null when its command names none.</summary>
+    WaitCondition? Condition { get; }
+
     /// <summary>Whether it waits for what has happened to one of its keys.</summary>
     /// <param name="type">What the key holds now, or null when it is gone.</param>
     bool AwaitsKeyOf(KeyType? type);
@@ -28,3 +31,8 @@ internal interface IKeyWaiter
     /// <summary>Lets it look again, though none of its keys has changed.</summary>
     void RunAgain();
 }
+
+/// <summary>The condition of a blocked call.</summary>
+/// <param name="Identity">See <see cref="KeyspaceCall.AwaitCondition"/>.</param>
+/// <param name="RetryAt">When the call's own timer retries it, in Unix milliseconds; <see cref="long.MaxValue"/> for never.</param>
+internal sealed record WaitCondition(object Identity, long RetryAt);

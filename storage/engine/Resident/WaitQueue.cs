@@ -7,12 +7,15 @@ namespace Marekvs.Storage.Engine.Resident;
 /// the other, as long as there is something for them. Until the last has had its turn all other calls on the key are held
 /// back, so that nobody who came later takes what is theirs.
 /// </summary>
-/// <remarks>Calls that wait for one key run again one after the other, in the order they came, so a pipelined pop
-/// cannot get ahead of a client that waits. A call keeps its turn while its data is read from disk.</remarks>
+/// <remarks>A call keeps its turn while its data is read from disk. Once a call has found nothing, those with the same
+/// <see cref="WaitCondition"/> are skipped until the key changes again.</remarks>
 internal sealed class WaitQueue(KeyWaiters shard, byte[] name)
 {
     private readonly LinkedList<IKeyWaiter> _waiting = [];
     private readonly List<IKeyWaiter> _heldBack = [];
+
+    // Conditions that the key's current value does not meet, each with the time at which it may.
+    private Dictionary<object, long>? _unmet;
     private IKeyWaiter? _turn;
     private KeyType? _type;
     private bool _hasChanged;
@@ -42,6 +45,10 @@ internal sealed class WaitQueue(KeyWaiters shard, byte[] name)
         }
 
         CountLoss(call, 1);
+        if (ReferenceEquals(_turn, call) && call.Condition is { } condition)
+        {
+            (_unmet ??= [])[condition.Identity] = condition.RetryAt;
+        }
     }
 
     public void Remove(IKeyWaiter call)
@@ -59,6 +66,7 @@ internal sealed class WaitQueue(KeyWaiters shard, byte[] name)
     public void Offer(KeyType? type)
     {
         _type = type;
+        _unmet?.Clear();
         _hasChanged = _turn is not null;
         if (_turn is null)
         {
@@ -89,17 +97,14 @@ internal sealed class WaitQueue(KeyWaiters shard, byte[] name)
         return true;
     }
 
-    /// <summary>A call had its turn: the next has it, the first again if the key has changed. The lock is held or free.
-    /// </summary>
+    /// <summary>Passes the turn to the next call. The lock is held or free.</summary>
     public void EndTurn(IKeyWaiter call)
     {
         lock (Lock)
         {
-            long arrivedAfter = _hasChanged ? 0 : call.Arrival;
-            _hasChanged = false;
             _turn = null;
             shard.Turns--;
-            GiveTurn(arrivedAfter);
+            GiveTurn(call.Arrival);
         }
     }
 
@@ -107,12 +112,20 @@ internal sealed class WaitQueue(KeyWaiters shard, byte[] name)
     {
         foreach (IKeyWaiter call in _waiting)
         {
-            if (call.Arrival > arrivedAfter && call.AwaitsKeyOf(_type) && call.TryTakeTurn(this))
+            if (call.Arrival > arrivedAfter && call.AwaitsKeyOf(_type) && !IsUnmet(call.Condition) && call.TryTakeTurn(this))
             {
                 _turn = call;
                 shard.Turns++;
                 return;
             }
+        }
+
+        // Only at the end of a pass: starting over after each served call would be quadratic.
+        if (_hasChanged)
+        {
+            _hasChanged = false;
+            GiveTurn(arrivedAfter: 0);
+            return;
         }
 
         foreach (IKeyWaiter call in _heldBack)
@@ -123,6 +136,10 @@ internal sealed class WaitQueue(KeyWaiters shard, byte[] name)
         _heldBack.Clear();
         ForgetIfUnused();
     }
+
+    /// <summary>Whether a call can be skipped. One whose timer is set too late has to run to set it again.</summary>
+    private bool IsUnmet(WaitCondition? condition) =>
+        condition is not null && _unmet is not null && _unmet.TryGetValue(condition.Identity, out long until) && condition.RetryAt <= until;
 
     private void CountLoss(IKeyWaiter call, int change)
     {
