@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
@@ -13,30 +14,73 @@ namespace Marekvs.Host.Sharing;
 /// </summary>
 internal sealed class MapState
 {
-    private readonly Dictionary<byte[], MapRegister> _registers;
+    private static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y));
 
-    private MapState(Dictionary<byte[], MapRegister> registers)
+    private static readonly Comparer<(MapRegister Register, byte[] Key)> OldestFirst = Comparer<(MapRegister Register, byte[] Key)>.Create(
+        (x, y) => x.Register.CompareTo(y.Register) is not 0 and int order ? order : KeyOrder.Compare(x.Key, y.Key));
+
+    // Persistent trees, so that a change does not copy the map.
+    private readonly ImmutableSortedDictionary<byte[], MapRegister> _registers;
+    private readonly ImmutableSortedDictionary<byte[], byte[]> _entries;
+    private readonly ImmutableSortedSet<(MapRegister Register, byte[] Key)> _tombstones;
+
+    private MapState()
     {
-        _registers = registers;
-        Dictionary<byte[], byte[]> entries = new(BytesComparer.Instance);
-        foreach ((byte[] key, MapRegister register) in registers)
+        _registers = ImmutableSortedDictionary.Create<byte[], MapRegister>(KeyOrder);
+        _entries = ImmutableSortedDictionary.Create<byte[], byte[]>(KeyOrder);
+        _tombstones = ImmutableSortedSet.Create<(MapRegister, byte[])>(OldestFirst);
+    }
+
+    /// <summary>A copy of a state in which some registers are overwritten and only the newest tombstones are kept.</summary>
+    private MapState(MapState before, IEnumerable<KeyValuePair<byte[], MapRegister>> changes, int tombstonesMax = int.MaxValue)
+    {
+        var registers = before._registers.ToBuilder();
+        var entries = before._entries.ToBuilder();
+        var tombstones = before._tombstones.ToBuilder();
+        (Hash, Bytes, Newest) = (before.Hash, before.Bytes, before.Newest);
+        foreach ((byte[] key, MapRegister register) in changes)
         {
+            if (registers.TryGetValue(key, out MapRegister old))
+            {
+                Hash -= HashOf(key, old);
+                Bytes -= old.Value is null ? 0 : key.Length + old.Value.Length;
+                entries.Remove(key);
+                tombstones.Remove((old, key));
+            }
+
+            registers[key] = register;
             Hash += HashOf(key, register);
             Newest = Stamp.Max(Newest, register.Stamp);
-            if (register.Value is not null)
+            if (register.Value is null)
+            {
+                tombstones.Add((register, key));
+            }
+            else
             {
                 entries.Add(key, register.Value);
                 Bytes += key.Length + register.Value.Length;
             }
         }
 
-        Entries = entries;
+        // The order is total, so every node drops the same ones.
+        while (tombstones.Count > tombstonesMax)
+        {
+            (MapRegister register, byte[] key) = tombstones.Min;
+            tombstones.Remove((register, key));
+            registers.Remove(key);
+            Hash -= HashOf(key, register);
+        }
+
+        (_registers, _entries, _tombstones) = (registers.ToImmutable(), entries.ToImmutable(), tombstones.ToImmutable());
     }
 
-    public static MapState Empty { get; } = new(new(BytesComparer.Instance));
+    public static MapState Empty { get; } = new();
 
     /// <summary>What is set.</summary>
-    public IReadOnlyDictionary<byte[], byte[]> Entries { get; }
+    public IReadOnlyDictionary<byte[], byte[]> Entries => _entries;
+
+    /// <summary>The keys that are set or removed.</summary>
+    public IEnumerable<byte[]> Keys => _registers.Keys;
 
     /// <summary>Bytes of keys and values that are set.</summary>
     public long Bytes { get; }
@@ -48,39 +92,16 @@ internal sealed class MapState
     public Stamp Newest { get; }
 
     /// <summary>Registers set at one time.</summary>
-    public static MapState Of(IEnumerable<KeyValuePair<byte[], byte[]?>> changes, Stamp stamp, ushort node)
-    {
-        Dictionary<byte[], MapRegister> registers = new(BytesComparer.Instance);
-        foreach ((byte[] key, byte[]? value) in changes)
-        {
-            registers[key] = new MapRegister(stamp, node, value);
-        }
-
-        return new MapState(registers);
-    }
+    public static MapState Of(IEnumerable<KeyValuePair<byte[], byte[]?>> changes, Stamp stamp, ushort node) =>
+        new(Empty, changes.Select(change => KeyValuePair.Create(change.Key, new MapRegister(stamp, node, change.Value))));
 
     /// <summary>Both together.</summary>
     /// <returns>This object when the other has nothing new.</returns>
-    public MapState Join(MapState other)
-    {
-        Dictionary<byte[], MapRegister>? joined = null;
-        foreach ((byte[] key, MapRegister register) in other._registers)
-        {
-            if (!_registers.TryGetValue(key, out MapRegister own) || register.CompareTo(own) > 0)
-            {
-                joined ??= new(_registers, BytesComparer.Instance);
-                joined[key] = register;
-            }
-        }
+    public MapState Join(MapState other) =>
+        other._registers.Any(IsNew) ? new MapState(this, other._registers.Where(IsNew), Limits.SharedMapRemovedMax) : this;
 
-        if (joined is null)
-        {
-            return this;
-        }
-
-        ForgetOldest(joined);
-        return new MapState(joined);
-    }
+    /// <summary>The part of another state that would change this one.</summary>
+    public MapState ChangesIn(MapState other) => new(Empty, other._registers.Where(IsNew));
 
     public void Write(RecordWriter writer)
     {
@@ -123,27 +144,12 @@ internal sealed class MapState
         }
 
         return reader.Remaining == 0
-            ? new MapState(registers)
+            ? new MapState(Empty, registers)
             : throw new RecordFormatException("something follows a shared map");
     }
 
-    /// <summary>Every node forgets the same ones, since they have the same.</summary>
-    private static void ForgetOldest(Dictionary<byte[], MapRegister> registers)
-    {
-        int removed = registers.Values.Count(register => register.Value is null);
-        if (removed > Limits.SharedMapRemovedMax)
-        {
-            byte[][] oldest =
-            [
-                .. registers.Where(r => r.Value.Value is null)
-                    .OrderBy(r => r.Value)
-                    .ThenBy(r => r.Key, Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)))
-                    .Take(removed - Limits.SharedMapRemovedMax)
-                    .Select(r => r.Key),
-            ];
-            Array.ForEach(oldest, key => registers.Remove(key));
-        }
-    }
+    private bool IsNew(KeyValuePair<byte[], MapRegister> other) =>
+        !_registers.TryGetValue(other.Key, out MapRegister own) || other.Value.CompareTo(own) > 0;
 
     private static ulong HashOf(byte[] key, MapRegister register)
     {

@@ -12,8 +12,8 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
     private readonly Lock _telling = new();
     private readonly HybridClock _clock = new(time);
     private MapState _state = MapState.Empty;
-    private Action _changed = () => { };
-    private string? _path;
+    private Action<IReadOnlyCollection<byte[]>?> _changed = _ => { };
+    private MapFile? _file;
     private ushort _node;
 
     public string Name => name;
@@ -35,13 +35,14 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
         {
             lock (_changing)
             {
-                MapState stored = MapFile.Read(path);
-                (_path, _node) = (path, node);
+                var file = new MapFile(path, logger);
+                MapState stored = file.Read();
+                (_file, _node) = (file, node);
                 _clock.Observe(stored.Newest);
                 Volatile.Write(ref _state, stored);
             }
 
-            TellChanged();
+            TellChanged(keys: null);
         }
     }
 
@@ -64,7 +65,9 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
 
     public Task Refresh() => Spread(this, MapState.Empty);
 
-    public void OnChange(Action changed) => _changed += changed;
+    public void OnChange(Action changed) => _changed += _ => changed();
+
+    public void OnKeysChange(Action<IReadOnlyCollection<byte[]>?> changed) => _changed += changed;
 
     /// <summary>Takes in what another node has. What was new is known to whoever listens when this returns, also when
     /// another thread has brought it.</summary>
@@ -72,18 +75,19 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
     {
         lock (_telling)
         {
-            if (TakeIn(other))
+            if (TakeIn(other, out MapState changes))
             {
-                TellChanged();
+                TellChanged([.. changes.Keys]);
             }
         }
     }
 
-    private bool TakeIn(MapState other)
+    private bool TakeIn(MapState other, out MapState changes)
     {
         lock (_changing)
         {
-            MapState joined = _state.Join(other);
+            changes = _state.ChangesIn(other);
+            MapState joined = _state.Join(changes);
             if (joined == _state)
             {
                 return false;
@@ -92,7 +96,7 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
             _clock.Observe(joined.Newest);
             try
             {
-                Save(joined);
+                Save(joined, changes);
             }
             catch (SharedMapException e)
             {
@@ -121,7 +125,7 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
                         $"all nodes share no more than {Limits.SharedMapBytesMax / (1024 * 1024)} MB of {name}");
                 }
 
-                Save(changed);
+                Save(changed, changes);
                 Volatile.Write(ref _state, changed);
             }
         }
@@ -134,16 +138,16 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
             ? value is null || !value.AsSpan().SequenceEqual(known)
             : value is not null;
 
-    private void Save(MapState state)
+    private void Save(MapState state, MapState changes)
     {
-        if (_path is null)
+        if (_file is null)
         {
             throw new SharedMapException("the node has not opened its data yet");
         }
 
         try
         {
-            MapFile.Write(_path, state);
+            _file.Write(state, changes);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -151,12 +155,12 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
         }
     }
 
-    private void TellChanged()
+    private void TellChanged(IReadOnlyCollection<byte[]>? keys)
     {
 #pragma warning disable CA1031 // Whatever a module makes of it, the map has changed.
         try
         {
-            _changed();
+            _changed(keys);
         }
         catch (Exception e)
         {

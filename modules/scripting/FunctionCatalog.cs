@@ -18,6 +18,9 @@ internal sealed class FunctionCatalog
     private readonly ILogger _logger;
     private volatile FunctionSet _current = FunctionSet.Empty;
 
+    // Whether a stored library is left out because of its function names. Any change may bring it back.
+    private bool _hasConflict;
+
     /// <summary>Creates a catalog.</summary>
     /// <param name="texts">The libraries by name.</param>
     /// <param name="interpreters">Those that run functions.</param>
@@ -26,14 +29,14 @@ internal sealed class FunctionCatalog
     public FunctionCatalog(ISharedMap texts, InterpreterPool interpreters, LibraryLoader loader, ILogger logger)
     {
         (_texts, _interpreters, _loader, _logger) = (texts, interpreters, loader, logger);
-        texts.OnChange(Follow);
+        texts.OnKeysChange(Follow);
     }
 
     /// <summary>The libraries now.</summary>
     public FunctionSet Current => _current;
 
-    /// <summary>Told of the libraries whenever they have changed, here or elsewhere.</summary>
-    public Action<FunctionSet>? Changed { get; set; }
+    /// <summary>Called after each change, here or elsewhere, with the new libraries (false) or with all of them (true).</summary>
+    public Action<IEnumerable<FunctionLibrary>, bool>? Changed { get; set; }
 
     /// <summary>Waits for libraries that other nodes may have and this one has yet to hear of.</summary>
     /// <param name="name">The function that is wanted.</param>
@@ -69,10 +72,8 @@ internal sealed class FunctionCatalog
                 throw new ScriptException(describe(taken.Name));
             }
 
-            IEnumerable<FunctionLibrary> kept = _current.Libraries
-                .Where(old => added.All(library => library.Name != old.Name));
-            var next = new FunctionSet(kept.Concat(added));
-            return Change(next, () => _texts.Change(added.ToDictionary(
+            string[] names = [.. added.Select(library => library.Name)];
+            return Change(_current.Without(names).With(added), names, () => _texts.Change(added.ToDictionary(
                 library => Encoding.Latin1.GetBytes(library.Name), library => (byte[]?)library.Code,
                 BytesComparer.Instance)));
         }
@@ -85,7 +86,7 @@ internal sealed class FunctionCatalog
     {
         lock (_lock)
         {
-            return Change(new FunctionSet(libraries), () => _texts.Replace(libraries.ToDictionary(
+            return Change(FunctionSet.Empty.With(libraries), names: null, () => _texts.Replace(libraries.ToDictionary(
                 library => Encoding.Latin1.GetBytes(library.Name), library => library.Code, BytesComparer.Instance)));
         }
     }
@@ -101,7 +102,8 @@ internal sealed class FunctionCatalog
             return _current.FindLibrary(name) is null
                 ? throw new ScriptException("Library not found")
                 : Change(
-                    new FunctionSet(_current.Libraries.Where(library => library.Name != name)),
+                    _current.Without([name]),
+                    [name],
                     () => _texts.Change(new Dictionary<byte[], byte[]?>(BytesComparer.Instance)
                     {
                         [Encoding.Latin1.GetBytes(name)] = null,
@@ -109,12 +111,17 @@ internal sealed class FunctionCatalog
         }
     }
 
-    private Task Change(FunctionSet next, Func<Task> write)
+    private Task Change(FunctionSet next, string[]? names, Func<Task> write)
     {
         try
         {
             Task known = write();
-            Take(next);
+            Take(next, names);
+            if (_hasConflict)
+            {
+                Rebuild();
+            }
+
             return known;
         }
         catch (SharedMapException error)
@@ -124,35 +131,58 @@ internal sealed class FunctionCatalog
     }
 
     /// <summary>Another node has changed something, or the node has read what it kept.</summary>
-    private void Follow()
+    private void Follow(IReadOnlyCollection<byte[]>? keys)
     {
         lock (_lock)
         {
-            var libraries = new List<FunctionLibrary>();
-            var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
-            foreach ((string name, byte[] code) in _texts.Entries
-                .Select(entry => (Encoding.Latin1.GetString(entry.Key), entry.Value))
-                .OrderBy(entry => entry.Item1, StringComparer.Ordinal))
+            if (keys is not null && !_hasConflict)
             {
-                if (TryTake(name, code) is not { } library)
+                string[] names = [.. keys.Select(Encoding.Latin1.GetString)];
+                FunctionSet next = AddStored(_current.Without(names), keys, out List<string> conflicts);
+                if (conflicts.Count == 0)
                 {
-                    continue;
+                    Take(next, names);
+                    return;
                 }
-
-                // Nodes that were cut off from each other may both have taken a function of one name: all keep the
-                // library whose name comes first.
-                if (library.Functions.Any(function => names.Contains(function.Name)))
-                {
-                    _logger.LogWarning("Library {Library} is left out: another has functions of the same names", name);
-                    continue;
-                }
-
-                names.UnionWith(library.Functions.Select(function => function.Name));
-                libraries.Add(library);
             }
 
-            Take(new FunctionSet(libraries));
+            Rebuild();
         }
+    }
+
+    /// <summary>Reads all stored libraries. Both sides of a network partition may have loaded a function of the same name:
+    /// every node keeps the library whose name comes first.</summary>
+    private void Rebuild()
+    {
+        FunctionSet next = AddStored(
+            FunctionSet.Empty, _texts.Entries.Keys.OrderBy(Encoding.Latin1.GetString, StringComparer.Ordinal), out List<string> conflicts);
+        conflicts.ForEach(name => _logger.LogWarning("Library {Library} is left out: another has functions of the same names", name));
+        _hasConflict = conflicts.Count > 0;
+        Take(next, names: null);
+    }
+
+    private FunctionSet AddStored(FunctionSet set, IEnumerable<byte[]> keys, out List<string> conflicts)
+    {
+        conflicts = [];
+        IReadOnlyDictionary<byte[], byte[]> texts = _texts.Entries;
+        foreach (byte[] key in keys)
+        {
+            if (!texts.TryGetValue(key, out byte[]? code) || TryTake(Encoding.Latin1.GetString(key), code) is not { } library)
+            {
+                continue;
+            }
+
+            if (library.Functions.Any(function => set.Find(function.Name) is not null))
+            {
+                conflicts.Add(library.Name);
+            }
+            else
+            {
+                set = set.With([library]);
+            }
+        }
+
+        return set;
     }
 
     private FunctionLibrary? TryTake(string name, byte[] code)
@@ -173,10 +203,17 @@ internal sealed class FunctionCatalog
         }
     }
 
-    private void Take(FunctionSet next)
+    /// <summary>Makes a set the current one.</summary>
+    /// <param name="next">The set.</param>
+    /// <param name="names">The libraries that have changed; null when any may have.</param>
+    private void Take(FunctionSet next, string[]? names)
     {
+        // A replica may replay changes on top of a later snapshot, where a freed name can belong to another library.
+        // Sending everything whenever a name is freed makes it converge.
+        bool freesNames = names is null || names.Any(name =>
+            _current.FindLibrary(name) is { } old && old.Functions.Any(function => next.Find(function.Name)?.Library.Name != name));
         _current = next;
-        Changed?.Invoke(next);
+        Changed?.Invoke(freesNames ? next.Libraries : names!.Select(next.FindLibrary).OfType<FunctionLibrary>(), freesNames);
 
         // They hold functions of what is gone.
         _interpreters.Clear();

@@ -154,7 +154,7 @@ internal sealed class FunctionCommands(FunctionCatalog catalog, ScriptWatch watc
         writer.Bulk(Engine);
         writer.Map(2);
         writer.Bulk("libraries_count"u8);
-        writer.Integer(catalog.Current.Libraries.Count);
+        writer.Integer(catalog.Current.LibraryCount);
         writer.Bulk("functions_count"u8);
         writer.Integer(catalog.Current.Count);
         return Reply.Written;

@@ -25,10 +25,11 @@ internal static class FunctionDump
         return RdbPayload.Seal(writer);
     }
 
-    /// <summary>The command that puts libraries in the place of a replica's. It may follow a snapshot that has them already.
-    /// </summary>
-    public static ReplicaCommands ToCommand(IEnumerable<FunctionLibrary> libraries) =>
-        new ReplicaCommands().Begin("FUNCTION").Add("RESTORE"u8).Add(Write(libraries)).Add("FLUSH"u8);
+    /// <summary>The command that gives libraries to a replica. It may follow a snapshot that has them already.</summary>
+    /// <param name="libraries">The libraries.</param>
+    /// <param name="areAll">Whether the replica is to drop all others.</param>
+    public static ReplicaCommands ToCommand(IEnumerable<FunctionLibrary> libraries, bool areAll) =>
+        new ReplicaCommands().Begin("FUNCTION").Add("RESTORE"u8).Add(Write(libraries)).Add(areAll ? "FLUSH"u8 : "REPLACE"u8);
 
     /// <summary>Reads the texts of libraries.</summary>
     /// <exception cref="ScriptException">The bytes are no such dump.</exception>

@@ -59,14 +59,14 @@ public sealed class ScriptingModule : IModule, IDisposable
         _calls = new FunctionCalls(catalog, loader, functions, runner, nested);
         _functions = new FunctionCommands(catalog, _watch);
         status.Libraries = () => catalog.Current.Libraries.Select(static library => library.Code);
-        catalog.Changed = now => status.Propagate(FunctionDump.ToCommand(now.Libraries));
+        catalog.Changed = (libraries, areAll) => status.Propagate(FunctionDump.ToCommand(libraries, areAll));
         status.Figures = () => new ScriptFigures(
             Scripts: _cache.Count,
             ScriptBytes: _cache.Bytes,
             Evicted: _cache.Evicted,
-            Libraries: catalog.Current.Libraries.Count,
+            Libraries: catalog.Current.LibraryCount,
             Functions: catalog.Current.Count,
-            FunctionBytes: catalog.Current.Libraries.Sum(library => library.Bytes),
+            FunctionBytes: catalog.Current.Bytes,
             InterpreterBytes: scripts.Bytes,
             FunctionInterpreterBytes: functions.Bytes);
 
