@@ -167,12 +167,31 @@ internal sealed class NodeTls : IDisposable
                 (checksNodes ? "" : $", or {SettingTable.TlsClientCertificates.Name} (tls-auth-clients) to no"));
         }
 
+        CheckRoots(options, credentials);
         if (credentials.Certificate?.NotAfter.ToUniversalTime() < _time.GetUtcNow())
         {
             _logger.LogWarning("The certificate in {File} has expired", options.Server.Certificate);
         }
 
         return new State(options, files, credentials);
+    }
+
+    /// <summary>Refuses authorities that would turn every client or node away, and warns of those that may turn some away.</summary>
+    private void CheckRoots(TlsOptions options, TlsCredentials credentials)
+    {
+        if (credentials.MissingIssuer is not { } issuer)
+        {
+            return;
+        }
+
+        string problem = "an intermediate authority is trusted only together with its self-signed root: " +
+            $"add the certificate of {issuer} to {SettingTable.TlsAuthorities.Name} (tls-ca-cert-file)";
+        if (!credentials.HasRoot && (options.BetweenNodes == Demand.Yes || (ServesClients && options.ClientCertificates == Demand.Yes)))
+        {
+            throw new TlsException(problem);
+        }
+
+        _logger.LogWarning("TLS: {Problem}", problem);
     }
 
     private sealed record State(TlsOptions Options, TlsFiles? Files = null, TlsCredentials? Credentials = null);

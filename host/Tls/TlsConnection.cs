@@ -101,6 +101,7 @@ internal sealed class TlsConnection : SocketConnection
         await _stream.AuthenticateAsServerAsync(tls.ForClients(), either.Token);
         if (_stream.RemoteCertificate is X509Certificate2 certificate)
         {
+            ClientPurpose.Check(certificate);
             Users = CertifiedNames.In(certificate, tls.Options.UserFrom);
         }
     }

@@ -37,6 +37,13 @@ internal sealed class TlsCredentials
 
     public bool HasAuthorities => _authorities.Count > 0;
 
+    /// <summary>Whether an authority is self-signed. Only chains that end in such a one are trusted.</summary>
+    public bool HasRoot => _authorities.Any(authority => authority.Subject == authority.Issuer);
+
+    /// <summary>The issuer of an intermediate authority, if it is not among the authorities itself.</summary>
+    public string? MissingIssuer =>
+        _authorities.Select(authority => authority.Issuer).Except(_authorities.Select(authority => authority.Subject)).FirstOrDefault();
+
     /// <summary>For the end that was connected to.</summary>
     /// <param name="certificate">Whether the other end has to show one. One that is shown has to be right.</param>
     public SslServerAuthenticationOptions Answering(Demand certificate) => new()
