@@ -16,6 +16,10 @@ public static class DiskSync
 
     private const int ReadOnly = 0;
 
+    private const int SharingViolation = unchecked((int)0x80070020);
+
+    private static readonly TimeSpan ReaderTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>Makes what was written into a file survive a power loss.</summary>
     /// <param name="file">The file.</param>
     /// <exception cref="IOException">The disk refused.</exception>
@@ -118,8 +122,26 @@ public static class DiskSync
     /// <exception cref="IOException">The disk refused.</exception>
     public static void Rename(string from, string to)
     {
-        File.Move(from, to, overwrite: true);
+        // Windows does not replace a file while somebody reads it, as backups and virus scanners briefly do.
+        if (!OperatingSystem.IsWindows() || !SpinWait.SpinUntil(() => TryRename(from, to), ReaderTimeout))
+        {
+            File.Move(from, to, overwrite: true);
+        }
+
         SyncDirectory(Path.GetDirectoryName(to) ?? to);
+    }
+
+    private static bool TryRename(string from, string to)
+    {
+        try
+        {
+            File.Move(from, to, overwrite: true);
+            return true;
+        }
+        catch (Exception e) when (e is UnauthorizedAccessException or IOException { HResult: SharingViolation })
+        {
+            return false;
+        }
     }
 
     private static IOException Failed(string what)

@@ -19,9 +19,9 @@ internal sealed class DataDirectory : IDisposable
     private const string ProbeName = "probe";
     private const int ProbeBytes = 4096;
 
-    // What the runtime reports for a file that somebody else locked, on Unix and on Windows.
-    private const int TryAgain = 11;
-    private const int SharingViolation = unchecked((int)0x80070020);
+    // What the runtime reports for a file that somebody else locked, which is ERROR_SHARING_VIOLATION on Windows and
+    // EWOULDBLOCK elsewhere. That is 11 on Linux and 35 on macOS and the BSDs.
+    private static readonly int LockConflict = OperatingSystem.IsWindows() ? unchecked((int)0x80070020) : OperatingSystem.IsLinux() ? 11 : 35;
 
     private readonly FileStream _lock;
 
@@ -58,7 +58,7 @@ internal sealed class DataDirectory : IDisposable
         {
             throw new StartException($"the data directory {path} cannot be written: {e.Message}", e);
         }
-        catch (IOException e) when (e.HResult is not (TryAgain or SharingViolation))
+        catch (IOException e) when (e.HResult != LockConflict)
         {
             throw new StartException($"the data directory {path} cannot be written: {e.Message}", e);
         }

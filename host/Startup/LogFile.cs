@@ -34,7 +34,8 @@ internal sealed class LogFile(string path, TimeProvider time) : ILoggerProvider,
         {
             lock (_lock)
             {
-                using var file = new StreamWriter(new FileStream(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite));
+                using var file = new StreamWriter(
+                    new FileStream(path, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete));
                 file.Write(text);
             }
 

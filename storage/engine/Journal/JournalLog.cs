@@ -38,6 +38,7 @@ internal sealed class JournalLog : IDisposable
     private readonly Lock _syncLock = new();
     private readonly Lock _fileLock = new();
     private readonly List<JournalSegment> _segments;
+    private readonly Queue<JournalSegment> _released = [];
     private readonly AutoResetEvent _prepareNext = new(initialState: false);
     private readonly Thread? _preparer;
 
@@ -213,11 +214,12 @@ internal sealed class JournalLog : IDisposable
 
             long left = _current.End - _end - padded;
             bool fits = left >= 0 && (onlyDeletes || !IsTight || left >= _current.Length / PartForDeletes);
-            if (!fits && !TryRoll(padded, onlyDeletes))
+            if (!fits && Roll(padded, onlyDeletes) is { } reason)
             {
                 if (!_refused)
                 {
-                    _logger.LogError("Journal: no room for another segment in {Directory}; writes are refused until there is.", _directory);
+                    _logger.LogError(
+                        "Journal: writes are refused until a segment can be added in {Directory}: {Reason}", _directory, reason);
                 }
 
                 Volatile.Write(ref _refused, true);
@@ -414,12 +416,19 @@ internal sealed class JournalLog : IDisposable
                 _segments.RemoveRange(0, old.Count);
             }
 
-            foreach (JournalSegment segment in old)
+            old.ForEach(_released.Enqueue);
+            while (_released.TryPeek(out JournalSegment? oldest))
             {
                 lock (_fileLock)
                 {
-                    segment.Delete();
+                    if (!TryDelete(oldest))
+                    {
+                        // The next release retries. Deleting later ones would leave a gap, which stops a start.
+                        return;
+                    }
                 }
+
+                _released.Dequeue();
 
                 // One after the other: had a power loss brought back an older one alone, the next would be missing.
                 SyncNames();
@@ -443,8 +452,15 @@ internal sealed class JournalLog : IDisposable
 
         lock (_appendLock)
         {
-            _next?.Delete();
-            _segments.ForEach(segment => segment.Dispose());
+            if (_next is not null)
+            {
+                TryDelete(_next);
+            }
+
+            foreach (JournalSegment segment in _released.Concat(_segments))
+            {
+                segment.Dispose();
+            }
         }
 
         _prepareNext.Dispose();
@@ -476,6 +492,21 @@ internal sealed class JournalLog : IDisposable
         if (Interlocked.Exchange(ref _hasNewNames, 0) != 0)
         {
             DiskSync.SyncDirectory(_directory);
+        }
+    }
+
+    /// <summary>Closes a segment and deletes its file, which fails on Windows while another program has it open.</summary>
+    private bool TryDelete(JournalSegment segment)
+    {
+        try
+        {
+            segment.Delete();
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _logger.LogWarning("Journal: cannot delete {Path}: {Reason}", segment.Path, e.Message);
+            return false;
         }
     }
 
@@ -513,21 +544,22 @@ internal sealed class JournalLog : IDisposable
 
     /// <summary>Goes on in the next segment; makes one at once when none is ready or the entry is larger than one.
     /// </summary>
-    private bool TryRoll(long padded, bool onlyDeletes)
+    /// <returns>Null, or the reason why it failed.</returns>
+    private string? Roll(long padded, bool onlyDeletes)
     {
         long least = JournalSegment.HeaderBytes + padded;
         JournalSegment? next = _next;
         _next = null;
         if (next is not null && next.Length < least)
         {
-            next.Delete();
+            TryDelete(next);
             next = null;
         }
 
         long wanted = next?.Length ?? (onlyDeletes ? Math.Max(IsTight ? Room.SmallBytes : _segmentBytes, least) : Room.Grant(least));
         if (wanted == 0)
         {
-            return false;
+            return "no room is left on the disk";
         }
 
         try
@@ -541,10 +573,10 @@ internal sealed class JournalLog : IDisposable
                 next.Adopt(Identity, _current.End, _sequence + 1);
             }
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             next?.Dispose();
-            return false;
+            return e.Message;
         }
 
         _segments.Add(next);
@@ -554,7 +586,7 @@ internal sealed class JournalLog : IDisposable
         Volatile.Write(ref _end, next.First + JournalSegment.HeaderBytes);
         Volatile.Write(ref _refused, _refused && onlyDeletes);
         _prepareNext.Set();
-        return true;
+        return null;
     }
 
     /// <summary>Keeps one segment ready ahead of the writer, so that rolling over costs nothing.</summary>

@@ -12,6 +12,9 @@ internal sealed unsafe partial class MappedFile : IDisposable
     private const long PageBytes = 4096;
     private const long PresentAheadBytes = 256 * 1024;
 
+    // Windows renames an open file only if it was opened with FileShare.Delete.
+    private const FileShare Sharing = FileShare.Read | FileShare.Delete;
+
     // Advice of madvise(2): give shared pages back to the page cache, which keeps what was written; make pages present.
     private const int Unmap = 4;
     private const int PopulateForWriting = 23;
@@ -59,7 +62,7 @@ internal sealed unsafe partial class MappedFile : IDisposable
         FileStream? file = null;
         try
         {
-            file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0);
+            file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, Sharing, bufferSize: 0);
             Reserve(file, length);
             return new MappedFile(file, length);
         }
@@ -74,7 +77,7 @@ internal sealed unsafe partial class MappedFile : IDisposable
     /// <summary>Opens a file that is not empty.</summary>
     public static MappedFile Open(string path)
     {
-        FileStream file = new(path, FileMode.Open, FileAccess.ReadWrite, FileShare.Read, bufferSize: 0);
+        FileStream file = new(path, FileMode.Open, FileAccess.ReadWrite, Sharing, bufferSize: 0);
         return new MappedFile(file, file.Length);
     }
 
