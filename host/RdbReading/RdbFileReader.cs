@@ -235,7 +235,7 @@ internal sealed class RdbFileReader
         if (ValueType != RdbOpcode.Function && OwnsSlot?.Invoke(KeyAddress.SlotOf(Name)) == false)
         {
             return $"keys of slot {KeyAddress.SlotOf(Name)} on a master that does not own it; " +
-                "redis-cli --cluster fix --cluster-search-multiple-owners moves them";
+                "to keep them, set the slot to IMPORTING there and MIGRATE them to its owner";
         }
 
         if (ValueType == RdbValueType.Module)

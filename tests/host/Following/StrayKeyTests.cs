@@ -29,16 +29,17 @@ public sealed class StrayKeyTests
         int exitCode = tools.Run(
             ["import", $"redis://127.0.0.1:{low.Port}", "--to", $"{node.Server.RespEndPoint}", "--state", Path.Combine(node.DataDirectory, "state")]);
         Assert.AreEqual(("$4\r\nreal\r\n", 4), (client.Run("GET b"), exitCode));
-        Assert.Contains("--cluster fix", output.ToString());
+        Assert.Contains("left out (2): keys of slot 3300", output.ToString());
 
         client.Do($"REPLICAOF 127.0.0.1 {low.Port}");
         await client.CatchUpAsync(high.Client, "a");
         Assert.AreEqual((":2\r\n", "2"), (client.Run("DBSIZE"), client.Info("master_left_out")));
 
-        // The master sends the same DEL when a stray key expires.
+        // The documented remedy. The master sends the same DEL when a stray key expires.
         string? synchronisations = high.Client.Info("sync_full");
-        high.Client.Do(importing, "ASKING", "DEL b", "CLUSTER SETSLOT 3300 STABLE");
+        high.Client.Do(importing, "ASKING", "DEL b", $"MIGRATE 127.0.0.1 {low.Port} {{b}}list 0 60000", "CLUSTER SETSLOT 3300 STABLE");
         await client.CatchUpAsync(high.Client, "a");
         Assert.AreEqual(("$4\r\nreal\r\n", synchronisations), (client.Run("GET b"), high.Client.Info("sync_full")));
+        await Eventually.HoldsAsync("the moved key arrives", () => client.Run("LLEN {b}list") == ":1\r\n");
     }
 }
