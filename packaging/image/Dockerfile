@@ -15,5 +15,5 @@ ENV TMPDIR=/data DOTNET_EnableDiagnostics=0
 # Clients, HTTP, and the other nodes.
 EXPOSE 6379 9121 7373 7946/udp
 
-# The kernel does not deliver SIGABRT to process 1, so a crashed node could keep running there.
+# SIGABRT does not end process 1, so a crashed node could keep running there.
 ENTRYPOINT ["/app/tini", "-s", "--", "/app/marekvs"]

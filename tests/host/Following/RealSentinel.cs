@@ -18,7 +18,8 @@ internal sealed class RealSentinel : IDisposable
         int port = _ports.Next();
         string file = _directory.Combine("sentinel.conf");
         File.WriteAllLines(file, ["bind 127.0.0.1", $"port {port}"]);
-        _process = Process.Start(new ProcessStartInfo("redis-server", [file, "--sentinel"]) { RedirectStandardOutput = true })!;
+        _process = Process.Start(
+            new ProcessStartInfo(Prerequisites.Program("redis-server"), [file, "--sentinel"]) { RedirectStandardOutput = true })!;
         while (_process.StandardOutput.ReadLine() is { } line && !line.Contains("Sentinel ID", StringComparison.Ordinal))
         {
         }

@@ -92,12 +92,12 @@ public sealed class ImportTests : IDisposable
     [TestCategory(RedisServer.Category)]
     public async Task Import_HashesOfRedis74ReleaseCandidates_EqualsWhatRedisLoads()
     {
-        byte[] deadline = [0x81, .. BitConverter.GetBytes(Later).AsEnumerable().Reverse()];
+        byte[] deadline = [0x81, .. Convert.FromHexString($"{Later:X16}")];
         string file = Save(HandMadeRdb.File(
             "REDIS0012", (byte)22, "small", 3, deadline, "timed", "1", 0, "g", "2", 5000, "expired", "3",
             (byte)22, "large", 3, deadline, "timed", "1", 5000, "expired", "3", 0, "g", 70_000, new byte[70_000],
             Deadline, Later, (byte)23, "packed", Listpack("timed", "1", $"{Later}", "g", "2", "0")));
-        using var redis = new RedisServer(Environment.GetEnvironmentVariable("MAREKVS_TEST_REDIS8")!, options: ["--dir", _directory.Path]);
+        using var redis = new RedisServer(Prerequisites.Redis8, options: ["--dir", _directory.Path]);
         await using TestNode node = await AclNode.StartAsync();
         using RedisConnection client = node.Connect();
 
