@@ -49,6 +49,9 @@ public sealed class HeapRoom
         static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true),
         TimeProvider.System);
 
+    /// <summary>The size that the heap may reach.</summary>
+    public long Capacity => _bytes;
+
     /// <summary>What is in use, garbage and <see cref="NoteOutside"/> included.</summary>
     public long Used => _used();
 

@@ -51,6 +51,24 @@ public static class Limits
     /// running.</summary>
     public const int ReplyBytesAheadOfAllMax = 256 * 1024 * 1024;
 
+    /// <summary>The share of the heap that unread output of all clients may take while <c>maxmemory-clients</c> is 0.</summary>
+    public const int UnreadOutputPercent = 25;
+
+    /// <summary>Replies count as unread output once their client has read nothing for this long.</summary>
+    public const int UnreadReplySeconds = 10;
+
+    /// <summary>The lowest effective <c>maxmemory-clients</c>, so that a client can still correct the setting.</summary>
+    public const int ClientMemoryBytesMin = 128 * 1024;
+
+    /// <summary>The estimated overhead of a queued command, a subscription or a watched or tracked key.</summary>
+    public const int ClientEntryBytes = 256;
+
+    /// <summary>Keys that a keyspace scan holds in memory at once.</summary>
+    public const int ScanBatchKeys = 10_000;
+
+    /// <summary>Bytes of key names that a keyspace scan reads from the store at once.</summary>
+    public const int ScanBatchBytes = 1024 * 1024;
+
     /// <summary>Bytes of commands received from a client that does not read its replies; beyond, it is kept from
     /// sending.</summary>
     public const int CommandBytesAheadMax = 256 * 1024 * 1024;

@@ -163,6 +163,8 @@ public sealed class RecordWriter
         moved.CopyTo(written);
     }
 
+    internal void Reset(int capacity) => (_buffer, Length) = (new byte[capacity], 0);
+
     private void Grow(int count)
     {
         long needed = (long)Length + count;

@@ -10,6 +10,9 @@ public sealed class Subscriptions
     private readonly HashSet<byte[]>?[] _names = new HashSet<byte[]>?[Kinds];
     private readonly int[] _counts = new int[Kinds];
 
+    /// <summary>An estimate of the memory that the subscriptions take.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Whether it listens to nothing.</summary>
     public bool IsEmpty => Count(SubscriptionKind.Channel) + Count(SubscriptionKind.Pattern) +
         Count(SubscriptionKind.Shard) == 0;
@@ -34,6 +37,7 @@ public sealed class Subscriptions
         {
             HashSet<byte[]> names = _names[(int)kind] ??= new(BytesComparer.Instance);
             bool isNew = names.Add(name);
+            Bytes += isNew ? name.Length + Limits.ClientEntryBytes : 0;
             Volatile.Write(ref _counts[(int)kind], names.Count);
             return isNew;
         }
@@ -49,6 +53,7 @@ public sealed class Subscriptions
                 return false;
             }
 
+            Bytes -= name.Length + Limits.ClientEntryBytes;
             Volatile.Write(ref _counts[(int)kind], names.Count);
             return true;
         }

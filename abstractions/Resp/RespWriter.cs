@@ -34,6 +34,10 @@ public sealed class RespWriter
     /// <summary>Forgets all bytes after they were taken.</summary>
     public void Clear() => _out.Clear();
 
+    /// <summary>Forgets all bytes and releases their buffer.</summary>
+    /// <param name="capacity">The size of the new buffer.</param>
+    public void Reset(int capacity) => _out.Reset(capacity);
+
     /// <summary>Hands over the bytes not yet taken together with their buffer, and starts over in a new one.</summary>
     public ReadOnlyMemory<byte> Detach() => _out.Detach();
 

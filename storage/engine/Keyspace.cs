@@ -135,7 +135,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0);
         var overtaken = new OvertakenStreams(_context.Applied);
         _applier = new EntryApplier(
-            _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, overtaken, _waits.Memory, peerLock);
+            _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, overtaken, _waits.Memory, peerLock, logger);
         var chunks = new ChunkReader(_data, _reader, store);
         _exchange = new PartitionExchange(
             _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, peerLock);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Marekvs.Abstractions;
 using Marekvs.Storage.RocksDb.Native;
 
 namespace Marekvs.Storage.RocksDb;
@@ -26,7 +27,7 @@ internal sealed class SpaceReclaimer : IDisposable
     public SpaceReclaimer(Database db)
     {
         _db = db;
-        _thread = new Thread(Run) { IsBackground = true, Name = "rocksdb-reclaimer" };
+        _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "rocksdb-reclaimer" };
         _thread.Start();
     }
 
@@ -68,8 +69,14 @@ internal sealed class SpaceReclaimer : IDisposable
     {
         foreach ((byte[] from, byte[] to) in _ranges.GetConsumingEnumerable())
         {
-            _db.Compact(from, to);
-            Interlocked.Decrement(ref _unfinished);
+            try
+            {
+                _db.Compact(from, to);
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _unfinished);
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Modules.Keys;
 using Marekvs.Testing;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -52,6 +53,29 @@ public sealed class ShortMemoryTests
         Assert.AreEqual($":{Elements + 1}\r\n", client.Run("BAG.COUNT copy"));
     }
 
+    [TestMethod]
+    public async Task StoreReader_NoMemoryEvenForLogging_FailsTheCallAndGoesOn()
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule()]);
+        var store = new SortedStore();
+        var options = new KeyspaceOptions { JournalDirectory = directory.Path, SegmentBytes = 1024 * 1024, ReaderThreads = 1 };
+        Keyspace open() => Keyspace.Open(options, store, modules.Types, new FakeTimeProvider(), new Random(1), new FailingLogger(store));
+        await using (Keyspace first = open())
+        {
+            new KeyspaceConnection(1, first, modules).Run("BAG.PUT b n v");
+        }
+
+        await using Keyspace keyspace = open();
+        var client = new KeyspaceConnection(1, keyspace, modules);
+
+        store.ReadFailure = new InsufficientMemoryException();
+        Assert.Throws<OutOfMemoryException>(() => client.Run("BAG.COUNT b"));
+        store.ReadFailure = null;
+
+        Assert.AreEqual(":1\r\n", client.Run("BAG.COUNT b"));
+    }
+
     private static ulong[] Digests(Keyspace keyspace)
     {
         var all = new ulong[Limits.Partitions * Limits.DigestBuckets];
@@ -61,5 +85,23 @@ public sealed class ShortMemoryTests
         }
 
         return all;
+    }
+
+    /// <summary>Fails while the store does.</summary>
+    private sealed class FailingLogger(SortedStore store) : ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
+            if (store.ReadFailure is { } failure)
+            {
+                throw new AggregateException(failure);
+            }
+        }
     }
 }

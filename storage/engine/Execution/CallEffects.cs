@@ -42,6 +42,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     private int _filling = -1;
     private int _filled;
 
+    // The length of the body at which the heap is checked next.
+    private long _checkAt = HeapRoom.AskFrom;
+
     /// <summary>The records of the entry to be.</summary>
     public RecordWriter Body { get; } = new();
 
@@ -500,6 +503,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
         _saved.Clear();
         _savedElements.Clear();
+        _checkAt = HeapRoom.AskFrom;
         _filling = -1;
         Tombstones.Clear();
         Touched.Clear();
@@ -536,9 +540,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         if (_filling >= 0 && _undo[_filling].Entry == entry)
         {
-            if (++_filled % FilledAtOnce == 0)
+            if (++_filled % FilledAtOnce == 0 || Body.Length >= _checkAt)
             {
-                _undo.Room?.Take(HeapRoom.AskFrom);
+                CheckRoom();
             }
 
             return ref _undo[_filling];
@@ -674,8 +678,20 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         ? room.Allocate(bytes)
         : GC.AllocateUninitializedArray<byte>(bytes);
 
+    /// <summary>Memory grows with the body: each value in it is also copied into its key.</summary>
+    private void CheckRoom()
+    {
+        _undo.Room?.Take(HeapRoom.AskFrom);
+        _checkAt = (long)Body.Length + HeapRoom.AskFrom;
+    }
+
     private ref UndoStep Remember(KeyEntry entry, UndoKind kind)
     {
+        if (Body.Length >= _checkAt)
+        {
+            CheckRoom();
+        }
+
         _undo.Prepare();
         Touch(entry);
         ref UndoStep step = ref _undo.Add();

@@ -159,7 +159,7 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
 
         if (call.Needs.IsEmpty)
         {
-            keys.Wake();
+            keys.Wake(data.Room);
         }
 
         return call.Needs.IsEmpty;

@@ -7,6 +7,8 @@ namespace Marekvs.Storage.Engine.Execution;
 /// store, or another node, has been asked for all of it.</summary>
 internal sealed class ColdNeeds
 {
+    private const int CapacityKept = 4096;
+
     private readonly List<ColdKey> _keys = [];
     private readonly List<ColdElement> _elements = [];
     private readonly List<ElementPageRequest> _elementPages = [];
@@ -65,6 +67,8 @@ internal sealed class ColdNeeds
         {
             _keys.Clear();
             _elements.Clear();
+            _keys.Capacity = Math.Min(_keys.Capacity, CapacityKept);
+            _elements.Capacity = Math.Min(_elements.Capacity, CapacityKept);
             _elementPages.Clear();
             _unleased.Clear();
             KeyPage = null;

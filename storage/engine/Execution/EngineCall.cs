@@ -72,7 +72,7 @@ internal sealed class EngineCall : KeyspaceCall
         (_refusals, _locks, _random) = (refusals, locks, random);
         _repeated = new RepeatedRandom(random);
         _types = data.Types;
-        _walk = new KeyspaceWalk(data, _presence);
+        _walk = new KeyspaceWalk(data, _presence, reader.Keys);
         _effects = new CallEffects(data, tombstones);
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
@@ -755,7 +755,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override ulong ScanKeys(ulong cursor, long count, KeyVisitor visit)
     {
         (ulong next, KeyPageRequest? needed) =
-            _walk.Visit(_space, cursor, count, _moment, KeyPages, visit);
+            _walk.Visit(_space, cursor, count, _moment, KeyPages, ReadsKeysInline, visit);
         Needs.KeyPage ??= needed;
         return next;
     }
@@ -777,20 +777,14 @@ internal sealed class EngineCall : KeyspaceCall
             return WalkCluster(_space).Draw();
         }
 
-        while (true)
-        {
-            (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, KeyPages, isOnly: !_runsCommands);
-            if (needed is null || !_runsCommands || _ticket!.Supplies.Misses < CallPages.MissesMax)
-            {
-                Needs.KeyPage ??= needed;
-                return name;
-            }
-
-            // Each checkpoint outdates the pages of the draws before, so a transaction of many might never have them all.
-            _ticket.Supplies.Add(_reader.Keys.ReadPage(needed));
-            _repeated.Repeat();
-        }
+        (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, KeyPages, ReadsKeysInline, isOnly: !_runsCommands);
+        Needs.KeyPage ??= needed;
+        return name;
     }
+
+    /// <summary>A call that was parked often reads key rows itself. Otherwise it would keep every page that it has passed, and
+    /// each checkpoint would outdate them all.</summary>
+    private bool ReadsKeysInline => _ticket?.Supplies.Misses >= CallPages.MissesMax;
 
     public override void FlushDatabase() => Flushes.FlushDatabase(_database, _space);
 

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
@@ -10,7 +11,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// of keys whose partitions are not held are passed over, and so are keys of other databases, of which there are few
 /// where a numbered one lies. All locks are held by the caller.
 /// </summary>
-internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
+internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyReader reader)
 {
     private const int PageRows = 1000;
     private const int Draws = 200;
@@ -25,8 +26,11 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
     private readonly List<KeyEntry> _awake = [];
     private readonly List<(ulong Hash, uint Block)> _resting = [];
 
+    /// <summary>Visits about <paramref name="count"/> keys, or names the page to wait for. A large count is served in
+    /// batches, so memory does not grow with the keys passed: only the first page is waited for, and the others are read on
+    /// this thread and not kept.</summary>
     public (ulong Next, KeyPageRequest? Needed) Visit(
-        int space, ulong cursor, long count, Moment now, KeyPageCache? pages, KeyVisitor visit)
+        int space, ulong cursor, long count, Moment now, KeyPageCache? pages, bool readsInline, KeyVisitor visit)
     {
         (ulong first, ulong last) = Databases.RangeOf(space);
         cursor = Math.Max(cursor, first);
@@ -35,32 +39,59 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
             return (0, null);
         }
 
-        KeyPage? page = null;
-        int wanted = (int)Math.Clamp(count, 1, int.MaxValue / 2);
-        int looked = data.Databases.HasSeveral ? Math.Max(wanted, CountToLookAt(space, cursor, wanted)) : wanted;
-        if (pages is not null && data.HasColdKeys)
+        bool isLarge = count > Limits.ScanBatchKeys;
+        int batch = (int)Math.Clamp(count, 1, Limits.ScanBatchKeys);
+        int looked = data.Databases.HasSeveral ? Math.Max(batch, CountToLookAt(space, cursor, batch)) : batch;
+        int perShard = isLarge ? looked / data.Shards.Length : looked;
+        bool needsStore = pages is not null && data.HasColdKeys;
+        KeyPage? page = needsStore ? pages!.Find(cursor, data.StoreVersion) : null;
+        do
         {
-            page = pages.Find(cursor, data.StoreVersion);
-            if (page is null)
+            if (needsStore && (page is null || page.To <= cursor))
             {
-                return (0, new KeyPageRequest(cursor, Math.Max(looked, PageRows), last));
+                var request = new KeyPageRequest(cursor, Math.Max(looked, PageRows), last, Limits.ScanBatchBytes);
+                if (page is null && !readsInline)
+                {
+                    return (0, request);
+                }
+
+                page = reader.ReadPage(request);
+            }
+
+            ulong? bound = Gather(space, cursor, perShard, now, page, withResting: pages is not null);
+            bound = Truncate((int)Math.Clamp(count, 1, int.MaxValue)) ?? bound;
+            cursor = bound <= last ? bound.Value : 0;
+            count -= _found.Count;
+
+            // Whoever is shown a key may wake others.
+            foreach ((byte[] name, KeyType type) in _found.ConvertAll(static key => (key.Name ?? key.ReadName(), key.Type)))
+            {
+                visit(StoredName.ForClients(name), type);
             }
         }
+        while (isLarge && count > 0 && cursor != 0);
+        return (cursor, null);
+    }
 
+    /// <summary>Finds the next batch of keys, in hash order.</summary>
+    /// <returns>The hash before which the batch is complete; null at the end.</returns>
+    private ulong? Gather(int space, ulong cursor, int perShard, Moment now, KeyPage? page, bool withResting)
+    {
         _found.Clear();
         ulong? bound = page?.To;
+        ulong last = Math.Min(Databases.RangeOf(space).Last, bound ?? ulong.MaxValue);
         foreach (Shard shard in data.Shards)
         {
-            bound = Least(bound, Collect(shard, space, cursor, looked, now));
-            if (pages is not null)
+            bound = Least(bound, Collect(shard, space, cursor, last, perShard, now));
+            if (withResting)
             {
-                bound = Least(bound, CollectResting(shard, space, cursor, looked, now));
+                bound = Least(bound, CollectResting(shard, space, cursor, last, perShard, now));
             }
         }
 
         foreach (StoredKey stored in page?.Keys ?? [])
         {
-            if ((bound is null || stored.Hash < bound) && !now.IsPast(stored.Deadline) &&
+            if (stored.Hash >= cursor && (bound is null || stored.Hash < bound) && !now.IsPast(stored.Deadline) &&
                 presence.IsHere(stored.Partition) && StoredName.SpaceOf(stored.Name) == space &&
                 !data.ShardOf(stored.Partition).Has(stored.Hash, stored.Name) &&
                 data.Types.TypeOfOrder(stored.TypeOrder) is { } type)
@@ -71,31 +102,32 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
 
         _found.RemoveAll(key => key.Hash >= bound);
         _found.Sort(static (left, right) => left.Hash.CompareTo(right.Hash));
-        if (_found.Count > wanted)
-        {
-            // Keys of one hash stay together, since the cursor cannot point between them.
-            int taken = wanted;
-            while (taken < _found.Count && _found[taken].Hash == _found[taken - 1].Hash)
-            {
-                taken++;
-            }
+        return bound;
+    }
 
-            bound = taken < _found.Count ? _found[taken].Hash : bound;
-            _found.RemoveRange(taken, _found.Count - taken);
+    /// <summary>Cuts the batch to a length. Keys of one hash stay together, since the cursor cannot point between them.</summary>
+    /// <returns>The hash of the first key that was cut off; null for none.</returns>
+    private ulong? Truncate(int length)
+    {
+        while (length < _found.Count && _found[length].Hash == _found[length - 1].Hash)
+        {
+            length++;
         }
 
-        // Whoever is shown a key may wake others.
-        foreach ((byte[] name, KeyType type) in _found.ConvertAll(static key => (key.Name ?? key.ReadName(), key.Type)))
+        if (length >= _found.Count)
         {
-            visit(StoredName.ForClients(name), type);
+            return null;
         }
 
-        return (bound <= last ? bound.Value : 0, null);
+        ulong next = _found[length].Hash;
+        _found.RemoveRange(length, _found.Count - length);
+        return next;
     }
 
     /// <summary>Draws a key. The only draw of a call goes on where it has missed a page; of several, each has to come to
     /// the same point in every run.</summary>
-    public (byte[]? Name, KeyPageRequest? Needed) Draw(int space, Moment now, Random random, KeyPageCache? pages, bool isOnly)
+    public (byte[]? Name, KeyPageRequest? Needed) Draw(
+        int space, Moment now, Random random, KeyPageCache? pages, bool readsInline, bool isOnly)
     {
         if (pages is null || !data.HasColdKeys)
         {
@@ -117,7 +149,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
         KeyPageRequest? needed = null;
         for (int rounds = at == 0 ? 1 : 2; rounds > 0 && name is null && needed is null; rounds -= at == 0 ? 1 : 0)
         {
-            (at, needed) = Visit(space, at, PageRows, now, pages, (found, _) => name ??= found.ToArray());
+            (at, needed) = Visit(space, at, PageRows, now, pages, readsInline, (found, _) => name ??= found.ToArray());
         }
 
         return (name, needed);
@@ -136,14 +168,13 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
     private static ulong? Least(ulong? left, ulong? right) =>
         left is null ? right : right is null ? left : Math.Min(left.Value, right.Value);
 
-    private ulong? Collect(Shard shard, int space, ulong from, int atLeast, Moment now)
+    private ulong? Collect(Shard shard, int space, ulong from, ulong last, int atLeast, Moment now)
     {
         _awake.Clear();
-        ulong last = Databases.RangeOf(space).Last;
         ulong? reached = from;
         while (reached <= last && _awake.Count < atLeast)
         {
-            reached = shard.Table.Collect(reached.Value, StepOf(space, atLeast), _awake);
+            reached = shard.Table.Collect(reached.Value, atLeast: 1, _awake);
         }
 
         foreach (KeyEntry entry in _awake)
@@ -157,14 +188,13 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
         return reached;
     }
 
-    private ulong? CollectResting(Shard shard, int space, ulong from, int atLeast, Moment now)
+    private ulong? CollectResting(Shard shard, int space, ulong from, ulong last, int atLeast, Moment now)
     {
         _resting.Clear();
-        ulong last = Databases.RangeOf(space).Last;
         ulong? reached = from;
         while (reached <= last && _resting.Count < atLeast)
         {
-            reached = shard.Resting.Collect(reached.Value, StepOf(space, atLeast), _resting);
+            reached = shard.Resting.Collect(reached.Value, atLeast: 1, _resting);
         }
 
         foreach ((ulong hash, uint block) in _resting)
@@ -179,9 +209,6 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence)
 
         return reached;
     }
-
-    /// <summary>How many keys are collected at once: the tables go on behind the end of a numbered space.</summary>
-    private static int StepOf(int space, int atLeast) => space == 0 ? atLeast : Math.Min(atLeast, PageRows);
 
     /// <summary>The name of a key of a shard that readers see, every one with the same chance; null when none was hit.
     /// </summary>

@@ -26,9 +26,6 @@ internal sealed class RepeatedRandom(Random source) : Random(Seed: 0)
     /// <summary>A run of a call begins.</summary>
     public void Begin(CallTicket? ticket) => (_ticket, Step) = (ticket, 0);
 
-    /// <summary>The numbers of this step come again.</summary>
-    public void Repeat() => _isSeeded = false;
-
     public override int Next() => (int)(Sample() * int.MaxValue);
 
     protected override double Sample()

@@ -10,6 +10,8 @@ namespace Marekvs.Storage.Engine;
 /// </summary>
 public sealed class Transaction
 {
+    private const int StepsKept = 1024;
+
     private static readonly CommandSpec Settled = new(
         "SETTLED", -1, CommandFlags.None, KeySpec.None, static (in CommandCall _) => Reply.None);
 
@@ -70,6 +72,7 @@ public sealed class Transaction
     public void Clear()
     {
         _steps.Clear();
+        _steps.Capacity = Math.Min(_steps.Capacity, StepsKept);
         (Bytes, _lastReplied) = (0, 0);
         IsAborted = false;
     }

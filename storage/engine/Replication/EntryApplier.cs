@@ -1,9 +1,11 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
+using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Storage.Engine.Replication;
 
@@ -13,13 +15,18 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class EntryApplier(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, Lock peerLock)
+    ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, Lock peerLock,
+    ILogger logger)
     : IStreamTarget
 {
+    /// <summary>A low estimate of the memory that joining a record takes beyond its bytes.</summary>
+    private const int JoinedRecordBytes = 16;
+
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
     private readonly Dictionary<ushort, PartitionSet> _brought = [];
     private readonly List<ColdKey> _missing = [];
+    private Stamp _deferred;
 
     public JournalCursor CursorOf(ushort node) => cursors.Of(node);
 
@@ -168,6 +175,11 @@ internal sealed class EntryApplier(
             return true;
         }
 
+        if (!HasMemoryFor(entry))
+        {
+            return false;
+        }
+
         context.Clock.Observe(entry.Stamp);
         CallSupplies? supplies = null;
         locks.Enter(mask);
@@ -209,6 +221,24 @@ internal sealed class EntryApplier(
             locks.Leave(mask);
             supplies?.Release();
         }
+    }
+
+    /// <summary>A join cannot be undone, so a large entry waits at its sender until there is memory for it.</summary>
+    private bool HasMemoryFor(in ReplicatedEntry entry)
+    {
+        long bytes = entry.Length + ((long)entry.Count * JoinedRecordBytes);
+        if (bytes < HeapRoom.AskFrom || data.Room.Has(bytes))
+        {
+            return true;
+        }
+
+        if (entry.Stamp > _deferred)
+        {
+            _deferred = entry.Stamp;
+            logger.LogWarning("Replication from node {Node} waits: no memory for a write of {Bytes} bytes", entry.Origin.Node, entry.Length);
+        }
+
+        return false;
     }
 
     /// <summary>Decodes everything before anything is done.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -59,7 +60,7 @@ internal sealed class ColdReader : IDisposable
         _threads =
         [
             .. Enumerable.Range(0, _threadCount)
-                .Select(i => new Thread(Serve) { IsBackground = true, Name = $"cold-reader-{i}" }),
+                .Select(i => new Thread(() => OutOfMemoryGuard.Run(Serve)) { IsBackground = true, Name = $"cold-reader-{i}" }),
         ];
         Array.ForEach(_threads, static thread => thread.Start());
     }
@@ -350,10 +351,19 @@ internal sealed class ColdReader : IDisposable
         catch (Exception e) when (IsFailure(e))
         {
             request.Supplies.Fail(OnFailure(e));
+            if (e is OutOfMemoryException && !_isInline)
+            {
+                // What was loaded in vain would keep the heap full until the next checkpoint.
+                request.Supplies.Release();
+                _data.Memory.Relieve();
+                _data.Room.NoteGarbage();
+            }
         }
-
-        _counts.AddParked(-1);
-        request.Resume();
+        finally
+        {
+            _counts.AddParked(-1);
+            request.Resume();
+        }
     }
 
     /// <summary>Whether a key may be in the store alone. It is not waited for a shard that a script holds.</summary>
@@ -424,7 +434,7 @@ internal sealed class ColdReader : IDisposable
     {
         if (failure is OutOfMemoryException)
         {
-            _logger.LogWarning("There was no memory for what a command asked of the store.");
+            // Logging would need memory too. The client gets the error.
             return failure;
         }
 
@@ -436,14 +446,15 @@ internal sealed class ColdReader : IDisposable
 
     private bool Fetch(ColdRequest request, bool mayEvict)
     {
+        var meter = new HeapMeter(_data.Room);
         foreach (ColdKey key in request.Keys)
         {
-            Load(key, request.Supplies, mayEvict);
+            meter.Add(Load(key, request.Supplies, mayEvict).AccountedCost);
         }
 
         if (request.KeyPage is not null)
         {
-            request.Supplies.Add(Keys.ReadPage(request.KeyPage));
+            request.Supplies.Add(Keys.ReadPage(request.KeyPage, _data.Room));
         }
 
         foreach (ElementPageRequest page in request.ElementPages)
@@ -462,6 +473,7 @@ internal sealed class ColdReader : IDisposable
     /// </summary>
     private void LoadElements(ColdElement[] missed, bool mayEvict)
     {
+        var meter = new HeapMeter(_data.Room);
         for (int next = 0; next < missed.Length;)
         {
             int first = next;
@@ -471,8 +483,13 @@ internal sealed class ColdReader : IDisposable
                 next++;
             }
 
-            RecordState[] states =
-                [.. missed.Skip(first).Take(next - first).Select(element => _elements.Read(entry, element.Suffix))];
+            var states = new RecordState[next - first];
+            for (int i = 0; i < states.Length; i++)
+            {
+                states[i] = _elements.Read(entry, missed[first + i].Suffix);
+                meter.Add(missed[first + i].Suffix.Length + states[i].Length);
+            }
+
             Shard shard = _data.ShardOf(entry.Partition);
             lock (shard.Lock)
             {

@@ -19,7 +19,7 @@ internal sealed record ColdRequest(
 internal readonly record struct ColdKey(ulong Hash, ushort Partition, byte[] Name);
 
 /// <summary>A run of key rows a call needs from the store.</summary>
-internal sealed record KeyPageRequest(ulong From, int Rows, ulong Last = ulong.MaxValue);
+internal sealed record KeyPageRequest(ulong From, int Rows, ulong Last = ulong.MaxValue, long NameBytes = long.MaxValue);
 
 /// <summary>An element of a paged collection that may be in the store.</summary>
 internal readonly record struct ColdElement(KeyEntry Entry, Collection Elements, int Generation, byte[] Suffix);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
@@ -10,6 +11,9 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
 {
     /// <summary>Partition, type order and deadline in a key row, before what it says of elements.</summary>
     private const int KeyRowBytes = 2 + 1 + 8;
+
+    /// <summary>The memory of a <see cref="StoredKey"/> without its name.</summary>
+    private const int StoredKeyBytes = 80;
 
     /// <summary>Who lists keys steps over so many rows of one, which costs about as much as a new scan behind it.</summary>
     private const int RowsPassedMax = 256;
@@ -97,8 +101,11 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
 
     /// <summary>Reads key rows in hash order.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public KeyPage ReadPage(KeyPageRequest request)
+    /// <exception cref="InsufficientMemoryException">The rows do not fit into the given heap.</exception>
+    public KeyPage ReadPage(KeyPageRequest request, HeapRoom? room = null)
     {
+        var meter = new HeapMeter(room);
+        long nameBytes = 0;
         long epoch = data.StoreVersion;
         var keys = new List<StoredKey>();
         Span<byte> from = stackalloc byte[9];
@@ -109,13 +116,15 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         while (scan.MoveNext())
         {
             ulong hash = BinaryPrimitives.ReadUInt64BigEndian(scan.Key[1..]);
-            if (hash > request.Last || (keys.Count >= request.Rows && keys[^1].Hash != hash))
+            if (hash > request.Last || ((keys.Count >= request.Rows || nameBytes >= request.NameBytes) && keys[^1].Hash != hash))
             {
                 end = hash;
                 break;
             }
 
             keys.Add(ReadKeyRow(hash, scan.Key[9..].ToArray(), scan.Value));
+            nameBytes += keys[^1].Name.Length;
+            meter.Add(keys[^1].Name.Length + StoredKeyBytes);
         }
 
         return new KeyPage(request.From, end, epoch, keys);

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -27,11 +28,13 @@ internal sealed class SpaceKeys(KeyspaceData data, int space)
         [.. page.Keys.Where(key => Has(key.Name)).Select(static key => new ColdKey(key.Hash, key.Partition, key.Name))];
 
     /// <summary>Makes entries of those at rest.</summary>
-    public void Wake()
+    /// <exception cref="InsufficientMemoryException">They do not fit into the given heap.</exception>
+    public void Wake(HeapRoom? room = null)
     {
+        var meter = new HeapMeter(room);
         foreach (Shard shard in data.Shards)
         {
-            Resting(shard).ForEach(key => shard.Wake(key.Hash, key.Block));
+            Resting(shard).ForEach(key => meter.Add(shard.Wake(key.Hash, key.Block).AccountedCost));
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -41,7 +42,7 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
             return;
         }
 
-        _learner = new Thread(Learn) { IsBackground = true, Name = "stored-keys" };
+        _learner = new Thread(() => OutOfMemoryGuard.Run(Learn)) { IsBackground = true, Name = "stored-keys" };
         _learner.Start();
     }
 
