@@ -15,6 +15,7 @@ if (ImportTools.AreMeant(args))
 
 return await new CommandLine(tools.CreateCommands()).RunAsync(args, environment, async options =>
 {
+    PoolThreads.SurviveOutOfMemory();
     int? code = await LaunchAsync(options);
     while (code is null)
     {

@@ -93,9 +93,9 @@ internal static class ConfigTable
             UntilTheEnd("availability-zone", () => server.Cluster.View.Self.Zone),
             UntilTheEnd("dir", () => settings.DataDirectory, "can't set protected config"),
             new("maxmemory-clients",
-                static () => "0",
-                (string value, out Action change) => SetClientMemory(value, out change))
-            { IsFixed = true },
+                () => live.ClientMemoryMax.ToString(),
+                (string value, out Action change) => SetClientMemory(server, value, out change))
+            { Kept = SettingTable.ClientMemoryMax },
             UntilTheEnd("port", () => Text(server.RespEndPoint?.Port ?? 0)),
             UntilTheEnd("bind", () => string.Join(' ', settings.ClientAddresses.Select(address => address?.ToString() ?? "*"))),
             UntilTheEnd("tls-port", () => Text(server.Ports.Own.Tls)),
@@ -128,14 +128,15 @@ internal static class ConfigTable
         };
     }
 
-    /// <summary>Clients are not evicted for memory: client-output-buffer-limit bounds each of them.</summary>
-    private static string? SetClientMemory(string value, out Action change)
+    private static string? SetClientMemory(ServerContext server, string value, out Action change)
     {
-        change = static () => { };
-        return value == "0" ? null
-            : value.EndsWith('%') && int.TryParse(value[..^1], CultureInfo.InvariantCulture, out int share) && share > 100
-                ? "percentage argument must be less or equal to 100"
-                : "this server has it as '0' and in no other way";
+        string? mistake = ClientMemoryText.TryParse(value, out MemorySize size);
+        change = () =>
+        {
+            server.Live.ClientMemoryMax = size;
+            server.Clients.Memory.Enforce();
+        };
+        return mistake;
     }
 
     private static string? SetEvents(ServerContext server, string value, out Action change)

@@ -47,7 +47,7 @@ internal static class ConnectionLine
             $"watch={commands.Watches.Count} qbuf={query} qbuf-free=0 argv-mem=0 multi-mem={commands.Bytes} rbs={replies} rbp={replies} ");
         text.Append(
             CultureInfo.InvariantCulture,
-            $"obl={replies} oll={(output > 0 ? 1 : 0)} omem={output} tot-mem={query + replies + output} ");
+            $"obl={replies} oll={(output > 0 ? 1 : 0)} omem={output} tot-mem={session.MemoryBytes} ");
         text.Append(
             CultureInfo.InvariantCulture,
             $"events={(session.Output.WaitingBytes > 0 ? "rw" : "r")} cmd={session.LastCommand?.DisplayName ?? "NULL"} ");

@@ -218,7 +218,7 @@ internal sealed class InfoSections
         text.Add("instantaneous_input_kbps", rates.InputBytes / 1024, 2);
         text.Add("instantaneous_output_kbps", rates.OutputBytes / 1024, 2);
         text.Add("rejected_connections", statistics.ConnectionsRejected);
-        text.Add("evicted_clients", 0);
+        text.Add("evicted_clients", statistics.EvictedClients);
         _counters.Write(text, ResetCounters.EvictedScripts, _server.Clients.Scripts.Figures().Evicted);
         MessageHub messages = _server.Clients.Messages;
         text.Add("pubsub_channels", messages.Count(SubscriptionKind.Channel));

@@ -113,6 +113,7 @@ internal static class StatusFacts
             "Connections closed for a command that grew too large.", s => s.Server.Statistics.QueryLimitDisconnections),
         Counter("clients.outputLimitDisconnections", "output_limit_disconnections",
             "Connections closed because they did not read.", s => s.Server.Statistics.OutputLimitDisconnections),
+        Counter("clients.evicted", "evicted_clients", "Connections closed to free memory.", s => s.Server.Statistics.EvictedClients),
         Counter("clients.handlerFailures", "handler_failures", "Connections closed for a mistake of our own code.",
             s => s.Server.Statistics.HandlerFailures, "stats"),
 

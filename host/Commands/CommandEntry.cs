@@ -24,6 +24,8 @@ internal sealed class CommandEntry
         Module = module;
         IsImplied = isImplied;
         DisplayName = spec.Name.ToLowerInvariant();
+        RetainsArguments = spec.Name is "SUBSCRIBE" or "PSUBSCRIBE" or "SSUBSCRIBE" or "WATCH" or "CLIENT|TRACKING" or "SCRIPT|LOAD"
+            or "HIMPORT|PREPARE";
     }
 
     /// <summary>The row.</summary>
@@ -37,6 +39,9 @@ internal sealed class CommandEntry
 
     /// <summary>The name as Redis shows it: <c>get</c>, <c>client|list</c>.</summary>
     public string DisplayName { get; }
+
+    /// <summary>Whether its arguments stay in memory outside the keyspace, from where they cannot go to disk.</summary>
+    public bool RetainsArguments { get; }
 
     /// <summary>Its number, from 0 to <see cref="CommandTable.Count"/>.</summary>
     public int Index { get; set; }

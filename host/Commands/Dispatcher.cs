@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
@@ -167,6 +168,11 @@ internal sealed class Dispatcher
         if ((session.Flags != SessionFlags.None || _clients.NeedsAttention) && Admit(session, entry, args) is Step step)
         {
             return step;
+        }
+
+        if (entry.RetainsArguments && !_clients.Memory.TryReserve(ClientMemory.SizeOf(args, Limits.ClientEntryBytes)))
+        {
+            return Reject(session, entry, RespErrors.OutOfMemory);
         }
 
         if (entry.MayBeRouted && Routes is { } routes && routes.TrySend(session, entry, args, behind))

@@ -1,6 +1,4 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
@@ -46,13 +44,9 @@ internal sealed class TransactionQueue(ClientRegistry clients)
         {
             error = refusal;
         }
-        else if (args.Bytes.Length >= HeapRoom.AskFrom && !HeapRoom.OfProcess.Has(args.Bytes.Length))
+        else if (transaction.Queue(entry, args) is { IsEmpty: false } full)
         {
-            error = RespErrors.OutOfMemory;
-        }
-        else if (!transaction.TryQueue(entry, args))
-        {
-            error = "ERR the transaction is too large"u8;
+            error = full;
         }
         else
         {

@@ -27,12 +27,22 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     private Task _sending = Task.CompletedTask;
     private TaskCompletionSource? _taken;
     private long _waitingBytes;
+    private long _pushBytes;
     private int _partBytes;
     private volatile bool _isSending;
     private volatile bool _isBroken;
 
     /// <summary>Bytes that the client has yet to take, but for the few that the system holds for it.</summary>
     public long WaitingBytes => Volatile.Read(ref _waitingBytes);
+
+    /// <summary>How many of the waiting bytes may be pushes.</summary>
+    public long WaitingPushBytes => Volatile.Read(ref _pushBytes);
+
+    /// <summary>Whether the client still takes output.</summary>
+    public bool IsOpen => !_isBroken && !session.IsKilled;
+
+    /// <summary>Whether everything so far was sent whole, so that an error can follow.</summary>
+    public bool IsIdle => !_isSending && !_isBroken;
 
     /// <summary>When the client last took something of what waited, as a timestamp.</summary>
     public long TakenAt { get; private set; }
@@ -49,24 +59,51 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
     /// <summary>Sends bytes, or has them wait.</summary>
     /// <param name="bytes">The bytes; copied.</param>
-    /// <param name="writer">Who holds them, to take over its buffer instead of a copy of many.</param>
+    /// <param name="writer">Who holds them, to take over its buffer instead of a copy of many; null for pushes.</param>
     /// <returns>False when the client takes nothing any more.</returns>
     public bool Send(ReadOnlySpan<byte> bytes, RespWriter? writer = null)
     {
         int parts = 0;
-        while (bytes.Length > 0 && !_isBroken)
+        long before = WaitingBytes;
+        try
         {
-            if (!_isSending)
+            while (bytes.Length > 0 && !_isBroken)
             {
-                bytes = SendPart(bytes, mayGoOn: ++parts < PartsInTurn);
-            }
-            else if (TryKeep(bytes, writer))
-            {
-                break;
+                if (!_isSending)
+                {
+                    bytes = SendPart(bytes, mayGoOn: ++parts < PartsInTurn);
+                }
+                else if (TryKeep(bytes, writer))
+                {
+                    break;
+                }
             }
         }
+        catch (OutOfMemoryException)
+        {
+            Discard();
+            throw;
+        }
 
-        return !_isBroken && !session.IsKilled;
+        if (_isSending)
+        {
+            // Cleared first, or the same bytes would count twice.
+            writer?.Clear();
+            session.Clients.Memory.NoteGrowth(before, WaitingBytes);
+        }
+
+        return IsOpen;
+    }
+
+    /// <summary>Frees what waits, from any thread. Nothing is sent afterwards.</summary>
+    public void Discard()
+    {
+        lock (_lock)
+        {
+            _isBroken = true;
+            _parts.Clear();
+            _last = null;
+        }
     }
 
     /// <summary>Completes when the client has taken nearly all that waited, or is gone.</summary>
@@ -96,7 +133,10 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         ValueTask<FlushResult> flush = pipe.FlushAsync();
         if (flush.IsCompletedSuccessfully && (mayGoOn || count == bytes.Length))
         {
-            _isBroken = flush.Result.IsCompleted;
+            if (flush.Result.IsCompleted)
+            {
+                _isBroken = true;
+            }
         }
         else
         {
@@ -113,11 +153,12 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     {
         lock (_lock)
         {
-            if (!_isSending)
+            if (!_isSending || _isBroken)
             {
                 return false;
             }
 
+            _pushBytes += writer is null ? bytes.Length : 0;
             Count(bytes.Length);
             if (writer is not null && bytes.Length > PartBytes)
             {
@@ -225,8 +266,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     {
         lock (_lock)
         {
-            _parts.Clear();
-            _last = null;
+            Discard();
             Count(-_waitingBytes);
             _isSending = false;
             TellTaken();
@@ -250,6 +290,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     private void Count(long bytes)
     {
         Volatile.Write(ref _waitingBytes, _waitingBytes + bytes);
+        Volatile.Write(ref _pushBytes, Math.Min(_pushBytes, _waitingBytes));
         session.Clients.CountWaitingReplies(bytes);
     }
 

@@ -48,6 +48,7 @@ internal sealed class ClientRegistry : IDisposable
         _logger = logger;
         CallTimes = new CallTimes(time);
         Accounts = new CallAccounts(time, CallTimes.Excerpts);
+        Memory = new ClientMemory(this, _sessions.Select(static pair => pair.Value), logger);
         Users = new UserDirectory(this);
         Pause = new PauseGate(time, OnPauseEnded);
         Monitors = new MonitorFeed(time);
@@ -70,6 +71,9 @@ internal sealed class ClientRegistry : IDisposable
 
     /// <summary>Where what calls cost is booked.</summary>
     public CallAccounts Accounts { get; }
+
+    /// <summary>Bounds the memory of all connections together.</summary>
+    public ClientMemory Memory { get; }
 
     /// <summary>The users connections act as.</summary>
     public UserDirectory Users { get; }
@@ -210,7 +214,7 @@ internal sealed class ClientRegistry : IDisposable
     {
         ArgumentNullException.ThrowIfNull(session);
         bool isStranger = !session.IsAuthenticated && Users.NeedsPassword;
-        if (isStranger || Volatile.Read(ref _waitingReplies) > Limits.ReplyBytesAheadOfAllMax)
+        if (isStranger || Volatile.Read(ref _waitingReplies) > Memory.ReplyBytesAheadMax)
         {
             return 0;
         }
@@ -282,7 +286,12 @@ internal sealed class ClientRegistry : IDisposable
         TimeSpan timeout = TimeSpan.FromSeconds(Settings.TimeoutSeconds);
         foreach (Session session in _sessions.Values)
         {
-            if (timeout > TimeSpan.Zero && session is { IsMonitor: false, IsSubscribed: false, IsReplica: false, Wait: SessionWait.None } &&
+            if (session.IsEvicted)
+            {
+                // It has not taken its last error.
+                session.Kill();
+            }
+            else if (timeout > TimeSpan.Zero && session is { IsMonitor: false, IsSubscribed: false, IsReplica: false, Wait: SessionWait.None } &&
                 Time.GetElapsedTime(session.LastInteraction, now) > timeout)
             {
                 _logger.LogDebug("Closing idle client id={Id} addr={Address}", session.Id, session.RemoteAddress);
@@ -293,6 +302,8 @@ internal sealed class ClientRegistry : IDisposable
                 CheckOutput(session, now);
             }
         }
+
+        Memory.Enforce();
     }
 
     private void CheckOutput(Session session, long now)

@@ -54,6 +54,9 @@ internal sealed class ConnectionLoop
         _turn = new Turn(session.Clients.Time);
     }
 
+    private static ReadOnlySpan<byte> Evicted =>
+        "-OOM the connection is closed for lack of memory; commands without a reply may have been executed\r\n"u8;
+
     /// <summary>Serves until the client leaves or is closed, and has its last replies.</summary>
     public async Task RunAsync()
     {
@@ -94,6 +97,10 @@ internal sealed class ConnectionLoop
             }
             while (next == Step.Next);
         }
+        catch (Exception e) when (OutOfMemoryGuard.Matches(e))
+        {
+            _session.Clients.Memory.Evict(_session);
+        }
         catch
         {
             _session.Kill();
@@ -114,6 +121,11 @@ internal sealed class ConnectionLoop
             _reader.Close();
         }
 
+        if (_session.IsEvicted && _output.IsIdle)
+        {
+            _output.Send(Evicted);
+        }
+
         await _output.EndAsync();
     }
 
@@ -124,7 +136,13 @@ internal sealed class ConnectionLoop
         _foreseen = 0;
         long held = _input.Length;
         _session.Traffic.CountRead(held);
+        int before = _session.QueryBytes;
         _session.QueryBytes = (int)Math.Min(held + _reader.HeldBytes, int.MaxValue);
+        if (_session.QueryBytes > ClientOutput.PartBytes)
+        {
+            _session.Clients.Memory.NoteGrowth(before, _session.QueryBytes);
+        }
+
         long now = _session.Clients.Time.GetTimestamp();
         _session.LastInteraction = now;
         _session.Tally.Start(now);
@@ -425,14 +443,17 @@ internal sealed class ConnectionLoop
 
     private bool IsTooMuch(long unreadBytes)
     {
-        if (unreadBytes <= _session.Clients.Settings.QueryBufferLimit && HasRoomFor(unreadBytes))
+        if (unreadBytes > _session.Clients.Settings.QueryBufferLimit)
         {
-            return false;
+            _statistics.CountQueryLimit();
+            _session.Kill();
+        }
+        else if (!HasRoomFor(unreadBytes))
+        {
+            _session.Clients.Memory.Evict(_session);
         }
 
-        _statistics.CountQueryLimit();
-        _session.Kill();
-        return true;
+        return _session.IsKilled;
     }
 
     /// <summary>Sends the replies and then the pushes, once they may be sent.</summary>
@@ -454,9 +475,7 @@ internal sealed class ConnectionLoop
             _dispatcher.Keyspace is not { SyncBeforeReply: true } keyspace || await TrySyncAsync(keyspace);
         do
         {
-            bool isTaken = Send(_session.Writer.Written, _session.Writer);
-            _session.Writer.Clear();
-            if (!isTaken || (_session.Ticket.IsStreaming && _output.IsFull && !await WaitForClientAsync()))
+            if (!SendReplies() || (_session.Ticket.IsStreaming && _output.IsFull && !await WaitForClientAsync()))
             {
                 return false;
             }
@@ -468,8 +487,8 @@ internal sealed class ConnectionLoop
             return isSafe && !_session.IsKilled;
         }
 
-        _session.Pushes.Take();
-        return Send(_session.Pushes.Taken, null);
+        _session.Pushes.Drain(_output, static (bytes, output) => output.Send(bytes));
+        return _output.IsOpen && KeepsHardLimit();
     }
 
     /// <summary>Waits until what the connection wrote is on disk. When the disk refuses, an error goes out instead of
@@ -491,10 +510,22 @@ internal sealed class ConnectionLoop
         }
     }
 
-    private bool Send(ReadOnlySpan<byte> bytes, RespWriter? writer) =>
-        (bytes.Length <= ClientOutput.PartBytes || _session.Clients.KeepsHardLimit(_session, bytes.Length)) &&
-        _output.Send(bytes, writer) &&
-        (_output.WaitingBytes == 0 || _session.Clients.KeepsHardLimit(_session, 0));
+    private bool SendReplies()
+    {
+        RespWriter writer = _session.Writer;
+        int length = writer.Length;
+        bool isTaken = (length <= ClientOutput.PartBytes || _session.Clients.KeepsHardLimit(_session, length)) &&
+            _output.Send(writer.Written, writer);
+        writer.Clear();
+        if (length > ClientMemory.StepBytes && Math.Min(length, Limits.ScratchBytesKept) > _session.Clients.Memory.IdleBufferBytesMax)
+        {
+            writer.Reset(ClientMemory.StepBytes);
+        }
+
+        return isTaken && KeepsHardLimit();
+    }
+
+    private bool KeepsHardLimit() => _output.WaitingBytes == 0 || _session.Clients.KeepsHardLimit(_session, 0);
 
     /// <summary>Gets the next part of a reply that comes in parts. When the store fails the reply cannot be completed, and
     /// the connection ends.</summary>
@@ -557,7 +588,11 @@ internal sealed class ConnectionLoop
 
     private void CountInput(long bytes)
     {
-        _session.QueryBytes = _reader.HeldBytes;
+        if (_input.IsUsedUp)
+        {
+            _session.QueryBytes = _reader.HeldBytes;
+        }
+
         if (bytes > 0)
         {
             _session.Traffic.CountReleased(bytes);

@@ -57,7 +57,23 @@ internal sealed class MonitorFeed
             return;
         }
 
-        RecordWriter line = new(256);
+        try
+        {
+            Show(monitors, source, args, isNested, database);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The command has run, and its client must not fail because it is watched.
+            foreach (Session monitor in monitors)
+            {
+                source.Clients.Memory.Evict(monitor);
+            }
+        }
+    }
+
+    private void Show(Session[] monitors, Session source, CommandArgs args, bool isNested, int? database)
+    {
+        RecordWriter line = new(256) { Room = source.Clients.Memory.Room };
         WriteTime(line);
         string address = isNested ? "lua"
             : source.IsLocalSocket ? $"unix:{source.LocalAddress[..^2]}"

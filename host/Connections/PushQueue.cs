@@ -1,4 +1,4 @@
-using Marekvs.Abstractions.Crdt;
+using System.Buffers;
 
 namespace Marekvs.Host.Connections;
 
@@ -6,11 +6,15 @@ namespace Marekvs.Host.Connections;
 /// Bytes that other threads have for a connection, in order. Its own loop takes them; a queue that is not taken in
 /// time reaches its bound.
 /// </summary>
+/// <remarks>They lie in pooled chunks, so a long queue takes little more than its length and an empty one nothing.</remarks>
 internal sealed class PushQueue
 {
+    private const int ChunkBytesMin = 1024;
+
     private readonly Lock _lock = new();
-    private RecordWriter? _filling;
-    private RecordWriter? _taken;
+    private List<ArraySegment<byte>> _filling = [];
+    private List<ArraySegment<byte>> _taken = [];
+    private bool _isClosed;
     private TaskCompletionSource? _whenTaken;
     private volatile int _bytes;
 
@@ -30,9 +34,15 @@ internal sealed class PushQueue
                 return false;
             }
 
-            _filling ??= new RecordWriter(1024);
-            _filling.WriteBytes(bytes);
-            _bytes = _filling.Length;
+            if (!_isClosed)
+            {
+                // Stays set if an allocation fails: nothing may follow a partial push.
+                _isClosed = true;
+                Append(bytes);
+                _bytes += bytes.Length;
+                _isClosed = false;
+            }
+
             return true;
         }
     }
@@ -46,19 +56,70 @@ internal sealed class PushQueue
         }
     }
 
-    /// <summary>What was taken last; only the connection's loop reads it.</summary>
-    public ReadOnlySpan<byte> Taken => _taken is null ? default : _taken.Written;
-
-    /// <summary>Takes everything, to be read from <see cref="Taken"/>; only the connection's loop does.</summary>
-    public void Take()
+    /// <summary>Passes on everything that waits, chunk by chunk; only the connection's loop does.</summary>
+    public void Drain<TTarget>(TTarget target, ReadOnlySpanAction<byte, TTarget> write)
     {
         lock (_lock)
         {
+            if (_isClosed)
+            {
+                return;
+            }
+
             (_filling, _taken) = (_taken, _filling);
-            _filling?.Clear();
             _bytes = 0;
             _whenTaken?.SetResult();
             _whenTaken = null;
+        }
+
+        try
+        {
+            for (int i = 0; i < _taken.Count; i++)
+            {
+                write(_taken[i], target);
+                ArrayPool<byte>.Shared.Return(_taken[i].Array!);
+                _taken[i] = default;
+            }
+        }
+        finally
+        {
+            _taken.Clear();
+        }
+    }
+
+    /// <summary>Drops what waits, and all that is added later.</summary>
+    public void Close()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            _filling.Clear();
+            _bytes = 0;
+        }
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            if (_filling is [] or [.., { Count: ClientOutput.PartBytes }])
+            {
+                _filling.Add(new(ArrayPool<byte>.Shared.Rent(_filling.Count == 0 ? ChunkBytesMin : ClientOutput.PartBytes), 0, 0));
+            }
+
+            ArraySegment<byte> last = _filling[^1];
+            byte[] chunk = last.Array!;
+            int count = Math.Min(bytes.Length, ClientOutput.PartBytes - last.Count);
+            if (last.Count + count > chunk.Length)
+            {
+                chunk = ArrayPool<byte>.Shared.Rent(last.Count + count);
+                last.CopyTo(chunk);
+                ArrayPool<byte>.Shared.Return(last.Array!);
+            }
+
+            bytes[..count].CopyTo(chunk.AsSpan(last.Count));
+            _filling[^1] = new(chunk, 0, last.Count + count);
+            bytes = bytes[count..];
         }
     }
 }

@@ -14,6 +14,7 @@ internal sealed class ServerStatistics
     private long _outputBytes;
     private long _queryLimitDisconnections;
     private long _outputLimitDisconnections;
+    private long _evictedClients;
     private long _handlerFailures;
     private long _storageFailures;
     private long _protocolErrors;
@@ -44,6 +45,9 @@ internal sealed class ServerStatistics
 
     /// <summary>Connections closed because their output was not taken.</summary>
     public long OutputLimitDisconnections => Interlocked.Read(ref _outputLimitDisconnections);
+
+    /// <summary>Connections closed to free memory (<c>evicted_clients</c>).</summary>
+    public long EvictedClients => Interlocked.Read(ref _evictedClients);
 
     /// <summary>Connections closed because a handler broke a promise of our own code.</summary>
     public long HandlerFailures => Interlocked.Read(ref _handlerFailures);
@@ -77,6 +81,8 @@ internal sealed class ServerStatistics
 
     public void CountOutputLimit() => Interlocked.Increment(ref _outputLimitDisconnections);
 
+    public void CountEviction() => Interlocked.Increment(ref _evictedClients);
+
     public void CountHandlerFailure() => Interlocked.Increment(ref _handlerFailures);
 
     public void CountStorageFailure() => Interlocked.Increment(ref _storageFailures);
@@ -95,6 +101,7 @@ internal sealed class ServerStatistics
         Interlocked.Exchange(ref _outputBytes, 0);
         Interlocked.Exchange(ref _queryLimitDisconnections, 0);
         Interlocked.Exchange(ref _outputLimitDisconnections, 0);
+        Interlocked.Exchange(ref _evictedClients, 0);
         Interlocked.Exchange(ref _handlerFailures, 0);
         Interlocked.Exchange(ref _storageFailures, 0);
         Interlocked.Exchange(ref _protocolErrors, 0);

@@ -31,6 +31,8 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     private int _wakeQueued;
     private volatile TaskCompletionSource? _replica;
     private volatile bool _isKilled;
+    private volatile bool _isAborted;
+    private bool _isEvicted;
     private volatile bool _isClosing;
     private volatile bool _isLeaving;
 
@@ -198,8 +200,9 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <summary>Output waiting for the client to take it.</summary>
     public long OutputBytes => Output.WaitingBytes + Pushes.Bytes;
 
-    /// <summary>Memory it takes: what waits to be run, queued commands, and output.</summary>
-    public long MemoryBytes => QueryBytes + Transaction.Commands.Bytes + Writer.Length + OutputBytes;
+    /// <summary>Memory it takes: input, its transaction, subscriptions, tracked prefixes and output.</summary>
+    public long MemoryBytes => QueryBytes + Transaction.MemoryBytes + Subscriptions.Bytes + Writer.Length + OutputBytes +
+        (Tracking.Mode?.Prefixes.Sum(static prefix => (long)prefix.Length) ?? 0);
 
     /// <summary>Since when the soft output limit has been exceeded, as a timestamp; 0 when it is not.</summary>
     public long OverSoftLimitSince { get; set; }
@@ -208,6 +211,9 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
 
     /// <summary>Whether it is being closed without regard to its replies.</summary>
     public bool IsKilled => _isKilled;
+
+    /// <summary>Whether it is being closed for lack of memory.</summary>
+    public bool IsEvicted => Volatile.Read(ref _isEvicted);
 
     /// <summary>Whether others need not know of it any more.</summary>
     public bool IsGone => _isKilled || _isLeaving;
@@ -325,9 +331,38 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <summary>Closes the connection now, from any thread. None of its commands runs afterwards.</summary>
     public void Kill()
     {
+        _isAborted = true;
+        Stop();
+        Output.Discard();
+    }
+
+    /// <summary>As <see cref="Kill"/>, but if no output is under way, its loop still sends an error.</summary>
+    /// <returns>False when it is being closed already.</returns>
+    public bool TryEvict()
+    {
+        if (_isKilled || Interlocked.Exchange(ref _isEvicted, true))
+        {
+            return false;
+        }
+
+        if (Output.IsIdle)
+        {
+            Stop();
+        }
+        else
+        {
+            Kill();
+        }
+
+        return true;
+    }
+
+    private void Stop()
+    {
         _isKilled = true;
         Interlocked.Or(ref _flags, (int)SessionFlags.Killed);
         Ticket.Revoke();
+        Pushes.Close();
         Wake();
     }
 
@@ -339,14 +374,25 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
             return false;
         }
 
-        if (!Pushes.TryAdd(bytes, Clients.PushBytesMax(this) - Output.WaitingBytes))
+        try
         {
-            Clients.CloseForOutput(this, OutputBytes + bytes.Length);
+            long before = Pushes.Bytes;
+            if (!Pushes.TryAdd(bytes, Clients.PushBytesMax(this) - Output.WaitingBytes))
+            {
+                Clients.CloseForOutput(this, OutputBytes + bytes.Length);
+                return false;
+            }
+
+            Wake();
+            Clients.Memory.NoteGrowth(before, before + bytes.Length);
+            return true;
+        }
+        catch (OutOfMemoryException)
+        {
+            // A receiver must not miss a push unawares, and the sender and other receivers must not fail with it.
+            Clients.Memory.Evict(this);
             return false;
         }
-
-        Wake();
-        return true;
     }
 
     /// <summary>Puts what was pushed behind the replies so far.</summary>
@@ -354,8 +400,21 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     {
         if (Pushes.Bytes > 0)
         {
-            Pushes.Take();
-            Writer.Raw(Pushes.Taken);
+            MovePushesToWriter();
+        }
+    }
+
+    private void MovePushesToWriter()
+    {
+        int mark = Writer.Length;
+        try
+        {
+            Pushes.Drain(Writer, static (bytes, writer) => writer.Raw(bytes));
+        }
+        catch (OutOfMemoryException)
+        {
+            Writer.RollBackTo(mark);
+            Clients.Memory.Evict(this);
         }
     }
 
@@ -426,7 +485,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     void IThreadPoolWorkItem.Execute()
     {
         Volatile.Write(ref _wakeQueued, 0);
-        if (_isKilled)
+        if (_isAborted)
         {
             _connection.Abort();
         }

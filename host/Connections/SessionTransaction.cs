@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Commands;
 using Marekvs.Storage.Engine;
 
@@ -9,8 +11,14 @@ namespace Marekvs.Host.Connections;
 /// <summary>What a session has queued between MULTI and EXEC, and the keys it watches.</summary>
 internal sealed class SessionTransaction(Session session)
 {
+    // A transaction up to this size is queued whatever the state of the heap.
+    private const int UncheckedBytes = 16 * 1024;
+
     private readonly List<CommandEntry> _entries = [];
     private int? _database;
+
+    /// <summary>An estimate of the memory that the commands and watches take.</summary>
+    public long MemoryBytes { get; private set; }
 
     /// <summary>The commands and the watched keys.</summary>
     public Transaction Commands { get; } = new();
@@ -40,17 +48,23 @@ internal sealed class SessionTransaction(Session session)
     /// <summary>Queues a command.</summary>
     /// <param name="entry">The command.</param>
     /// <param name="args">Its arguments; copied.</param>
-    /// <returns>False when the queue holds too much already.</returns>
-    public bool TryQueue(CommandEntry entry, CommandArgs args)
+    /// <returns>The error if it is refused; empty otherwise.</returns>
+    public ReadOnlySpan<byte> Queue(CommandEntry entry, CommandArgs args)
     {
-        if (Commands.Bytes > Limits.QueuedBytesMax)
+        if (HasFailed)
         {
-            return false;
+            // EXEC will refuse, so there is no need to keep it.
+            return default;
         }
 
-        Commands.Add(entry.Spec, args);
-        _entries.Add(entry);
-        return true;
+        bool isTooLarge = Commands.Bytes > Limits.QueuedBytesMax;
+        if (!isTooLarge && TryAdd(entry, args))
+        {
+            return default;
+        }
+
+        Release();
+        return isTooLarge ? "ERR the transaction is too large"u8 : RespErrors.OutOfMemory;
     }
 
     /// <summary>Begins to run what is queued: from now on commands are not queued.</summary>
@@ -63,18 +77,55 @@ internal sealed class SessionTransaction(Session session)
         foreach (KeyWatch watch in watches)
         {
             Commands.Add(watch);
+            Grow(watch.Name.Length + Limits.ClientEntryBytes);
         }
     }
 
     /// <summary>Forgets the queued commands and the watched keys.</summary>
     public void End()
     {
-        Commands.Unwatch();
-        Commands.Clear();
-        _entries.Clear();
+        Release();
         _database = null;
         HasFailed = false;
         HasRefused = false;
         session.Flags &= ~(SessionFlags.Queues | SessionFlags.RunsTransaction);
+    }
+
+    private bool TryAdd(CommandEntry entry, CommandArgs args)
+    {
+        long bytes = Limits.ClientEntryBytes + ClientMemory.SizeOf(args, Unsafe.SizeOf<ArgumentRange>());
+        if (MemoryBytes + bytes > UncheckedBytes && !session.Clients.Memory.TryReserve(bytes))
+        {
+            return false;
+        }
+
+        try
+        {
+            Commands.Add(entry.Spec, args);
+            _entries.Add(entry);
+        }
+        catch (OutOfMemoryException)
+        {
+            return false;
+        }
+
+        Grow(bytes);
+        return true;
+    }
+
+    private void Grow(long bytes) => session.Clients.Memory.NoteGrowth(MemoryBytes, MemoryBytes += bytes);
+
+    private void Release()
+    {
+        Commands.Unwatch();
+        Commands.Clear();
+        _entries.Clear();
+        if (MemoryBytes >= HeapRoom.AskFrom)
+        {
+            _entries.Capacity = 0;
+            session.Clients.Memory.Room.NoteGarbage();
+        }
+
+        MemoryBytes = 0;
     }
 }

@@ -26,11 +26,14 @@ internal sealed class ArgumentRanges
     {
         if (Count == _items.Length)
         {
-            Array.Resize(ref _items, Count * 2);
+            Grow();
         }
 
         _items[Count++] = new ArgumentRange(offset, length);
     }
+
+    /// <summary>Doubles the capacity.</summary>
+    public void Grow() => Array.Resize(ref _items, _items.Length * 2);
 
     /// <summary>Makes the list this long.</summary>
     /// <param name="count">How long.</param>

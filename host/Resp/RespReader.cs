@@ -22,6 +22,12 @@ internal sealed class RespReader
     private const int RangeBytes = 8;
     private const int RentedMin = 4096;
 
+    // Room for the length line that follows an argument.
+    private const int LengthLineBytes = 16;
+
+    // A smaller buffer is granted whatever the state of the heap.
+    private const int CheckedMin = 64 * 1024;
+
     // A longer buffer is not worth keeping for the next command.
     private const int RentedMax = 4 * 1024 * 1024;
 
@@ -328,7 +334,7 @@ internal sealed class RespReader
             return ReadStatus.TooLarge;
         }
 
-        if (!_isDropped && !HasRoomFor(payload))
+        if (!_isDropped && !TryReserve(payload + (_argumentsLeft > 1 ? LengthLineBytes : 0)))
         {
             GiveBack();
             _ranges.Clear();
@@ -448,8 +454,38 @@ internal sealed class RespReader
 
     private void DropLine() => _heldLength = _lineStart;
 
-    private bool HasRoomFor(int bytes) => _heldLength + bytes <= _held.Length ||
-        SizeFor(_heldLength + bytes) is var size && (size < HeapRoom.AskFrom || Room.Has(size));
+    /// <summary>Makes room for more bytes and one more argument.</summary>
+    private bool TryReserve(int bytes) =>
+        (bytes <= _held.Length - _heldLength && _ranges.Count < _ranges.Capacity) || TryGrow(bytes);
+
+    private bool TryGrow(int bytes)
+    {
+        int size = bytes > _held.Length - _heldLength ? SizeFor(_heldLength + bytes) : 0;
+        long rangeBytes = _ranges.Count == _ranges.Capacity ? 2L * _ranges.Capacity * RangeBytes : 0;
+        if (size + rangeBytes >= CheckedMin && !(size + rangeBytes >= HeapRoom.AskFrom ? Room.Has(size + rangeBytes) : Room.HasSome))
+        {
+            return false;
+        }
+
+        try
+        {
+            if (size > 0)
+            {
+                Resize(size);
+            }
+
+            if (rangeBytes > 0)
+            {
+                _ranges.Grow();
+            }
+
+            return true;
+        }
+        catch (OutOfMemoryException)
+        {
+            return false;
+        }
+    }
 
     private int SizeFor(int needed) =>
         (int)Math.Min(Math.Max(2L * _held.Length, Math.Max(needed, RentedMin)), Array.MaxLength);
@@ -459,15 +495,19 @@ internal sealed class RespReader
         int needed = _heldLength + bytes.Length;
         if (needed > _held.Length)
         {
-            int size = SizeFor(needed);
-            byte[] larger = size > RentedMax ? Allocate(size) : ArrayPool<byte>.Shared.Rent(size);
-            _held.AsSpan(0, _heldLength).CopyTo(larger);
-            ReturnRented();
-            _held = larger;
+            Resize(SizeFor(needed));
         }
 
         bytes.CopyTo(_held.AsSpan(_heldLength));
         _heldLength = needed;
+    }
+
+    private void Resize(int size)
+    {
+        byte[] larger = size > RentedMax ? Allocate(size) : ArrayPool<byte>.Shared.Rent(size);
+        _held.AsSpan(0, _heldLength).CopyTo(larger);
+        ReturnRented();
+        _held = larger;
     }
 
     private byte[] Allocate(int size) => Room.Retry(() => GC.AllocateUninitializedArray<byte>(size));

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -13,6 +14,7 @@ internal sealed class LiveSettings
     private volatile string _password = "";
     private volatile LogLevel _logFrom = LogLevel.Information;
     private volatile OutputLimits _outputLimits = OutputLimits.Default;
+    private volatile StrongBox<MemorySize> _clientMemoryMax = new();
 
     /// <summary>Connections at one time (<c>maxclients</c>).</summary>
     public int MaxClients { get; set; } = 10_000;
@@ -64,6 +66,13 @@ internal sealed class LiveSettings
 
     /// <summary>Whether replies have the elements that Redis 8 and Valkey appended to them.</summary>
     public bool HasLongReplies { get; set; }
+
+    /// <summary>Memory that all connections together may take (<c>maxmemory-clients</c>).</summary>
+    public MemorySize ClientMemoryMax
+    {
+        get => _clientMemoryMax.Value;
+        set => _clientMemoryMax = new(value);
+    }
 
     /// <summary>Output that may wait for one connection (<c>client-output-buffer-limit</c>).</summary>
     public OutputLimits OutputLimits

@@ -274,6 +274,11 @@ internal static class SettingTable
         "limits.output", "MAREKVS_OUTPUT_LIMITS", OutputLimitText.Format(OutputLimits.Default), OutputLimitText.Shape,
         "Output that may wait for a client of a class: hard bytes, soft bytes, seconds beyond the soft bytes.");
 
+    public static readonly Setting<MemorySize> ClientMemoryMax = new(
+        "limits.clientMemory", "MAREKVS_MAXMEMORY_CLIENTS", "0", ClientMemoryText.Shape,
+        "Memory of all clients together, as a size or a percentage of memory.max; the largest are closed first. "
+        + "0: unread output may take a quarter of the heap.");
+
     public static readonly Setting<KeyspaceEvents> Events = new(
         "keyspace.events", "MAREKVS_NOTIFY_KEYSPACE_EVENTS", "", EventLetters.Shape,
         "Keyspace notifications that are published, in the letters of Redis's notify-keyspace-events.");
@@ -481,7 +486,7 @@ internal static class SettingTable
         RoutesDestructive, RoutedCounters, LeadsAsOne, RoutesInParallel, ReadsStable, ReadsWhole,
         IdempotencySeconds, IdempotentIdsMax,
         ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
-        ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, Events, RemoteEvents,
+        ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, ClientMemoryMax, Events, RemoteEvents,
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
         Policy, DataMax, Samples, LogFactor, DecayMinutes,
         MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,

@@ -39,7 +39,7 @@ internal abstract class SocketConnection : ConnectionContext, IDuplexPipe, IConn
     /// <summary>Ends what is sent, behind what the system has yet to send.</summary>
     /// <remarks>Were receiving ended too, Linux would no longer tell of room. A client that waits for some would not send, so
     /// get no reset, and hang for a minute.</remarks>
-    protected void ShutDown()
+    public void ShutDown()
     {
         try
         {

@@ -27,7 +27,7 @@ internal sealed class SocketPoller : IDisposable
     private readonly Epoll _epoll = new();
     private readonly PollBackoff _backoff = new();
     private readonly ConcurrentDictionary<int, PolledConnection> _connections = new();
-    private readonly Queue<Action> _replies = new();
+    private readonly Queue<Action> _replies = new(RepliesMax);
     private readonly Queue<Action> _unfinished = new();
     private int _lastDescriptor;
     private bool _isDisposed;
@@ -133,7 +133,7 @@ internal sealed class SocketPoller : IDisposable
             GathersReplies = i + 1 < count && _replies.Count < RepliesMax;
             if (_connections.TryGetValue(descriptor, out PolledConnection? connection))
             {
-                connection.Tell(events);
+                Tell(connection, events);
             }
 
             while (!GathersReplies && _replies.TryDequeue(out Action? reply))
@@ -143,6 +143,19 @@ internal sealed class SocketPoller : IDisposable
         }
 
         return goesOn;
+    }
+
+    private static void Tell(PolledConnection connection, SocketEvents events)
+    {
+        try
+        {
+            connection.Tell(events);
+        }
+        catch (OutOfMemoryException)
+        {
+            // There was not even memory to pass a failure on. The other connections of this thread go on.
+            connection.ShutDown();
+        }
     }
 
     /// <summary>A later moment on the same thread, to be awaited.</summary>

@@ -21,8 +21,9 @@ internal static class TimeSlice
         _ => null,
     };
 
-    /// <summary>Asks for short slices for this thread, unless the operator has chosen another policy. A refusal costs only time.
-    /// </summary>
+    /// <summary>Asks for short slices for this thread, unless the operator has chosen another policy.</summary>
+    /// <remarks>An error is ignored, but a seccomp filter may kill the process instead of returning one, as systemd's
+    /// <c>SystemCallFilter=~@resources</c> does.</remarks>
     public static void Shorten()
     {
         Attributes attributes = default;

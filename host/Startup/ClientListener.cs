@@ -116,6 +116,11 @@ internal sealed class ClientListener : IConnectionListener
             {
                 await OnFailureAsync(e);
             }
+            catch (OutOfMemoryException)
+            {
+                // Kestrel would stop accepting for good.
+                Thread.Yield();
+            }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
                 return null;

@@ -127,6 +127,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             RequirePass = settings.Get(SettingTable.Password),
             AclLogLength = settings.Get(SettingTable.AclLogLength),
             OutputLimits = settings.Get(SettingTable.OutputBytesMax),
+            ClientMemoryMax = settings.Get(SettingTable.ClientMemoryMax),
             HasLongReplies = settings.Get(SettingTable.HasLongReplies),
             MaxMemory = settings.GivenMemoryMax,
             Eviction = settings.Eviction,

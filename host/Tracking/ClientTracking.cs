@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -105,7 +106,13 @@ internal sealed class ClientTracking : KeyspaceObserver
         {
             foreach (int index in indexes)
             {
+                long before = _keys.Items;
                 _keys.Add(args[index], session.Id);
+                if (_keys.Items > before && !_clients.Memory.TryReserve(args[index].Length + Limits.ClientEntryBytes))
+                {
+                    // The heap is full: the table shrinks instead of growing.
+                    ForgetDownTo(_keys.Count - 2);
+                }
             }
 
             ForgetSome();
@@ -155,7 +162,12 @@ internal sealed class ClientTracking : KeyspaceObserver
     public void ForgetSome()
     {
         long most = _clients.Settings.TrackedKeysMax;
-        while (most > 0 && _keys.Count > most && _keys.TakeAny(out byte[] key) is { } readers)
+        ForgetDownTo(most > 0 ? most : long.MaxValue);
+    }
+
+    private void ForgetDownTo(long most)
+    {
+        while (_keys.Count > most && _keys.TakeAny(out byte[] key) is { } readers)
         {
             Invalidate(key, readers, by: null);
         }

@@ -23,6 +23,7 @@ public sealed class RewriteRoundTripTests
     [
         ("maxclients", ["100", "77"]), ("timeout", ["0", "77"]), ("tcp-keepalive", ["0", "60"]),
         ("proto-max-bulk-len", ["2mb", "3000000"]),
+        ("maxmemory-clients", ["64mb", "100%", "0"]),
         ("client-query-buffer-limit", ["3mb", "9223372036854775807"]), ("tracking-table-max-keys", ["0", "5"]),
         ("client-output-buffer-limit", ["normal 1mb 2kb 3", "pubsub 0 0 0 slave 1 2 3"]), ("protected-mode", ["yes", "no"]),
         ("acllog-max-len", ["0", "9"]), ("acl-pubsub-default", ["allchannels", "resetchannels"]),
