@@ -1,4 +1,6 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Modules.Keys;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging;
@@ -74,6 +76,35 @@ public sealed class ShortMemoryTests
         store.ReadFailure = null;
 
         Assert.AreEqual(":1\r\n", client.Run("BAG.COUNT b"));
+    }
+
+    [TestMethod]
+    public async Task LargeWriteOfAPeer_NoRoom_WaitsUntilThereIsSome()
+    {
+        using var directory = new TemporaryDirectory();
+        await using var writer = new KeyspaceRunner(new BagModule());
+        var options = new KeyspaceOptions
+        {
+            JournalDirectory = directory.Path,
+            Node = 2,
+            SegmentBytes = 1024 * 1024,
+            BackgroundWork = false,
+            Room = new HeapRoom(HeapBytes, () => _used, () => { }, writer.Time),
+        };
+        await using Keyspace keyspace = Keyspace.Open(
+            options, new SortedStore(), writer.Modules.Types, writer.Time, new Random(1), NullLogger.Instance);
+        (IReplica source, IReplica target) = (writer.Keyspace, keyspace);
+        writer.Run("BAG.PUT b large " + new string('v', HeapRoom.AskFrom));
+        var entries = new RecordWriter();
+        JournalRange range = source.Journal.Read(source.Journal.Resume(default), 1 << 20, PartitionSet.All, entries);
+        target.Streams.Begin(source.Origin, source.Journal.End with { Position = range.From }, Stamp.Zero, StreamFilter.None);
+
+        _used = HeapBytes;
+        Assert.AreEqual(ApplyOutcome.NoRoom, target.Streams.Apply(source.Origin, range, entries.Written));
+        _used = 0;
+        Assert.AreEqual(ApplyOutcome.Applied, target.Streams.Apply(source.Origin, range, entries.Written));
+
+        CollectionAssert.AreEqual(Digests(writer.Keyspace), Digests(keyspace));
     }
 
     private static ulong[] Digests(Keyspace keyspace)
