@@ -10,6 +10,9 @@ public interface ICluster : IAsyncDisposable
     /// <summary>Whether there can be other nodes, so that the CLUSTER commands have something to tell.</summary>
     bool IsDistributed { get; }
 
+    /// <summary>The ID that all nodes of the cluster share; null while this node has none, or if the provider uses none.</summary>
+    string? Id => null;
+
     /// <summary>The members as this node sees them; a new object after every change.</summary>
     ClusterView View { get; }
 

@@ -33,6 +33,10 @@ public interface IClusterProvider
 public sealed record ClusterContext(
     IReplica Replica, ProviderSettings Settings, string Directory, TimeProvider Time, Random Random, ILogger Logger)
 {
+    /// <summary>A file that the host creates in <see cref="Directory"/> before a node first starts from a backup. A provider
+    /// that acts on it deletes it.</summary>
+    public const string RestoredFileName = "restored";
+
     /// <summary>Where messages from other nodes are delivered.</summary>
     public MessageHub Messages { get; init; } = new();
 

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Transport;
 using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Microsoft.Extensions.Logging;
@@ -14,6 +15,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
 
     private readonly ClusterContext _context;
     private readonly GossipSettings _settings;
+    private readonly ClusterIdentity _identity;
     private readonly MembershipDriver _membership;
     private readonly ReplicationDriver _replication;
     private readonly Lock _advancing = new();
@@ -36,8 +38,11 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         }
 
         WarnOfOpenness();
-        _replication = new ReplicationDriver(context, settings) { OnCaughtUp = Advance };
-        _membership = new MembershipDriver(context, settings, () => _replication.Keeps) { OnRound = Advance };
+        var file = new IdentityFile(context.Directory, new Complaints(context.Time, context.Logger));
+        _identity = new ClusterIdentity(
+            file.Load(settings.ClusterName, context.Replica.Start == ReplicaStart.New), settings.Identity, file.TrySave, context.Logger);
+        _replication = new ReplicationDriver(context, settings, _identity) { OnCaughtUp = Advance };
+        _membership = new MembershipDriver(context, settings, _identity, () => _replication.Keeps) { OnRound = Advance };
         _membership.TellPorts(mesh: _replication.Port);
         _refusal = Reason();
         context.Logger.LogInformation(
@@ -49,6 +54,8 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     }
 
     public bool IsDistributed => true;
+
+    public string? Id => _identity.Current is { IsDecided: true } own ? own.Id.ToString() : null;
 
     public ClusterView View => _membership.View;
 
@@ -173,10 +180,17 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         lock (_advancing)
         {
             bool isSettled = _membership.IsSettled;
-            _replication.Follow(View, isSettled, _membership.Refusal is not null, _membership.ExpectsOthers);
+            bool isRefusing = !_membership.IsAdmitted || _membership.Refusal is not null;
+            _replication.Follow(View, isSettled && !isRefusing, isRefusing);
+            bool isCaughtUp = _replication.IsCaughtUp;
+            if (isCaughtUp)
+            {
+                _membership.NoteCaughtUp(_replication.HasSeenAllPartitions);
+            }
+
             bool isJoining = View.Self.State == MemberState.Joining;
-            if (isJoining && isSettled && _membership.Refusal is null &&
-                _replication.ClockError is null && Volatile.Read(ref _isAnnounced) != 0 && _replication.IsCaughtUp &&
+            if (isJoining && isSettled && !isRefusing &&
+                _replication.ClockError is null && Volatile.Read(ref _isAnnounced) != 0 && isCaughtUp &&
                 HasHostCaughtUp())
             {
                 _context.Logger.LogInformation("Joined the cluster with {Count} other members", View.Members.Count - 1);

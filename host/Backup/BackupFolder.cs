@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Settings;
 
@@ -9,11 +10,24 @@ namespace Marekvs.Host.Backup;
 /// <param name="data">The node's own directory.</param>
 internal sealed class BackupFolder(string path, string data)
 {
-    private string Mark => Path.Combine(path, "is-backup");
+    private const string MarkName = "is-backup";
+
+    private string Mark => Path.Combine(path, MarkName);
 
     private string UnsealedJournal => Path.Combine(path, DataLayout.Journal + ".unsealed");
 
     private bool IsEmpty => !Directory.Exists(path) || !Directory.EnumerateFileSystemEntries(path).Any();
+
+    /// <summary>Notifies the cluster providers if a data directory is a backup on which no node has started yet.</summary>
+    /// <exception cref="IOException">The directory cannot be written.</exception>
+    public static void MarkIfRestored(string directory)
+    {
+        foreach (string provider in IsUnusedBackup(directory) ? Directory.GetDirectories(directory, DataLayout.ClusterPrefix + "*") : [])
+        {
+            File.WriteAllBytes(Path.Combine(provider, ClusterContext.RestoredFileName), []);
+            DiskSync.SyncDirectory(provider);
+        }
+    }
 
     public string[] ListFiles() => [.. Directory.GetFiles(path, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal)];
 
@@ -67,7 +81,7 @@ internal sealed class BackupFolder(string path, string data)
             return;
         }
 
-        if (!File.Exists(Mark) || File.Exists(Path.Combine(path, DataLayout.Lock)))
+        if (!IsUnusedBackup(path))
         {
             throw new IOException($"{path} is no backup, or a node has been started on it; nothing was removed");
         }
@@ -81,4 +95,7 @@ internal sealed class BackupFolder(string path, string data)
         File.Delete(Path.Combine(path, DataLayout.RecordKinds));
         File.Delete(Mark);
     }
+
+    private static bool IsUnusedBackup(string directory) =>
+        File.Exists(Path.Combine(directory, MarkName)) && !File.Exists(Path.Combine(directory, DataLayout.Lock));
 }

@@ -15,6 +15,9 @@ internal sealed record ClusterStatus(
     bool IsDistributed, ClusterView View, string? Refusal, string? WriteRefusal, int LeastCopies, int Underreplicated,
     IReadOnlyList<ClusterFigure> Figures)
 {
+    /// <summary>See <see cref="ICluster.Id"/>.</summary>
+    public string? Id { get; init; }
+
     /// <summary>Looks at a cluster.</summary>
     public static ClusterStatus Of(ICluster cluster)
     {
@@ -23,6 +26,9 @@ internal sealed record ClusterStatus(
             new CopyCount(view.Owners.Width, view.Owners.Width < view.Replicas ? Limits.Partitions : 0);
         return new ClusterStatus(
             cluster.IsDistributed, view, cluster.Refusal, cluster.WriteRefusal, copies.Least, copies.Underreplicated,
-            cluster.ReadFigures());
+            cluster.ReadFigures())
+        {
+            Id = cluster.Id,
+        };
     }
 }

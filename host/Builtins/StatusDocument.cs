@@ -41,6 +41,7 @@ internal static class StatusDocument
             },
             ["cluster"] = new JsonObject
             {
+                ["id"] = status.Cluster.Id,
                 ["replicas"] = view.Replicas,
                 ["members"] = new JsonArray([.. view.Members.Select(member => Describe(member, status.Cluster))]),
             },

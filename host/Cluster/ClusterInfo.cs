@@ -40,6 +40,11 @@ internal static class ClusterInfo
     {
         text.Add("cluster_enabled", cluster.IsDistributed);
         text.Add("cluster_members", cluster.View.Members.Count);
+        if (cluster.Id is string id)
+        {
+            text.Add("cluster_id", id);
+        }
+
         if (cluster.Refusal is string refusal)
         {
             text.Add("cluster_refusal", refusal);

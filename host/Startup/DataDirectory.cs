@@ -1,5 +1,6 @@
 using System.Globalization;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Host.Backup;
 using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Startup;
@@ -43,6 +44,7 @@ internal sealed class DataDirectory : IDisposable
         try
         {
             DataLayout.Create(path);
+            BackupFolder.MarkIfRestored(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -37,6 +37,16 @@ internal sealed class SimulatedNetwork(Random random)
 
     public void Cut(ushort from, ushort to) => _cuts.Add((from, to));
 
+    /// <summary>Partitions some nodes from the rest, in both directions.</summary>
+    public void Isolate(SimulatedNode[] side, IEnumerable<SimulatedNode> all)
+    {
+        foreach (SimulatedNode other in all.Except(side))
+        {
+            Array.ForEach(side, node => Cut(node.Number, other.Number));
+            Array.ForEach(side, node => Cut(other.Number, node.Number));
+        }
+    }
+
     /// <summary>What a node sends takes so much longer from now on.</summary>
     public void Slow(ushort node, int milliseconds) => _slow[node] = milliseconds;
 

@@ -3,6 +3,7 @@ using System.Globalization;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Replication;
@@ -170,8 +171,11 @@ internal sealed class SimulatedNode : IDisposable
         Conversations.Follow(view, now);
     }
 
-    /// <summary>Whether it knows where a node is.</summary>
-    public bool Knows(SimulatedNode other) => View.Find(other.Number) is not null;
+    /// <summary>The cluster ID in its handshakes; null while it connects to nobody.</summary>
+    public ClusterId? MeshId { get; set; } = default(ClusterId);
+
+    /// <summary>Whether it knows where a node is, and would connect to it.</summary>
+    public bool Knows(SimulatedNode other) => MeshId is not null && MeshId == other.MeshId && View.Find(other.Number) is not null;
 
     public void Tick(long now)
     {

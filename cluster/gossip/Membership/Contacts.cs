@@ -18,9 +18,10 @@ internal sealed class Contacts(
     /// <summary>Chooses.</summary>
     /// <param name="live">Live nodes.</param>
     /// <param name="down">Nodes that are down.</param>
-    public HashSet<PeerAddress> Choose(List<PeerAddress> live, List<PeerAddress> down)
+    /// <param name="urgent">Addresses that must not be left to chance.</param>
+    public HashSet<PeerAddress> Choose(List<PeerAddress> live, List<PeerAddress> down, IReadOnlyList<PeerAddress> urgent)
     {
-        HashSet<PeerAddress> chosen = [.. Some(live, LivePerRound)];
+        HashSet<PeerAddress> chosen = [.. Some(live, LivePerRound), .. Some(urgent, WhenAlone)];
         if (live.Count == 0)
         {
             chosen.UnionWith(Some(seeds, WhenAlone));

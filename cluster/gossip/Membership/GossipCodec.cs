@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 
 namespace Marekvs.Cluster.Gossip.Membership;
 
@@ -12,16 +13,23 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// entry  = key u16 | version varint | 0 (taken back), or length + 1 varint, bytes
 /// </code>
 /// A digest that is not whole leaves nodes out for want of room: of those it says nothing.
+/// <para>The first line carries the sender's <see cref="Affiliation"/>: its number, then stage, lineage and timeline in place of the
+/// three counters. Earlier versions take that for a long-gone generation of the sender, and ignore it.</para>
 /// </summary>
 internal static class GossipCodec
 {
     /// <summary>Bytes a body takes beside its lines and deltas, at most.</summary>
-    public const int FrameBytes = 1 + 5 + 5;
+    public const int FrameBytes = 1 + 5 + 5 + AffiliationBytes;
 
+    private const int AffiliationBytes = 2 + 1 + 9 + 9;
     private const int EntriesMax = 64;
 
     /// <summary>Leaves room to be raised for ever.</summary>
     private const ulong NumberMax = 1UL << 62;
+
+    /// <summary>The first line of every digest.</summary>
+    public static DigestLine LineOf(ushort sender, Affiliation affiliation) =>
+        new(sender, (ulong)affiliation.Stage, affiliation.Id.Lineage, affiliation.Id.Timeline);
 
     /// <summary>Writes a body.</summary>
     public static void Write(
@@ -164,4 +172,13 @@ internal static class GossipCodec
 /// <param name="Digest">What its sender knows of whom.</param>
 /// <param name="Deltas">What its sender thinks the receiver lacks.</param>
 internal sealed record GossipBody(
-    bool IsWhole, IReadOnlyList<DigestLine> Digest, IReadOnlyList<MemberDelta> Deltas);
+    bool IsWhole, IReadOnlyList<DigestLine> Digest, IReadOnlyList<MemberDelta> Deltas)
+{
+    /// <summary>The sender's affiliation; null from a version without cluster IDs.</summary>
+    public Affiliation? Affiliation => Digest is [{ Generation: > 0 and <= (ulong)AffiliationStage.Member } first, ..]
+        ? new Affiliation((AffiliationStage)first.Generation, new ClusterId(first.Heartbeat, first.Version))
+        : null;
+
+    /// <summary>Whether the sender, whose lines come first, knows a peer with a number.</summary>
+    public bool ListsPeer(ushort number) => Digest.Any(line => line.Number == number) && Digest[0].Number != number;
+}

@@ -13,6 +13,7 @@ internal sealed class GossipTally(ILogger logger)
     [
         (DatagramRefusal.Foreign, "foreign", "of another protocol or version"),
         (DatagramRefusal.OtherCluster, "other_cluster", "of a cluster with another name"),
+        (DatagramRefusal.OtherId, "other_id", "of a cluster with another ID"),
         (DatagramRefusal.Unproven, "unproven", "from somebody who does not know the cluster's secret"),
         (DatagramRefusal.Replayed, "replayed", "seen before"),
         (DatagramRefusal.Unbound, "unbound", "that may have been recorded earlier"),

@@ -35,6 +35,9 @@ internal enum MemberKey : ushort
     /// <summary>One byte of <see cref="Abstractions.Cluster.Keeping"/>.</summary>
     Keeps = 10,
 
+    /// <summary>One byte of <see cref="Membership.Candidacy"/>, until the node has founded the cluster or received its data.</summary>
+    Candidacy = 11,
+
     /// <summary>From here on keys are free for what else nodes tell each other.</summary>
     FirstFree = 256,
 }

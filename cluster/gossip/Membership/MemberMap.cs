@@ -21,6 +21,9 @@ internal sealed class MemberMap
     /// <summary>All known nodes, by number.</summary>
     public IList<MemberRecord> Records => _records.Values;
 
+    /// <summary>Whether another node is known that has founded the cluster or received its data.</summary>
+    public bool HasEstablishedPeer => Records.Any(record => record != Self && record.Candidacy is null);
+
     public MemberRecord? Find(ushort number) => _records.GetValueOrDefault(number);
 
     /// <summary>This node begins another life.</summary>

@@ -83,6 +83,9 @@ internal sealed class MemberRecord(ushort number, ulong generation)
     /// <summary>What a later version says that this one does not know counts as everything.</summary>
     public Keeping Keeps => Read(MemberKey.Keeps) is [<= (byte)Keeping.Part and byte keeps] ? (Keeping)keeps : Keeping.All;
 
+    /// <summary>Null for an established member: one that has founded the cluster or received its data.</summary>
+    public Candidacy? Candidacy => Read(MemberKey.Candidacy) is [byte candidacy] ? (Candidacy)candidacy : null;
+
     /// <summary>Where it is reached by datagrams; null while that is unknown.</summary>
     public PeerAddress? Address =>
         PeerAddress.IsHost(Host) && GossipPort != 0 ? new PeerAddress(Host, GossipPort) : null;

@@ -22,6 +22,12 @@ internal sealed record MembershipOptions
 
     public IReadOnlyList<PeerAddress> Seeds { get; init; } = [];
 
+    /// <summary>The addresses of a name, without waiting; none while it does not resolve.</summary>
+    public Func<PeerAddress, IReadOnlyList<PeerAddress>> Resolve { get; init; } = static peer => [peer];
+
+    /// <summary>How long a starting node that expects peers listens in vain before it goes on alone; at least six rounds.</summary>
+    public TimeSpan AloneAfter { get; init; }
+
     /// <summary>What an earlier life of this node left on disk.</summary>
     public PeerMemory Memory { get; init; } = PeerMemory.Empty;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -22,6 +23,7 @@ internal sealed class MembershipProtocol
     private const int SettleRounds = 4;
     private const int AloneRounds = 6;
     private const long TombstonesKept = 60_000;
+    private const long WaitLoggedEvery = 30_000;
     private const ulong GenerationMax = 1UL << 61;
 
     /// <summary>The low bits of a generation differ between processes, so no two begin the same life.</summary>
@@ -38,6 +40,10 @@ internal sealed class MembershipProtocol
     private readonly Contacts _contacts;
     private readonly ViewBuilder _views;
     private readonly NumberClaims _claims;
+    private readonly ClusterIdentity _identity;
+    private readonly SeedAnswers _seeds;
+    private readonly FounderElection _election;
+    private readonly ClusterConflicts _conflicts;
     private readonly RecordWriter _writer = new(DatagramSeal.DatagramBytesMax);
     private readonly OwnGenerations _ownGenerations = new();
     private readonly HashSet<PeerAddress> _awaited;
@@ -48,30 +54,39 @@ internal sealed class MembershipProtocol
     private long _listened;
     private long? _listenedInVain;
     private long _retractedAt;
+    private long _waitLogAt;
     private bool _tellsState;
     private bool _hasRead;
-    private bool _isFirstSeed;
 
     /// <param name="options">Settings.</param>
+    /// <param name="identity">The cluster that this node belongs to.</param>
     /// <param name="seal">The envelope of datagrams.</param>
     /// <param name="random">Chooses peers.</param>
     /// <param name="logger">Reports.</param>
     /// <param name="now">Milliseconds since 1970; later times need only not go back.</param>
     public MembershipProtocol(
-        MembershipOptions options, DatagramSeal seal, Random random, ILogger logger, long now)
+        MembershipOptions options, ClusterIdentity identity, DatagramSeal seal, Random random, ILogger logger, long now)
     {
-        (_options, _seal, _random, _logger) = (options, seal, random, logger);
+        (_options, _identity, _seal, _random, _logger) = (options, identity, seal, random, logger);
         (_startedAt, _lastTick) = (now, now);
         ulong generation = GenerationAfter(Math.Max(options.Memory.Generation, (ulong)now << NonceBits));
         _ownGenerations.Add(generation);
         _map = new MemberMap(new MemberRecord(options.Number, generation) { Heartbeat = 1 });
         _liveness = new Liveness(options.Interval, options.DownAfter);
+
+        // A labelled restore may be a copy beside the cluster whose addresses the backup has.
+        IReadOnlyList<PeerAddress> remembered = identity.RequiredTimeline is null ? options.Memory.Peers : [];
         _awaited = [.. options.Memory.Peers];
         _unmet = [.. (options.Memory.Members ?? options.Writers).Where(node => node != options.Number)];
-        _contacts = new Contacts(options.Seeds, options.Memory.Peers, random);
+        _contacts = new Contacts(options.Seeds, remembered, random);
         _views = new ViewBuilder(options.ClusterName, options.Replicas);
         _claims = new NumberClaims(options.Number, new ProcessAge((ulong)now, options.Nonce));
+        _seeds = new SeedAnswers(options.Seeds, options.Resolve);
+        _election = new FounderElection(identity, _map, _seeds);
+        _conflicts = new ClusterConflicts(identity, _map, logger);
+        _waitLogAt = now + (long)(2 * AloneRounds * options.Interval.TotalMilliseconds);
         Tally = new GossipTally(logger);
+        PublishCandidacy(now);
         View = _views.Build(_map, _liveness, _unmet, now);
     }
 
@@ -84,7 +99,7 @@ internal sealed class MembershipProtocol
     public MemberRecord Self => _map.Self;
 
     /// <summary>Why this node must not serve, or null.</summary>
-    public string? Refusal => _claims.Refusal;
+    public string? Refusal => _claims.Refusal ?? _conflicts.RefusalAt(_lastTick);
 
     /// <summary>What to write down for the next life.</summary>
     public PeerMemory Memory => new(
@@ -98,25 +113,16 @@ internal sealed class MembershipProtocol
         ],
     };
 
-    /// <summary>Whether the cluster is not this node's to found: the first seed is another, as far as is known.</summary>
-    public bool ExpectsOthers => !_isFirstSeed && _options.Seeds is [var first, ..] && first != Self.Address;
+    /// <summary>Whether this node may exchange data: it is an established member, or has the cluster's ID and knows one.</summary>
+    public bool IsAdmitted => _identity.Current is { Stage: AffiliationStage.Member } || (_identity.Current.IsDecided && _map.HasEstablishedPeer);
 
     private int Room => _seal.BodyBytesMax - GossipCodec.FrameBytes;
 
     private bool HasMetAll => _awaited.Count == 0 && _options.Memory.Peers.Count > 0 &&
         _map.Records.All(r => r == Self || r.State == MemberState.Left || _liveness.IsAlive(r.Number));
 
-    /// <summary>Whether what this node knows can be relied on: everybody it remembers has told all, and everybody it has
-    /// heard of lives; or it has exchanged with others for a few rounds; or nobody answers. Only time counts in which it listened.
-    /// </summary>
-    public bool IsSettled(long now)
-    {
-        double interval = _options.Interval.TotalMilliseconds;
-        bool isAlone = _options.Seeds.Count == 0 && _options.Memory.Peers.Count == 0;
-        return _listenedInVain is { } before
-            ? HasMetAll || _listened - before >= SettleRounds * interval
-            : isAlone || _listened + Math.Min(now - _lastTick, interval) >= AloneRounds * interval;
-    }
+    /// <summary>Whether the view can be relied on.</summary>
+    public bool IsSettled(long now) => IsAdmitted && HasListened(now);
 
     /// <summary>This node says something of itself.</summary>
     public void Publish(MemberKey key, ReadOnlySpan<byte> value, long now)
@@ -192,6 +198,7 @@ internal sealed class MembershipProtocol
         Self.Heartbeat++;
         CheckLiveness(now);
         Forget(now);
+        Affiliate(now);
         if (Self.HasTombstones && now - _retractedAt > TombstonesKept)
         {
             Self.Collect();
@@ -224,14 +231,67 @@ internal sealed class MembershipProtocol
         {
             refusal = TryRead(from, letter, now, outbox);
         }
-        else if (refusal == DatagramRefusal.Own)
+        else if (refusal == DatagramRefusal.Own && !IsAdmitted)
         {
-            _isFirstSeed |= _options.Seeds is [var first, ..] && first == from;
+            _seeds.NoteOwn(from);
         }
 
         if (refusal != DatagramRefusal.None)
         {
             Tally.Refused(refusal, from);
+        }
+    }
+
+    /// <summary>Whether all remembered peers have reported and all known ones are alive, or this node has gossiped for a few
+    /// rounds, or nobody answers. Only time in which it listened counts.</summary>
+    private bool HasListened(long now)
+    {
+        double interval = _options.Interval.TotalMilliseconds;
+        if (_listenedInVain is { } before)
+        {
+            return HasMetAll || _listened - before >= SettleRounds * interval;
+        }
+
+        // Even without seeds an empty node listens: it may be the seed of a cluster, and have lost its disk.
+        bool hasNobodyToAsk = IsAdmitted && _options.Seeds.Count == 0 && _options.Memory.Peers.Count == 0;
+        double patience = IsAdmitted && _unmet.Count == 0 ? 0 : _options.AloneAfter.TotalMilliseconds;
+        return hasNobodyToAsk || _listened + Math.Min(now - _lastTick, interval) >= Math.Max(AloneRounds * interval, patience);
+    }
+
+    /// <summary>Founds the cluster when that falls to this node, and else logs what it waits for.</summary>
+    private void Affiliate(long now)
+    {
+        if (!_identity.Current.IsDecided && Self.Address is PeerAddress address)
+        {
+            _seeds.NoteAdvertised(address);
+        }
+
+        PublishCandidacy(now);
+        bool isLabelledRestore = _identity is { Current.Stage: AffiliationStage.Restored, RequiredTimeline: not null };
+        if (isLabelledRestore || (!_identity.Current.IsDecided && _election.IsWon && HasListened(now) && !_conflicts.IsRecent(now)))
+        {
+            _identity.Found(_options.Nonce);
+            PublishCandidacy(now);
+            _tellsState = true;
+        }
+
+        if (!IsAdmitted && now >= _waitLogAt)
+        {
+            _waitLogAt = now + WaitLoggedEvery;
+            _logger.LogWarning("This node does not serve yet: {Reason}", _election.DescribeWait());
+        }
+    }
+
+    private void PublishCandidacy(long now)
+    {
+        if (_identity.Current.Stage == AffiliationStage.Member)
+        {
+            Retract(MemberKey.Candidacy, now);
+        }
+        else if (Self.Set(MemberKey.Candidacy, [(byte)_election.Own]) && Self.Candidacy > Candidacy.None && _listenedInVain is not null)
+        {
+            // Other candidates need a few rounds to learn of this one.
+            _listenedInVain = _listened;
         }
     }
 
@@ -274,9 +334,38 @@ internal sealed class MembershipProtocol
                 SendSyn(from, now, outbox);
                 return DatagramRefusal.None;
             default:
-                Reconcile(from, letter.Kind, GossipCodec.Read(letter.Body), now, outbox);
-                return DatagramRefusal.None;
+                return ReadBody(from, letter.Kind, GossipCodec.Read(letter.Body), now, outbox);
         }
+    }
+
+    private DatagramRefusal ReadBody(PeerAddress from, GossipKind kind, GossipBody body, long now, List<OutgoingDatagram> outbox)
+    {
+        Affiliation theirs = body.Affiliation ?? Affiliation.Legacy(_options.ClusterName);
+        if (!_identity.Accepts(theirs))
+        {
+            _conflicts.Note(from, theirs.Id, isMissedThere: _unmet.Count == 0 && body.ListsPeer(Self.Number), now);
+            if (kind == GossipKind.Syn)
+            {
+                // Only the ID, so that the other side logs the conflict too.
+                SendBody(GossipKind.Ack, from, isWhole: false, [], [], outbox);
+            }
+
+            return DatagramRefusal.OtherId;
+        }
+
+        (bool wasAdmitted, int known) = (IsAdmitted, _map.Records.Count);
+        _identity.AdoptFrom(theirs);
+        Reconcile(from, kind, body, now, outbox);
+        if (!wasAdmitted)
+        {
+            _seeds.NoteAnswer(from);
+
+            // Rounds spent among other empty nodes say nothing about the members that this sender knows.
+            bool isNews = _map.Records.Count > known || !body.Digest.All(line => _map.Find(line.Number) is not null);
+            _listenedInVain = isNews ? _listened : _listenedInVain;
+        }
+
+        return DatagramRefusal.None;
     }
 
     private void Reconcile(
@@ -505,7 +594,11 @@ internal sealed class MembershipProtocol
             }
         }
 
-        HashSet<PeerAddress> chosen = _contacts.Choose(live, down);
+        // A first seed that has lost its disk founds a new cluster unless it hears of this one within a few rounds.
+        IEnumerable<PeerAddress> urgent = IsAdmitted
+            ? _options.Seeds.Take(1).Where(first => !live.Contains(first) && _options.Resolve(first).Count == 1)
+            : _seeds.Silent;
+        HashSet<PeerAddress> chosen = _contacts.Choose(live, down, [.. urgent]);
         if (Self.Address is PeerAddress own)
         {
             chosen.Remove(own);
@@ -548,7 +641,7 @@ internal sealed class MembershipProtocol
         List<OutgoingDatagram> outbox)
     {
         _writer.Clear();
-        GossipCodec.Write(_writer, isWhole, digest, deltas);
+        GossipCodec.Write(_writer, isWhole, [GossipCodec.LineOf(Self.Number, _identity.Current), .. digest], deltas);
         Send(kind, to, _writer.Written, outbox);
     }
 

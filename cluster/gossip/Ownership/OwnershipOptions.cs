@@ -12,10 +12,6 @@ internal sealed record OwnershipOptions
     /// <summary>How much of the data a node is to keep.</summary>
     public Keeping Keeps { get; init; }
 
-    /// <summary>Whether more seeds are named than there are copies: all that an empty node knows of the size of a cluster that
-    /// it cannot reach.</summary>
-    public bool HasManySeeds { get; init; }
-
     /// <summary>Whether a partition that only absent members may have waits for them, and who looks at its keys is
     /// refused; else it begins anew, and its keys seem not to exist.</summary>
     public bool AwaitsOwners { get; init; }

@@ -67,11 +67,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// go.</summary>
     public bool IsSettled { get; set; }
 
-    /// <summary>Whether the first seed is another node. While this one knows none, others may have everything.</summary>
-    public bool ExpectsOthers
+    /// <summary>Whether a restore may be incomplete. A partition without a replica is then unavailable, even with all members up.</summary>
+    public bool AwaitsBackups
     {
-        get => _takeOver.ExpectsOthers;
-        set => _takeOver.ExpectsOthers = value;
+        get => _takeOver.AwaitsBackups;
+        set => _takeOver.AwaitsBackups = value;
     }
 
     /// <summary>Whether this node keeps only what it owns; once true, it stays so. Any thread may ask.</summary>
@@ -155,11 +155,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool HasAll => !IsPartial || (_begunAt is not null && _wanted.Except(_holdings.Held).Members.All(_takeOver.AwaitsOwners));
 
     /// <summary>See <see cref="OwnershipOptions.AwaitsOwners"/>.</summary>
-    public bool AwaitsOwners => _options.AwaitsOwners;
+    public bool AwaitsOwners => _options.AwaitsOwners || AwaitsBackups;
 
     /// <summary>Partitions whose keys are refused, or may seem not to exist, since who has them is absent.</summary>
-    public int OutOfReach =>
-        _takeOver.BegunAnew.Union(IsAnyDown ? PartitionSet.All.Except(_holdings.Held).Except(HeldByPeers) : PartitionSet.None).Count;
+    public int OutOfReach => _takeOver.BegunAnew.Union(IsAnyDown ? WithoutReplica : PartitionSet.None).Count;
+
+    /// <summary>Partitions that neither this node nor a connected one holds.</summary>
+    public PartitionSet WithoutReplica => _options.Partitions.Except(_holdings.Held).Except(HeldByPeers);
 
     /// <summary>Whether all that this node wrote at copies was with the owners when it looked last.</summary>
     public bool HasDelivered => _deliveries.Count == 0;
@@ -189,11 +191,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether neither a peer nor a client has been told what is here, or has written to it, since the start.</summary>
     private bool IsUnknown => !_hasMet && _view is null or { Self.State: MemberState.Joining };
 
-    /// <summary>Whether this node is empty, and cut off from a cluster that seems large. With everything its own it would deny
-    /// all keys.</summary>
-    private bool IsLostNewcomer => _options.HasManySeeds && ExpectsOthers && _view is { Members.Count: 1 } && IsUnknown && IsEmpty();
-
-    private bool IsAnyDown => _isAnyDown || _takeOver.IsCutOff;
+    private bool IsAnyDown => _isAnyDown || AwaitsBackups;
 
     private PartitionSet HeldByPeers => _ordered.Aggregate(PartitionSet.None, (held, peer) => held.Union(peer.Held));
 
@@ -402,12 +400,6 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     public void Tick(long now)
     {
-        if (Keeps == Keeping.AllWhileFew && IsSettled && IsLostNewcomer)
-        {
-            GoOver();
-            Follow(_view!, now);
-        }
-
         if (!IsPartial || _view is null || !IsSettled || now < _lookAt)
         {
             return;

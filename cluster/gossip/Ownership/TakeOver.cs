@@ -18,11 +18,8 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
     /// <summary>Partitions that were taken for empty though a member that is still absent may have them.</summary>
     public PartitionSet BegunAnew => PartitionSet.Of(_begunAnew);
 
-    /// <summary>See <see cref="PartitionKeeper.ExpectsOthers"/>.</summary>
-    public bool ExpectsOthers { get; set; }
-
-    /// <summary>Whether there are others, and none is known.</summary>
-    public bool IsCutOff => ExpectsOthers && _view is { Members.Count: 1 };
+    /// <summary>See <see cref="PartitionKeeper.AwaitsBackups"/>.</summary>
+    public bool AwaitsBackups { get; set; }
 
     public bool Contains(ushort partition) => _entering[partition] is not null;
 
@@ -85,7 +82,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
                 ? IsComplete(partition, entering, now)
                 : haveAllTold || now - entering.Since >= options.UnreachedMilliseconds;
             bool isOutOfReach = isComplete && donors.Count == 0 && isAnyAbsent;
-            entering.AwaitsOwners = isOutOfReach && options.AwaitsOwners && options.Fault != OwnershipFault.BeginAnew;
+            entering.AwaitsOwners = isOutOfReach && (options.AwaitsOwners || AwaitsBackups) && options.Fault != OwnershipFault.BeginAnew;
             isComplete &= !entering.AwaitsOwners;
             if (isOutOfReach && isComplete)
             {
@@ -157,7 +154,7 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
 
     /// <summary>Whether it is not known of some member what it has. Who left has handed everything over.</summary>
     private bool IsAnyAbsent(IReadOnlyCollection<PeerHoldings> peers) =>
-        IsCutOff || _view!.Unmet.Count > 0 || _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
+        AwaitsBackups || _view!.Unmet.Count > 0 || _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
 
     private static bool HasTold(ClusterMember member, IReadOnlyCollection<PeerHoldings> peers) =>
         peers.Any(peer => peer.Node == member.Origin.Node && peer is { IsConnected: true, Holding: not null });

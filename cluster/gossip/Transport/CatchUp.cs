@@ -22,6 +22,12 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
 
     public bool IsDone => Volatile.Read(ref _isDone) != 0;
 
+    /// <summary>Whether this node has never had the cluster's data. It then needs a serving member to catch up with.</summary>
+    public bool IsBootstrapping { get; set; }
+
+    /// <summary>Whether it needs a serving member and none is up.</summary>
+    public bool LacksSource(ClusterView view) => IsBootstrapping && !Sources(view).Any();
+
     /// <summary>A member was met anew, and is farther by now.</summary>
     public void Forget(ushort node) => _targets.Remove(node);
 
@@ -51,8 +57,9 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
             return false;
         }
 
-        keeper.IsCatchingUp = keeper.IsPartial && !(keeper.HasAll && awaited.All(keeper.IsComparedWith));
-        if (keeper.IsCatchingUp)
+        // An empty node compares too: a peer may have records of a crashed writer that its version vector does not cover.
+        keeper.IsCatchingUp = (keeper.IsPartial || IsBootstrapping) && !(keeper.HasAll && awaited.All(keeper.IsComparedWith));
+        if (keeper.IsCatchingUp || LacksSource(view))
         {
             return false;
         }
@@ -80,7 +87,7 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
     {
         if (!keeper.IsPartial)
         {
-            return target.Applied.Entries.All(e => e.Key.Node == replica.Origin.Node || own[e.Key] >= e.Value);
+            return target.Applied.Entries.All(e => e.Key == replica.Origin || own[e.Key] >= e.Value);
         }
 
         JournalCursor cursor = replica.Streams.CursorOf(node);

@@ -1,6 +1,7 @@
 using System.Net;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport;
@@ -32,6 +33,21 @@ internal sealed record GossipSettings
             Variable = "MAREKVS_SEEDS",
             Form = new(
                 "a list of names or addresses such as marekvs-0.marekvs:7946, 10.0.0.7", text => TrySeeds(text, out _)),
+        },
+        new("founder", SettingKind.Text, Auto,
+            "Which empty node may found the cluster: a node ID for a new cluster, none for an existing one, or auto for the first seed.")
+        {
+            Form = new("auto, none or a node ID", text => text is Auto or "none" || IsBetween(text, 1, ushort.MaxValue)),
+        },
+        new("restore", SettingKind.Text, "",
+            "A label for restoring the whole cluster from backups: the same on all nodes, and new for each restore.")
+        {
+            Form = new("at most 64 letters, digits, dots, dashes or underscores", text => text.Length == 0 || IsName(text)),
+        },
+        new("restoreMissing", SettingKind.Text, "unavailable",
+            "What partitions become that no restored backup had: unavailable, or empty to give them up.")
+        {
+            Form = new("unavailable or empty", text => text is "unavailable" or "empty"),
         },
         new("gossip", SettingKind.Text, "127.0.0.1:7946", "Where datagrams of other nodes arrive (UDP).")
         {
@@ -97,6 +113,11 @@ internal sealed record GossipSettings
         {
             Form = new("a whole number from 500 to 600000", text => IsBetween(text, 500, 600_000)),
         },
+        new("aloneMs", SettingKind.Number, "0",
+            "How long a starting node that reaches no peer waits before it serves alone; at least six gossip rounds.")
+        {
+            Form = new("a whole number from 0 to 3600000", text => IsBetween(text, 0, 3_600_000)),
+        },
         new("forgetHours", SettingKind.Number, "72", "How long a node that is down is remembered.")
         {
             Form = new("a whole number from 1 to 8760", text => IsBetween(text, 1, 8760)),
@@ -106,6 +127,10 @@ internal sealed record GossipSettings
     public required string ClusterName { get; init; }
 
     public required IReadOnlyList<PeerAddress> Seeds { get; init; }
+
+    public required IdentityOptions Identity { get; init; }
+
+    public required TimeSpan AloneAfter { get; init; }
 
     public required PeerAddress Gossip { get; init; }
 
@@ -157,6 +182,8 @@ internal sealed record GossipSettings
         {
             ClusterName = settings.Text("name"),
             Seeds = seeds,
+            Identity = ReadIdentity(settings),
+            AloneAfter = TimeSpan.FromMilliseconds(settings.Number("aloneMs")),
             Gossip = gossip,
             Mesh = mesh,
             Advertise = advertise == Auto ? null : advertise,
@@ -174,6 +201,17 @@ internal sealed record GossipSettings
             ForgetAfter = TimeSpan.FromHours(settings.Number("forgetHours")),
         };
     }
+
+    private static IdentityOptions ReadIdentity(ProviderSettings settings) => new()
+    {
+        Founder = settings.Text("founder") switch
+        {
+            Auto => null,
+            string text => ushort.TryParse(text, out ushort node) ? node : IdentityOptions.NoFounder,
+        },
+        RestoreTimeline = settings.Text("restore") is { Length: > 0 } label ? ClusterId.PartOf(label) : null,
+        GivesUpMissingPartitions = settings.Text("restoreMissing") == "empty",
+    };
 
     private static Keeping? ReadKeeping(string text) =>
         bool.TryParse(text, out bool isPartial) ? (isPartial ? Keeping.Part : Keeping.All)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -13,6 +14,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
     private readonly ClusterContext _context;
     private readonly GossipSettings _settings;
     private readonly Func<Keeping> _keeps;
+    private readonly ClusterIdentity _identity;
     private readonly MembershipProtocol _protocol;
     private readonly UdpTransport _transport;
     private readonly MemoryFile _file;
@@ -24,20 +26,20 @@ internal sealed class MembershipDriver : IAsyncDisposable
     private ClusterView _view;
     private string? _refusal;
     private bool _isSettled;
-    private bool _expectsOthers = true;
+    private bool _isAdmitted;
     private ITimer? _timer;
     private Task _receiving = Task.CompletedTask;
 
     /// <exception cref="ClusterException">The address cannot be bound.</exception>
-    public MembershipDriver(ClusterContext context, GossipSettings settings, Func<Keeping> keeps)
+    public MembershipDriver(ClusterContext context, GossipSettings settings, ClusterIdentity identity, Func<Keeping> keeps)
     {
-        (_context, _settings, _keeps) = (context, settings, keeps);
+        (_context, _settings, _identity, _keeps) = (context, settings, identity, keeps);
         _file = new MemoryFile(context.Directory, context.Logger);
         _startedTicks = context.Time.GetTimestamp();
         _startedAt = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        _transport = new UdpTransport(settings.Gossip, context.Time, context.Logger);
+        _transport = new UdpTransport(settings.Gossip, context.Time, new Complaints(context.Time, context.Logger), context.Logger);
         _protocol = new MembershipProtocol(
-            Options(),
+            Options(), identity,
             new DatagramSeal(
                 ClusterSecret.Derive(settings.Secret, settings.ClusterName, "gossip"), settings.ClusterName,
                 NextSession),
@@ -62,8 +64,8 @@ internal sealed class MembershipDriver : IAsyncDisposable
     /// <summary>See <see cref="MembershipProtocol.IsSettled"/>. It speaks for a <see cref="View"/> that is read after it.</summary>
     public bool IsSettled => Volatile.Read(ref _isSettled);
 
-    /// <summary>See <see cref="MembershipProtocol.ExpectsOthers"/>.</summary>
-    public bool ExpectsOthers => Volatile.Read(ref _expectsOthers);
+    /// <summary>See <see cref="MembershipProtocol.IsAdmitted"/>. It speaks for a <see cref="View"/> that is read after it.</summary>
+    public bool IsAdmitted => Volatile.Read(ref _isAdmitted);
 
     public ushort GossipPort => _transport.Port;
 
@@ -92,6 +94,15 @@ internal sealed class MembershipDriver : IAsyncDisposable
         }
 
         Round();
+    }
+
+    /// <summary>See <see cref="ClusterIdentity.NoteCaughtUp"/>.</summary>
+    public void NoteCaughtUp(bool hasSeenAllPartitions)
+    {
+        lock (_lock)
+        {
+            _identity.NoteCaughtUp(hasSeenAllPartitions);
+        }
     }
 
     /// <summary>Tells the others where this node listens; 0 leaves a port as it was.</summary>
@@ -144,7 +155,9 @@ internal sealed class MembershipDriver : IAsyncDisposable
         Interval = _settings.Interval,
         DownAfter = _settings.DownAfter,
         ForgetAfter = _settings.ForgetAfter,
+        AloneAfter = _settings.AloneAfter,
         Seeds = _settings.Seeds,
+        Resolve = _transport.Resolve,
         Memory = _file.Read(),
         Writers = [.. _context.Replica.Applied.Entries.Select(entry => entry.Key.Node).Distinct()],
         Nonce = NextSession(),
@@ -230,14 +243,15 @@ internal sealed class MembershipDriver : IAsyncDisposable
         {
             PeerMemory memory;
             ClusterView view;
-            bool isSettled;
+            bool isSettled, isAdmitted;
             lock (_lock)
             {
-                (memory, view, isSettled) = (_protocol.Memory, _protocol.View, _protocol.IsSettled(Now));
+                (memory, view, isSettled, isAdmitted) = (_protocol.Memory, _protocol.View, _protocol.IsSettled(Now), _protocol.IsAdmitted);
             }
 
             _file.Write(memory);
             View = view;
+            Volatile.Write(ref _isAdmitted, isAdmitted);
             Volatile.Write(ref _isSettled, isSettled);
         }
     }
@@ -245,7 +259,8 @@ internal sealed class MembershipDriver : IAsyncDisposable
     private bool Look()
     {
         bool isSettled = _protocol.IsSettled(Now);
-        bool isNews = View.Number != _protocol.View.Number || Refusal != _protocol.Refusal || IsSettled != isSettled;
+        bool isNews = View.Number != _protocol.View.Number || Refusal != _protocol.Refusal || IsSettled != isSettled ||
+            IsAdmitted != _protocol.IsAdmitted;
         if (View.Number == _protocol.View.Number)
         {
             // Only times have changed.
@@ -253,7 +268,6 @@ internal sealed class MembershipDriver : IAsyncDisposable
         }
 
         Volatile.Write(ref _refusal, _protocol.Refusal);
-        Volatile.Write(ref _expectsOthers, _protocol.ExpectsOthers);
         return isNews;
     }
 }

@@ -11,9 +11,24 @@ namespace Marekvs.Cluster.Gossip.Transport;
 /// <param name="logger">Reports.</param>
 internal sealed class MemoryFile(string directory, ILogger logger)
 {
-    private readonly string _path = Path.Combine(directory, "peers");
+    public const string Name = "peers";
+
+    private readonly string _path = Path.Combine(directory, Name);
     private PeerMemory _written = PeerMemory.Empty;
     private bool _hasFailed;
+
+    /// <summary>Replaces a small text file atomically and durably.</summary>
+    public static void Replace(string path, string text)
+    {
+        string fresh = path + ".new";
+        using (FileStream file = File.Create(fresh))
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+            DiskSync.SyncFile(file);
+        }
+
+        DiskSync.Rename(fresh, path);
+    }
 
     public PeerMemory Read()
     {
@@ -39,14 +54,7 @@ internal sealed class MemoryFile(string directory, ILogger logger)
 
         try
         {
-            string fresh = _path + ".new";
-            using (FileStream file = File.Create(fresh))
-            {
-                file.Write(Encoding.UTF8.GetBytes(memory.Format()));
-                DiskSync.SyncFile(file);
-            }
-
-            DiskSync.Rename(fresh, _path);
+            Replace(_path, memory.Format());
             (_written, _hasFailed) = (memory, false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -14,29 +14,38 @@ namespace Marekvs.Cluster.Gossip.Transport;
 internal sealed class PeerResolver(AddressFamily family, TimeProvider time, int namesMax = 4096)
 {
     private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<PeerAddress, Lookup> _lookups = [];
     private readonly Dictionary<IPEndPoint, PeerAddress> _names = [];
     private readonly Lock _lock = new();
+
+    /// <summary>Called with the name and the reason when a lookup fails.</summary>
+    public Action<string, string> OnFailure { get; init; } = static (_, _) => { };
 
     /// <summary>Where a peer is now, as far as known: several places when a name stands for several.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="places">Where it is; when false, the lookup that was begun tells later.</param>
     public bool TryResolve(PeerAddress peer, out IPEndPoint[] places)
     {
+        places = PlacesOf(peer);
+        Remember(peer, places);
+        return places.Length > 0;
+    }
+
+    /// <summary>The same, without changing what <see cref="NameOf"/> answers.</summary>
+    public IPEndPoint[] PlacesOf(PeerAddress peer)
+    {
         if (IPAddress.TryParse(peer.Host, out IPAddress? literal))
         {
-            places = Suits(literal) ? [new IPEndPoint(literal, peer.Port)] : [];
-            Remember(peer, places);
-            return true;
+            return Suits(literal) ? [new IPEndPoint(literal, peer.Port)] : [];
         }
 
         lock (_lock)
         {
             if (!_lookups.TryGetValue(peer, out Lookup? lookup) && !HasRoom())
             {
-                places = [];
-                return false;
+                return [];
             }
 
             if (lookup is null || IsStale(lookup))
@@ -45,11 +54,8 @@ internal sealed class PeerResolver(AddressFamily family, TimeProvider time, int 
                 _ = LookUpAsync(peer);
             }
 
-            places = lookup.Places;
+            return lookup.Places;
         }
-
-        Remember(peer, places);
-        return places.Length > 0;
     }
 
     /// <summary>What a place was last called.</summary>
@@ -91,9 +97,14 @@ internal sealed class PeerResolver(AddressFamily family, TimeProvider time, int 
                 _lookups[peer] = new Lookup(places, time.GetTimestamp());
             }
         }
-        catch (SocketException)
+        catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            // Unknown for now; the next attempt asks again.
+            lock (_lock)
+            {
+                _lookups[peer] = new Lookup(_lookups.GetValueOrDefault(peer)?.Places ?? [], time.GetTimestamp(), HasFailed: true);
+            }
+
+            OnFailure(peer.Host, e.Message);
         }
     }
 
@@ -119,7 +130,7 @@ internal sealed class PeerResolver(AddressFamily family, TimeProvider time, int 
     private bool Suits(IPAddress address) =>
         family == AddressFamily.Unspecified || address.AddressFamily == family;
 
-    private bool IsStale(Lookup lookup) => time.GetElapsedTime(lookup.At) > KeptFor;
+    private bool IsStale(Lookup lookup) => time.GetElapsedTime(lookup.At) > (lookup.HasFailed ? RetryAfter : KeptFor);
 
-    private sealed record Lookup(IPEndPoint[] Places, long At);
+    private sealed record Lookup(IPEndPoint[] Places, long At, bool HasFailed = false);
 }

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Publishing;
 using Marekvs.Cluster.Gossip.Reads;
@@ -35,6 +37,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private readonly ClusterContext _context;
     private readonly GossipSettings _settings;
+    private readonly ClusterIdentity _identity;
     private readonly PartitionKeeper _keeper;
     private readonly Replicator _replicator;
     private readonly ReadThrough _reads;
@@ -58,6 +61,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private CopyCount? _copies;
     private ClusterView? _view;
     private volatile Members? _members;
+    private volatile bool _hasSeenAllPartitions;
     private bool _isDispensable;
     private long _inboxBytes;
     private long _figuresAt;
@@ -69,9 +73,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private int _isWoken;
 
     /// <exception cref="ClusterException">The address cannot be bound.</exception>
-    public ReplicationDriver(ClusterContext context, GossipSettings settings)
+    public ReplicationDriver(ClusterContext context, GossipSettings settings, ClusterIdentity identity)
     {
-        (_context, _settings) = (context, settings);
+        (_context, _settings, _identity) = (context, settings, identity);
         Replicator.TakeSafeIncarnation(context.Replica, context.Random);
         var outbox = new Queue<Outgoing>();
         _keeper = new PartitionKeeper(
@@ -79,7 +83,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new OwnershipOptions
             {
                 Keeps = settings.Keeps,
-                HasManySeeds = settings.Seeds.Count > settings.Replicas,
                 AwaitsOwners = settings.AwaitsOwners,
                 DropMilliseconds = (long)settings.DropAfter.TotalMilliseconds,
                 StandInMilliseconds = (long)settings.DropAfter.TotalMilliseconds / 2,
@@ -142,6 +145,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>Whether this node has what the others had when it met them.</summary>
     public bool IsCaughtUp => _catchUp.IsDone;
 
+    /// <summary>Whether, after a restore, every partition has a replica.</summary>
+    public bool HasSeenAllPartitions => _hasSeenAllPartitions;
+
     /// <summary>See <see cref="Departure.IsDispensable"/>; as of the last drain.</summary>
     public bool IsDispensable => !_keeper.IsPartial || Volatile.Read(ref _isDispensable);
 
@@ -174,10 +180,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <param name="view">The members.</param>
     /// <param name="isSettled">Whether it is known who they are.</param>
     /// <param name="isRefusing">Whether this node must not take part now.</param>
-    /// <param name="expectsOthers">Whether the first seed is another node.</param>
-    public void Follow(ClusterView view, bool isSettled, bool isRefusing, bool expectsOthers)
+    public void Follow(ClusterView view, bool isSettled, bool isRefusing)
     {
-        if (Interlocked.Exchange(ref _members, new Members(view, isSettled, expectsOthers))?.View.Number != view.Number)
+        Members? before = Interlocked.Exchange(ref _members, new Members(view, isSettled, isRefusing));
+        if (before?.View.Number != view.Number || before.IsSettled != isSettled)
         {
             Wake();
         }
@@ -213,6 +219,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     string? IMeshSink.WhyNot(MeshHello hello) => _members?.View.Find(hello.Node) switch
     {
         null => "it is not known here yet",
+        _ when _members!.IsRefusing => "this node does not take part in the cluster now",
         { IsCompatible: false } => "one of the two uses record kinds that not all nodes know: run the same modules on all",
         { RecordFingerprint: ulong kinds } when kinds != hello.Fingerprint =>
             "it uses other record kinds than gossip tells of",
@@ -288,7 +295,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private MeshHello Hello(byte lane) => new(
         lane, lane == (byte)Lane.Bulk && _settings.Compresses, _context.Replica.Origin.Node,
-        _context.Replica.JournalIdentity, _context.Replica.RecordFingerprint, SecretProof.NewNonce(),
+        _context.Replica.JournalIdentity, _context.Replica.RecordFingerprint, MeshHello.NonceFor(_identity.Current.Id),
         _settings.ClusterName)
     {
         Version = MessageVersions.Own,
@@ -442,7 +449,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _conversations.Follow(_view, now);
         }
 
-        (_keeper.IsSettled, _keeper.ExpectsOthers) = (members.IsSettled, members.ExpectsOthers);
+        (_keeper.IsSettled, _keeper.AwaitsBackups) = (members.IsSettled, _identity.AwaitsBackups);
+        _catchUp.IsBootstrapping = _identity.Current.Stage != AffiliationStage.Member;
     }
 
     private void Turn(long now)
@@ -467,6 +475,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             }
 
             Volatile.Write(ref _figures, ReadFigures(now));
+            CheckRestore();
         }
 
         if (_view is not null && _keeper.IsSettled)
@@ -501,6 +510,24 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _batches.Send();
     }
 
+    private void CheckRestore()
+    {
+        if (!_identity.Current.IsRestoreIncomplete || !_catchUp.IsDone)
+        {
+            return;
+        }
+
+        int missing = _keeper.WithoutReplica.Count;
+        _hasSeenAllPartitions = missing == 0;
+        if (missing > 0)
+        {
+            _complaints.Tell(
+                "The restore is incomplete",
+                $"{missing} of {Limits.Partitions} partitions are on no node in reach, and their keys are unavailable. Restore the " +
+                "backups of the other nodes, or start those nodes empty and give the keys up with MAREKVS_CLUSTER_RESTORE_MISSING=empty");
+        }
+    }
+
     private void TellProgress(long now)
     {
         if (_catchUp.IsDone || now < _progressAt)
@@ -509,6 +536,12 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         _progressAt = now + ProgressEvery;
+        if (_catchUp.LacksSource(_view!))
+        {
+            _context.Logger.LogWarning("Joining: this node has never had the cluster's data, and no compatible member that has it is serving");
+            return;
+        }
+
         _context.Logger.LogInformation("Joining: {Percent} % of {Partitions} partitions are here", (int)PercentHere(), _keeper.Wanted.Count);
         foreach (PeerHoldings peer in _keeper.IsCatchingUp ? _keeper.Peers : [])
         {
@@ -610,7 +643,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly record struct MeshEvent(ushort Node, MeshEventKind Kind, byte[] Message, MeshLink? Link = null);
 
     /// <summary>Told as one: with an earlier view, a node would take it for settled that it is alone.</summary>
-    private sealed record Members(ClusterView View, bool IsSettled, bool ExpectsOthers);
+    private sealed record Members(ClusterView View, bool IsSettled, bool IsRefusing);
 
     private sealed record Drain(Departure Departure, TaskCompletionSource Done);
 }

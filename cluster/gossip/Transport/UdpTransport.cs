@@ -20,14 +20,16 @@ internal sealed class UdpTransport : IDisposable
     private readonly Socket _socket;
     private readonly PeerResolver _resolver;
     private readonly ILogger _logger;
+    private readonly bool _listensEverywhere;
 
     /// <param name="listen">Where to receive.</param>
     /// <param name="time">Ages name lookups.</param>
+    /// <param name="complaints">Reports names that do not resolve.</param>
     /// <param name="logger">Reports.</param>
     /// <exception cref="ClusterException">The address cannot be bound.</exception>
-    public UdpTransport(PeerAddress listen, TimeProvider time, ILogger logger)
+    public UdpTransport(PeerAddress listen, TimeProvider time, Complaints complaints, ILogger logger)
     {
-        _logger = logger;
+        (_logger, _listensEverywhere) = (logger, listen.IsEverywhere);
         try
         {
             _socket = ListenSocket.Open(listen, SocketType.Dgram, ProtocolType.Udp);
@@ -41,7 +43,10 @@ internal sealed class UdpTransport : IDisposable
             _socket.AddressFamily == AddressFamily.InterNetworkV6 && _socket.DualMode
                 ? AddressFamily.Unspecified
                 : _socket.AddressFamily,
-            time);
+            time)
+        {
+            OnFailure = (name, reason) => complaints.Tell($"The name {name} does not resolve", reason),
+        };
         Port = (ushort)((IPEndPoint)_socket.LocalEndPoint!).Port;
     }
 
@@ -63,6 +68,16 @@ internal sealed class UdpTransport : IDisposable
             }
         }
     }
+
+    /// <summary>The addresses from which a peer's datagrams would come; none while its name does not resolve.</summary>
+    /// <remarks>Some systems resolve their own name to 127.0.1.1. What is sent there comes back from 127.0.0.1.</remarks>
+    public IReadOnlyList<PeerAddress> Resolve(PeerAddress peer) =>
+    [
+        .. _resolver.PlacesOf(peer)
+            .Select(place => _listensEverywhere && IPAddress.IsLoopback(place.Address) && place.Port == Port ? IPAddress.Loopback : place.Address)
+            .Distinct()
+            .Select(address => peer with { Host = address.ToString() }),
+    ];
 
     /// <summary>Sends, or not: nobody waits and nobody is told.</summary>
     public void Send(OutgoingDatagram datagram)

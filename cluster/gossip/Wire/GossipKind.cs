@@ -51,4 +51,7 @@ internal enum DatagramRefusal
 
     /// <summary>Its content does not decode or breaks a bound.</summary>
     Malformed,
+
+    /// <summary>From a cluster with the same name and another ID.</summary>
+    OtherId,
 }

@@ -74,22 +74,6 @@ public sealed class MembershipTests
     }
 
     [TestMethod]
-    public void Seeds_TellOfOthers_UnlessTheFirstIsTheNodeItself()
-    {
-        var cluster = new SimulatedCluster(seed: 1);
-        Assert.IsFalse(cluster.Start(1).Protocol.ExpectsOthers);
-        Assert.IsFalse(cluster.Start(2, seeds: []).Protocol.ExpectsOthers);
-
-        var alias = new PeerAddress("alias", 7946);
-        MembershipProtocol third = cluster.Start(3, seeds: [alias]).Protocol;
-        List<OutgoingDatagram> sent = [];
-        third.Tick(cluster.Now, sent);
-        Assert.IsTrue(third.ExpectsOthers);
-        third.Receive(alias, sent.Single().Bytes, cluster.Now, []);
-        Assert.IsFalse(third.ExpectsOthers);
-    }
-
-    [TestMethod]
     public void Restart_SameAddress_IsBackAtOnceAndNoRivalIsSuspected()
     {
         var cluster = new SimulatedCluster(seed: 1);

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -30,7 +31,9 @@ public sealed class OwnGenerationsTests
         PeerAddress foe = new("10.6.6.6", 6);
         var options = new MembershipOptions { Number = 1, ClusterName = "test" };
         var protocol = new MembershipProtocol(
-            options, new DatagramSeal(ClusterSecret.None, "test", () => 1), new Random(1), NullLogger.Instance, now: 1000);
+            options,
+            new ClusterIdentity(Affiliation.Legacy("test"), new IdentityOptions(), static _ => true, NullLogger.Instance),
+            new DatagramSeal(ClusterSecret.None, "test", () => 1), new Random(1), NullLogger.Instance, now: 1000);
         protocol.Publish(MemberKey.Host, "10.0.0.1"u8, 1000);
         protocol.Publish(MemberKey.Ports, [1, 0, 2, 0, 3, 0, 4, 0], 1000);
         var seal = new DatagramSeal(ClusterSecret.None, "test", () => 2);

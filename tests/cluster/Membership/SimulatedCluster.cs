@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -39,14 +40,20 @@ internal sealed class SimulatedCluster(int seed)
     /// <summary>Whether a round knows that datagrams wait; else a mistake is planted.</summary>
     public bool TellsOfUnread { get; init; } = true;
 
+    /// <summary>The addresses of a name.</summary>
+    public Func<PeerAddress, IReadOnlyList<PeerAddress>> Resolve { get; set; } = peer => [peer];
+
+    public TimeSpan AloneAfter { get; init; }
+
     public long BytesSent { get; private set; }
 
     public static PeerAddress AddressOf(ushort number) => new($"10.0.0.{number}", 7946);
 
-    /// <summary>Starts a process.</summary>
+    /// <summary>Starts a process; unless stated otherwise, of a node that has been a member before.</summary>
     public SimulatedNode Start(
         ushort number, PeerAddress? address = null, IReadOnlyList<PeerAddress>? seeds = null,
-        PeerMemory? memory = null, string secret = "", string cluster = "test", ushort[]? writers = null)
+        PeerMemory? memory = null, string secret = "", string cluster = "test", ushort[]? writers = null,
+        Affiliation? stored = null, IdentityOptions? identity = null)
     {
         var options = new MembershipOptions
         {
@@ -54,12 +61,15 @@ internal sealed class SimulatedCluster(int seed)
             ClusterName = cluster,
             Interval = TimeSpan.FromMilliseconds(Interval),
             Seeds = seeds ?? [AddressOf(1)],
+            Resolve = peer => Resolve(peer),
+            AloneAfter = AloneAfter,
             Memory = memory ?? PeerMemory.Empty,
             Writers = writers ?? [],
             Nonce = (ulong)_random.NextInt64(),
         };
         var node = new SimulatedNode(
-            number, address ?? AddressOf(number), options, secret, cluster, new Random(_random.Next()), Now);
+            number, address ?? AddressOf(number), options, secret, cluster, new Random(_random.Next()), Now,
+            stored ?? Affiliation.Legacy(cluster), identity ?? new IdentityOptions());
         Nodes.Add(node);
         _listening[node.Address] = node;
         After(_random.Next((int)Interval), () => Tick(node));
@@ -109,9 +119,11 @@ internal sealed class SimulatedCluster(int seed)
         long start = Now;
         while (!holds())
         {
-            Assert.IsLessThanOrEqualTo(
-                start + within, Now,
-                $"seed {seed}: not within {within} ms\n" + string.Join('\n', Nodes.Select(n => $"{n.Number}: {n.Describe()}")));
+            if (Now > start + within)
+            {
+                Assert.Fail($"seed {seed}: not within {within} ms\n" + string.Join('\n', Nodes.Select(n => $"{n.Number}: {n.Describe()}")));
+            }
+
             Step();
         }
 
@@ -152,7 +164,7 @@ internal sealed class SimulatedCluster(int seed)
 
     private void Send(SimulatedNode node, List<OutgoingDatagram> outbox)
     {
-        foreach (OutgoingDatagram datagram in outbox)
+        foreach (OutgoingDatagram datagram in outbox.SelectMany(sent => Resolve(sent.To).Select(to => sent with { To = to })))
         {
             OnSend(node.Address, datagram);
             BytesSent += datagram.Bytes.Length;

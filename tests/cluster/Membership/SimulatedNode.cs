@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
-using Microsoft.Extensions.Logging.Abstractions;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Membership;
 
@@ -12,12 +13,13 @@ internal sealed class SimulatedNode
 {
     public SimulatedNode(
         ushort number, PeerAddress address, MembershipOptions options, string secret, string cluster, Random random,
-        long now)
+        long now, Affiliation stored, IdentityOptions identity)
     {
         (Number, Address) = (number, address);
         var seal = new DatagramSeal(
             ClusterSecret.Derive(secret, cluster, "gossip"), cluster, () => (ulong)random.NextInt64(1, long.MaxValue));
-        Protocol = new MembershipProtocol(options, seal, random, NullLogger.Instance, now);
+        Identity = new ClusterIdentity(stored, identity, static _ => true, Log);
+        Protocol = new MembershipProtocol(options, Identity, seal, random, Log, now);
         Protocol.Publish(MemberKey.Host, Encoding.UTF8.GetBytes(address.Host), now);
         byte[] ports = new byte[8];
         BinaryPrimitives.WriteUInt16LittleEndian(ports, address.Port);
@@ -30,6 +32,10 @@ internal sealed class SimulatedNode
     public PeerAddress Address { get; }
 
     public MembershipProtocol Protocol { get; }
+
+    public ClusterIdentity Identity { get; }
+
+    public RecordingLogger Log { get; } = new();
 
     /// <summary>Stands still: neither ticks nor datagrams arrive, as under SIGSTOP.</summary>
     public bool IsStopped { get; set; }

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -76,7 +77,9 @@ public sealed class GossipCodecTests
         ulong session = 100;
         var options = new MembershipOptions { Number = 1, ClusterName = "test" };
         var protocol = new MembershipProtocol(
-            options, new DatagramSeal(ClusterSecret.None, "test", () => 1), random, NullLogger.Instance, now: 1000);
+            options,
+            new ClusterIdentity(Affiliation.Legacy("test"), new IdentityOptions(), static _ => true, NullLogger.Instance),
+            new DatagramSeal(ClusterSecret.None, "test", () => 1), random, NullLogger.Instance, now: 1000);
         var seal = new DatagramSeal(ClusterSecret.None, "test", () => session++);
         List<OutgoingDatagram> outbox = [];
         protocol.Receive(foe, seal.Seal(GossipKind.Syn, own, []), 1000, outbox);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Transport;
 using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Marekvs.Cluster.Gossip.Wire;
@@ -200,6 +201,19 @@ public sealed class MeshTransportTests
         {
             stranger.Dispose();
         }
+    }
+
+    [TestMethod]
+    public void Hello_OfAnotherClusterId_IsRefused_AndOneWithoutAnIdCountsAsLegacy()
+    {
+        static string? mismatch(ClusterId own, byte[] theirNonce) => new MeshHello(0, false, 1, Guid.Empty, 7, MeshHello.NonceFor(own), "c")
+            .MismatchWith(MeshHello.Decode(new MeshHello(0, false, 2, Guid.Empty, 7, theirNonce, "c").Encode()));
+        var id = new ClusterId(5, 0);
+
+        Assert.IsNull(mismatch(id, MeshHello.NonceFor(id)));
+        Assert.IsNull(mismatch(ClusterId.Legacy("c"), new byte[SecretProof.NonceBytes]));
+        Assert.AreEqual("its cluster ID is not this node's", mismatch(id, MeshHello.NonceFor(id with { Timeline = 1 })));
+        Assert.AreEqual("its cluster ID is not this node's", mismatch(id, new byte[SecretProof.NonceBytes]));
     }
 
     [TestMethod]

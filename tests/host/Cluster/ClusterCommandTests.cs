@@ -136,10 +136,9 @@ public sealed class ClusterCommandTests
     }
 
     [TestMethod]
-    public async Task Joining_SilentSeed_GoesAloneInTheEnd()
+    public async Task Joining_WithoutSeeds_FoundsACluster()
     {
-        using var seed = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
-        await using TestNode node = await StartAsync(1, ("MAREKVS_SEEDS", $"{seed.Client.LocalEndPoint}"));
+        await using TestNode node = await StartAsync(1);
         using RedisConnection client = node.Connect();
         await Eventually.HoldsAsync("it has joined", () => client.Run("GET a") == "$-1\r\n");
         Assert.Contains("\r\nloading:0\r\n", client.Run("INFO persistence"));

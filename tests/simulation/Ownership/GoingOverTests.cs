@@ -76,15 +76,5 @@ public sealed class GoingOverTests : IDisposable
         Assert.StartsWith("-CLUSTERDOWN", _cluster.Run(node, "GET", elsewhere).Text);
     }
 
-    [TestMethod]
-    public void EmptyNode_CutOffFromManySeeds_DeniesNothing()
-    {
-        SimulatedNode node = _cluster.Add();
-        _cluster.CutOff(node);
-        _cluster.Await(() => _cluster.Active.Contains(node));
-
-        Assert.StartsWith("-CLUSTERDOWN", _cluster.Run(node, "GET", _workload.Texts[0]).Text);
-    }
-
     public void Dispose() => _cluster.Dispose();
 }

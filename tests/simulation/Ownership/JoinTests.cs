@@ -161,24 +161,6 @@ public sealed class JoinTests
     }
 
     [TestMethod]
-    public void Node_ThatStartsEmptyAndCutOff_DeniesNothing()
-    {
-        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
-        SimulatedNode[] nodes = cluster.Form(3);
-        string key = cluster.KeyOf(nodes[0], nodes[1]);
-        cluster.Run(nodes[0], "SADD", key, "old");
-        SimulatedNode newcomer = cluster.Add();
-        cluster.CutOff(newcomer);
-        cluster.Await(() => !cluster.IsOnTheMove);
-
-        Assert.StartsWith("-CLUSTERDOWN", cluster.Run(newcomer, "SCARD", key).Text);
-        cluster.Run(newcomer, "SADD", key, "new");
-        cluster.Heal();
-        cluster.Settle();
-        Assert.AreEqual(2, cluster.Run(newcomer, "SCARD", key).Number);
-    }
-
-    [TestMethod]
     public void Owners_ThatStopBeforeTheyHaveHandedOver_AreWaitedFor() => StopInHaste(OwnershipFault.None);
 
     [TestMethod]

@@ -52,9 +52,6 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     /// <summary>Whether some node is on its way in or out, or down.</summary>
     public bool IsOnTheMove => _members.Exists(m => !m.IsGone && (m.State != MemberState.Active || !m.Node.IsUp));
 
-    /// <summary>Whether empty nodes heard of nobody but each other, and so began with empty partitions.</summary>
-    public bool HasSecondFounder { get; private set; }
-
     /// <summary>Is told of each node that has started.</summary>
     public Action<SimulatedNode> Started { get; set; } = static _ => { };
 
@@ -145,11 +142,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
     public void CutOff(params SimulatedNode[] side)
     {
         Trace($"cut {string.Join(' ', side.AsEnumerable())} off");
-        foreach (SimulatedNode other in Nodes.Except(side))
-        {
-            Array.ForEach(side, node => Network.Cut(node.Number, other.Number));
-            Array.ForEach(side, node => Network.Cut(other.Number, node.Number));
-        }
+        Network.Isolate(side, Nodes);
     }
 
     /// <summary>A node that keeps no journal for others writes so much that it lets go of what it has.</summary>
@@ -312,10 +305,6 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
             }
 
             member.Look(Now);
-            HasSecondFounder |= member.Node.Keeper.IsSettled && member.View.Unmet.Count == 0 &&
-                member.Node.Replica.Holdings.Held.Count == 0 &&
-                member.View.Members.Count > 1 && member.View.Members.Count < Nodes.Count &&
-                member.View.Members.All(m => Of(_byNumber[m.Origin.Node]).View.Members.Count < Nodes.Count);
         }
     }
 
@@ -326,7 +315,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         if (member.State == MemberState.Joining && node.Keeper.IsSettled && member.CatchUp.Look(member.View, node.Replicator.Sessions))
         {
             Trace($"{node} is active" + (node.Replicator.Load.Loaded is > 0 and int loaded ? $", and has loaded {loaded} partitions" : ""));
-            member.State = MemberState.Active;
+            (member.State, member.IsEstablished) = (MemberState.Active, true);
             Joined(node);
         }
         else if (member.State == MemberState.Leaving && member.View.Self.State == MemberState.Leaving &&

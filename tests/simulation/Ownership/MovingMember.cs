@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Transport;
 
@@ -38,6 +39,9 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     /// <summary>Whether it has ever lost its disk.</summary>
     public bool WasWiped { get; private set; }
 
+    /// <summary>Whether it founded the cluster, as node 1 does, or has had its data.</summary>
+    public bool IsEstablished { get; set; } = node.Number == 1;
+
     public bool IsGone => !node.IsUp && UpAt == long.MaxValue;
 
     public void Start(long now)
@@ -45,20 +49,19 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         _remembered = [.. _remembered.Union(_heard.Keys)];
         _heard.Clear();
         (State, _startedAt) = (MemberState.Joining, now);
-        _heard[node.Number] = new News(State, Keeping.All, now);
+        _heard[node.Number] = new News(State, Keeping.All, IsEstablished, now);
         View = ViewAt(now, number: 1);
         node.Start(View, now);
         Beat(now);
         node.Keeper.IsSettled = false;
-        node.Keeper.ExpectsOthers = true;
-        CatchUp = new CatchUp(node.Replica, node.Keeper);
+        CatchUp = new CatchUp(node.Replica, node.Keeper) { IsBootstrapping = !IsEstablished };
         Departure = new Departure(node.Replicator, node.Keeper);
     }
 
     public void Wipe()
     {
         node.Wipe();
-        WasWiped = true;
+        (WasWiped, IsEstablished) = (true, false);
         _heard.Clear();
         _remembered = [];
     }
@@ -75,7 +78,7 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         }
     }
 
-    public void Beat(long now) => _heard[node.Number] = new News(State, node.Keeper.Keeps, now);
+    public void Beat(long now) => _heard[node.Number] = new News(State, node.Keeper.Keeps, IsEstablished, now);
 
     /// <summary>Hears what another knows of everybody.</summary>
     public void Learn(MovingMember other)
@@ -98,7 +101,9 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
             node.Follow(View, now);
         }
 
-        node.Keeper.IsSettled = now - _startedAt >= SettlesAfter + (_heard.Count > 1 ? 0 : downAfter);
+        bool isAdmitted = _heard.Values.Any(news => news.IsEstablished);
+        node.MeshId = isAdmitted ? default(ClusterId) : null;
+        node.Keeper.IsSettled = isAdmitted && now - _startedAt >= SettlesAfter + (_heard.Count > 1 ? 0 : downAfter);
     }
 
     private MemberState StateOf(News news, long now) =>
@@ -121,5 +126,5 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         };
     }
 
-    private readonly record struct News(MemberState State, Keeping Keeps, long At);
+    private readonly record struct News(MemberState State, Keeping Keeps, bool IsEstablished, long At);
 }

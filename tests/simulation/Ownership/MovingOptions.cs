@@ -26,7 +26,6 @@ internal static class MovingOptions
         Ownership = new OwnershipOptions
         {
             Keeps = Keeping.Part,
-            HasManySeeds = true,
             AwaitsOwners = true,
             TakeOverMilliseconds = 200,
             DropMilliseconds = 1000,

@@ -46,7 +46,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
     public long DeadlineSlack { get; set; }
 
     /// <summary>Whether no node takes a key for absent because its owners are.</summary>
-    private bool IsStrict => cluster.Options.Ownership.AwaitsOwners && !cluster.HasSecondFounder;
+    private bool IsStrict => cluster.Options.Ownership.AwaitsOwners;
 
     /// <summary>Clients send commands for a while.</summary>
     public void Write(long milliseconds)

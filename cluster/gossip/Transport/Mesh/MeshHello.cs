@@ -1,5 +1,8 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Text;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
@@ -12,6 +15,8 @@ namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 /// </code>
 /// Ability is 1 on a lane that may be compressed, else twice the version of the messages it speaks. Nodes of the first
 /// version say 0 there, and take whatever is not 1 for it.
+/// <para>Earlier versions refuse a longer hello, so the cluster ID is part of the nonce: <c>"MKVSCLID" | hash of the ID u64 |
+/// random 16</c>. A nonce without that prefix stands for <see cref="ClusterId.Legacy"/>.</para>
 /// </summary>
 /// <param name="Lane">What the connection is for.</param>
 /// <param name="Compresses">Whether frames may be compressed, as it is if both ends say so.</param>
@@ -28,8 +33,23 @@ internal sealed record MeshHello(
 
     private static ReadOnlySpan<byte> Magic => "MKVM"u8;
 
+    private static ReadOnlySpan<byte> IdPrefix => "MKVSCLID"u8;
+
     /// <summary>Which version of the messages it speaks; 0 on lanes that may be compressed.</summary>
     public byte Version { get; init; }
+
+    private ulong IdHash => Nonce.AsSpan().StartsWith(IdPrefix)
+        ? BinaryPrimitives.ReadUInt64LittleEndian(Nonce.AsSpan(IdPrefix.Length))
+        : HashOf(ClusterId.Legacy(Cluster));
+
+    /// <summary>A fresh nonce that names a cluster.</summary>
+    public static byte[] NonceFor(ClusterId id)
+    {
+        byte[] nonce = SecretProof.NewNonce();
+        IdPrefix.CopyTo(nonce);
+        BinaryPrimitives.WriteUInt64LittleEndian(nonce.AsSpan(IdPrefix.Length), HashOf(id));
+        return nonce;
+    }
 
     public byte[] Encode()
     {
@@ -81,7 +101,10 @@ internal sealed record MeshHello(
     /// <param name="other">The hello of the other end.</param>
     public string? MismatchWith(MeshHello other) =>
         other.Cluster != Cluster ? $"its cluster is \"{other.Cluster}\", this node's \"{Cluster}\""
+        : other.IdHash != IdHash ? "its cluster ID is not this node's"
         : other.Node == Node ? $"it has this node's own number, {Node}"
         : other.Lane != Lane ? "it means another lane"
         : null;
+
+    private static ulong HashOf(ClusterId id) => XxHash3.HashToUInt64(Encoding.ASCII.GetBytes(id.ToString()));
 }
