@@ -7,6 +7,8 @@ size: 3
 replicas: 3
 # Whether a node keeps only the partitions it owns: true, false, or auto for once size exceeds replicas. Choose it once.
 partial: auto
+# Whether empty nodes may found a cluster: true, false, or auto for until an upgrade finds a ready pod.
+newCluster: auto
 
 image:
   repository: marekvs

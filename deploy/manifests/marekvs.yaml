@@ -50,6 +50,20 @@ spec:
       app.kubernetes.io/instance: "marekvs"
 
 ---
+# Source: marekvs/templates/configmap.yaml
+# Nodes read this when they start; a change restarts none.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: marekvs-bootstrap
+  labels:
+    app.kubernetes.io/name: marekvs
+    app.kubernetes.io/instance: "marekvs"
+data:
+  # "1": the cluster is new, and node 1 founds it. Once it runs this should be "none": empty nodes then only join.
+  FALLBACK_MAREKVS_CLUSTER_FOUNDER: "1"
+
+---
 # Source: marekvs/templates/services.yaml
 apiVersion: v1
 kind: Service
@@ -155,6 +169,8 @@ spec:
       containers:
         - name: marekvs
           image: "marekvs:0.1.0"
+          envFrom:
+            - configMapRef: {name: marekvs-bootstrap}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -178,6 +194,8 @@ spec:
             - {name: MAREKVS_PARTIAL, value: "auto"}
             - {name: MAREKVS_SEEDS, value: "marekvs-nodes.$(POD_NAMESPACE).svc"}
             - {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).marekvs-nodes.$(POD_NAMESPACE).svc"}
+            # Longer than the 30 s for which cluster DNS commonly caches an answer.
+            - {name: FALLBACK_MAREKVS_CLUSTER_ALONE_MS, value: "35000"}
             - {name: MAREKVS_DATA_DIR, value: /data}
             - {name: MAREKVS_RESP_ADDR, value: "*:6379"}
             - {name: MAREKVS_HTTP_ADDR, value: "*:9121"}

@@ -11,6 +11,9 @@ internal sealed class SettingsReader
 {
     private const string Prefix = "MAREKVS_";
 
+    /// <summary>Lets a deployment pass a setting whatever the version: versions from before this prefix ignore such variables.</summary>
+    private const string FallbackPrefix = "FALLBACK_";
+
     /// <summary>The image's client address. It wins over any modules.json, but yields to <c>bind</c> and <c>port</c>.</summary>
     private const string DefaultAddressVariable = "MAREKVS_DEFAULT_RESP_ADDR";
 
@@ -114,8 +117,19 @@ internal sealed class SettingsReader
     {
         var before = _sources.Select(pair => (Setting: pair.Key, Source: pair.Value, Value: _values[pair.Key])).ToList();
         _sources.Clear();
-        ReadEnvironment(environment);
+        ReadEnvironment(WithFallbacks(environment));
         return [.. before.Where(old => !old.Value.Equals(_values[old.Setting])).Select(old => (old.Source, old.Setting.Variable))];
+    }
+
+    private static Dictionary<string, string> WithFallbacks(IReadOnlyDictionary<string, string> environment)
+    {
+        var all = new Dictionary<string, string>(environment, StringComparer.Ordinal);
+        foreach (string variable in environment.Keys.Where(name => name.StartsWith(FallbackPrefix, StringComparison.Ordinal)))
+        {
+            all.TryAdd(variable[FallbackPrefix.Length..], environment[variable]);
+        }
+
+        return all;
     }
 
     private void ReadEnvironment(IReadOnlyDictionary<string, string> environment)

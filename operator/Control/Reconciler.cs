@@ -56,6 +56,7 @@ internal sealed class Reconciler(
         string own = Selector(Names.Labels(cluster));
         ObservedJob? job = await ObserveJobAsync(cluster, own, cancellation);
         V1ServiceList services = await api.CoreV1.ListNamespacedServiceAsync(space, labelSelector: own, cancellationToken: cancellation);
+        V1ConfigMapList maps = await api.CoreV1.ListNamespacedConfigMapAsync(space, labelSelector: own, cancellationToken: cancellation);
         V1PodDisruptionBudgetList budgets =
             await api.PolicyV1.ListNamespacedPodDisruptionBudgetAsync(space, labelSelector: own, cancellationToken: cancellation);
         V1StatefulSet? set = await api.AppsV1.ReadNamespacedStatefulSetAsync(name, space, cancellationToken: cancellation).OrNullAsync();
@@ -67,7 +68,7 @@ internal sealed class Reconciler(
         // Kubernetes keeps whole seconds.
         DateTime now = DateTime.UnixEpoch.AddSeconds(time.GetUtcNow().ToUnixTimeSeconds());
         return new Observation(
-            cluster, now, image, secrets, set, [.. services.Items, .. budgets.Items], answers,
+            cluster, now, image, secrets, set, [.. services.Items, .. maps.Items, .. budgets.Items], answers,
             Numbered(volumes.Items, $"{Names.DataVolume}-{name}").ToDictionary(), job);
     }
 

@@ -18,6 +18,7 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
     {
         null or Step.NoteBackups or Step.NoteRestore => Task.CompletedTask,
         Step.Create(V1Service service) => api.CoreV1.CreateNamespacedServiceAsync(service, _space, cancellationToken: cancellation),
+        Step.Create(V1ConfigMap map) => api.CoreV1.CreateNamespacedConfigMapAsync(map, _space, cancellationToken: cancellation),
         Step.Create(V1StatefulSet set) => api.AppsV1.CreateNamespacedStatefulSetAsync(set, _space, cancellationToken: cancellation),
         Step.Create(V1Job job) => api.BatchV1.CreateNamespacedJobAsync(job, _space, cancellationToken: cancellation),
         Step.Create(V1PodDisruptionBudget budget) =>
@@ -25,6 +26,7 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         Step.Scale(int size) => PatchAsync(seen.Set!, ("/spec/replicas", size), Annotation(seen.Set!, Names.Size, $"{size}")),
         Step.SetTemplate(var template, var hash) =>
             PatchAsync(seen.Set!, ("/spec/template", template), Annotation(seen.Set!, Names.StoredTemplate, hash)),
+        Step.SetData(var map, var data) => PatchAsync(map, ("/data", data)),
         Step.Adopt(var orphan) => AdoptAsync(orphan),
         Step.SetEvictionPolicy(var budget) => PatchAsync(budget, ("/spec/unhealthyPodEvictionPolicy", ClusterObjects.EvictionPolicy)),
         Step.Expand(var volume, var size) => PatchAsync(volume, ("/spec/resources/requests/storage", size)),
@@ -58,6 +60,7 @@ internal sealed class StepRunner(IKubernetes api, NodeClient nodes, Observation 
         return target switch
         {
             V1StatefulSet => api.AppsV1.PatchNamespacedStatefulSetAsync(patch, target.Name(), _space, cancellationToken: cancellation),
+            V1ConfigMap => api.CoreV1.PatchNamespacedConfigMapAsync(patch, target.Name(), _space, cancellationToken: cancellation),
             V1Service => api.CoreV1.PatchNamespacedServiceAsync(patch, target.Name(), _space, cancellationToken: cancellation),
             V1PodDisruptionBudget =>
                 api.PolicyV1.PatchNamespacedPodDisruptionBudgetAsync(patch, target.Name(), _space, cancellationToken: cancellation),

@@ -40,6 +40,8 @@ internal abstract record Step
 
     public sealed record SetTemplate(V1PodTemplateSpec Template, string? StoredHash = null) : Step;
 
+    public sealed record SetData(V1ConfigMap Map, Dictionary<string, string> Data) : Step;
+
     public sealed record Adopt(IKubernetesObject<V1ObjectMeta> Orphan) : Step;
 
     public sealed record SetEvictionPolicy(V1PodDisruptionBudget Budget) : Step;

@@ -22,7 +22,7 @@ internal static class OwnedObjects
         }
 
         IKubernetesObject<V1ObjectMeta> orphan = ClusterObjects.Companions(seen.Cluster).Select(wanted => Find(seen, wanted))
-            .FirstOrDefault(found => found is not null && found.GetController() is null) ?? seen.Set;
+            .Append(Bootstrap.Find(seen)).FirstOrDefault(found => found is not null && found.GetController() is null) ?? seen.Set;
         return new(Phase.Creating, "Adopting the objects of an earlier resource", new Step.Adopt(orphan));
     }
 

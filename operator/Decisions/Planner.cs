@@ -14,6 +14,7 @@ internal static class Planner
         Pause(seen) ??
         OwnedObjects.Adopt(seen) ??
         OwnedObjects.CreateCompanion(seen) ??
+        Bootstrap.Update(seen) ??
         OwnedObjects.CreateSet(seen) ??
         Volumes.Reinstate(seen) ??
         Volumes.Expand(seen) ??
@@ -93,7 +94,11 @@ internal static class Planner
         }
 
         ObservedNode[] idle = [.. seen.Nodes.Where(node => node.IsIdle && !NodePod.IsHeld(node.Pod.Spec))];
-        return idle is [.., var broken] && seen.Nodes.Count == seen.Size && !idle.Any(node => Revision.IsCurrent(node.Pod, seen.Set!))
+        ObservedNode[] outdated = [.. idle.Where(node => !Revision.IsCurrent(node.Pod, seen.Set!))];
+
+        // In a new cluster a node with a good template is idle too: it waits for the others.
+        bool hasTemplateFailed = outdated.Length < idle.Length && Bootstrap.HasFormed(seen);
+        return outdated is [.., var broken] && seen.Nodes.Count == seen.Size && !hasTemplateFailed
             ? new(Phase.Rolling, $"Replacing node {broken.Id}, which is outdated and does not serve", new Step.Restart(broken))
             : null;
     }

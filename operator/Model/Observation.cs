@@ -8,7 +8,7 @@ namespace Marekvs.Operator.Model;
 /// <param name="OperatorImage">What Jobs run.</param>
 /// <param name="Secrets">Those that the resource names and that exist, by name.</param>
 /// <param name="Set">The StatefulSet, if it exists.</param>
-/// <param name="Companions">The Services and the disruption budget that exist.</param>
+/// <param name="Companions">The Services, the ConfigMap and the disruption budget that exist.</param>
 /// <param name="Nodes">Those that have a pod, by number.</param>
 /// <param name="Volumes">By the number of their node.</param>
 /// <param name="Job">That of a backup or a restore, if there is one.</param>

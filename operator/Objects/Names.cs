@@ -34,6 +34,8 @@ internal static class Names
 
     public static string HeadlessService(MarekvsCluster cluster) => $"{cluster.Name()}-nodes";
 
+    public static string Bootstrap(MarekvsCluster cluster) => $"{cluster.Name()}-bootstrap";
+
     public static string Job(MarekvsCluster cluster) => $"{cluster.Name()}-transfer";
 
     public static Dictionary<string, string> Labels(MarekvsCluster cluster) => new()

@@ -85,6 +85,7 @@ internal static class NodePod
     {
         Name = Names.Container,
         Image = $"{cluster.Spec.Image}:{cluster.Spec.Version}",
+        EnvFrom = [new() { ConfigMapRef = new() { Name = Names.Bootstrap(cluster) } }],
         Env = NodeVariables.All(cluster),
         Ports = Ports,
         StartupProbe = Probe(cluster.Spec, "/alive", everySeconds: 1, failures: 120),

@@ -7,6 +7,12 @@ namespace Marekvs.Operator.Objects;
 /// <summary>The environment of a node.</summary>
 internal static class NodeVariables
 {
+    public const string Founder = Fallback + "MAREKVS_CLUSTER_FOUNDER";
+    public const string RestoreLabel = Fallback + "MAREKVS_CLUSTER_RESTORE";
+
+    /// <summary>Nodes from before these settings ignore variables with this prefix; without it they would refuse to start.</summary>
+    private const string Fallback = "FALLBACK_";
+
     public static List<V1EnvVar> All(MarekvsCluster cluster) =>
     [
         .. Reserved(cluster),
@@ -35,6 +41,7 @@ internal static class NodeVariables
             Value("MAREKVS_PARTIAL", spec.Partial switch { true => "true", false => "false", null => "auto" }),
             Value("MAREKVS_SEEDS", domain),
             Value("MAREKVS_ADVERTISE", $"$(POD_NAME).{domain}"),
+            Value(Fallback + "MAREKVS_CLUSTER_ALONE_MS", "35000"),
             Value("MAREKVS_DATA_DIR", "/data"),
             .. NodePod.Ports.Select(port => Value($"MAREKVS_{port.Name.ToUpperInvariant()}_ADDR", $"*:{port.ContainerPort}")),
             .. spec.TlsSecretName is null ? [] : Tls(),

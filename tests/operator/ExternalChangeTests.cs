@@ -11,7 +11,7 @@ namespace Marekvs.Operator.Tests;
 [TestClass]
 public sealed class ExternalChangeTests : ModelTest
 {
-    private static readonly string[] OwnedResources = ["services", "poddisruptionbudgets", "statefulsets"];
+    private static readonly string[] OwnedResources = ["services", "configmaps", "poddisruptionbudgets", "statefulsets"];
 
     private V1StatefulSet Set => World.Store.All<V1StatefulSet>().Single();
 

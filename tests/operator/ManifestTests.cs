@@ -20,7 +20,7 @@ public sealed class ManifestTests
         new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build().Deserialize(Deploy.Read("example-cluster.yaml"))));
 
     [TestMethod]
-    [DataRow(Manifests, 5, "readinessProbe")]
+    [DataRow(Manifests, 6, "readinessProbe")]
     [DataRow("operator/operator.yaml", 4, "runAsNonRoot")]
     [DataRow("operator/crd.yaml", 1, "minimum")]
     public void File_FitsTheSchemasOfKubernetes_AndWouldNotWithATypo(string file, int objects, string field)
@@ -87,6 +87,8 @@ public sealed class ManifestTests
     [TestMethod]
     [DataRow("security=null", "runAsUser: 65532")]
     [DataRow("serviceMonitor.enabled=true", "targetLabel: instance")]
+    [DataRow("newCluster=null", "FOUNDER: \"1\"")]
+    [DataRow("newCluster=false", "FOUNDER: \"none\"")]
     [DataRow("size=2", "size is less than replicas")]
     [DataRow("sise=5", "sise")]
     [DataRow("settings.MAREKVS_DATA_DIR=/tmp", "the chart sets it")]
@@ -99,7 +101,7 @@ public sealed class ManifestTests
         Assert.AreEqual(
             KubernetesYaml.Serialize(NodePod.Template(cluster).Spec),
             KubernetesYaml.Serialize(objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec));
-        string[] specs = [.. objects.Select(found => ObjectStore.Json(found)["spec"]!.ToJsonString())];
+        string[] specs = [.. objects.Select(found => ObjectStore.Json(found)["spec"]?.ToJsonString() ?? "")];
         Array.ForEach(ClusterObjects.Companions(cluster), own => Assert.Contains(ObjectStore.Json(own)["spec"]!.ToJsonString(), specs));
     }
 

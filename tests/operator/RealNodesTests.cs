@@ -26,6 +26,7 @@ public sealed class RealNodesTests
         {
             ["MAREKVS_DROP_SECONDS"] = "1",
             ["MAREKVS_CLUSTER_DOWN_MS"] = "30000",
+            ["MAREKVS_CLUSTER_ALONE_MS"] = "1000",
         },
     };
 
@@ -64,6 +65,13 @@ public sealed class RealNodesTests
         await AssertHasAsync(others.Nodes[2], beforeBackup);
         using RespClient original = LogIn(kubelet.Nodes[1]);
         Assert.DoesNotContain($":{others.Nodes[2].Resp.Port}@", original.Call("CLUSTER", "NODES").Text);
+        Assert.AreNotEqual(ClusterId(kubelet.Nodes[1]), ClusterId(others.Nodes[2]));
+    }
+
+    private static string ClusterId(NodeProcess node)
+    {
+        using RespClient client = LogIn(node);
+        return client.Call("INFO", "cluster").Text.Split("\r\n").Single(line => line.StartsWith("cluster_id:", StringComparison.Ordinal));
     }
 
     private static async Task<World> CreateAsync(ProcessKubelet kubelet, TestAuthority authority, ClusterSpec spec)

@@ -32,6 +32,8 @@ app.kubernetes.io/instance: {{ include "marekvs.name" . | quote }}
 - {name: MAREKVS_PARTIAL, value: {{ .Values.partial | quote }}}
 - {name: MAREKVS_SEEDS, value: "{{ include "marekvs.name" . }}-nodes.$(POD_NAMESPACE).svc"}
 - {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).{{ include "marekvs.name" . }}-nodes.$(POD_NAMESPACE).svc"}
+# Longer than the 30 s for which cluster DNS commonly caches an answer.
+- {name: FALLBACK_MAREKVS_CLUSTER_ALONE_MS, value: "35000"}
 - {name: MAREKVS_DATA_DIR, value: /data}
 - {name: MAREKVS_RESP_ADDR, value: "*:6379"}
 - {name: MAREKVS_HTTP_ADDR, value: "*:9121"}

@@ -80,6 +80,8 @@ spec:
       containers:
         - name: marekvs
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          envFrom:
+            - configMapRef: {name: {{ include "marekvs.name" . }}-bootstrap}
           env:
             {{- include "marekvs.env" . | nindent 12 }}
             {{- range $name, $value := .Values.settings }}

@@ -80,6 +80,7 @@ internal sealed class Controllers(ObjectStore store, IKubelet kubelet)
         }
         else if (id <= Room)
         {
+            ResolveConfigMaps(pod.Spec.Containers[0]);
             await kubelet.StartAsync(id, pod, store);
             pod.Status = new() { PodIP = "127.0.0.1" };
         }
@@ -90,4 +91,11 @@ internal sealed class Controllers(ObjectStore store, IKubelet kubelet)
 
         store.Add(pod);
     }
+
+    private void ResolveConfigMaps(V1Container container) => container.Env =
+    [
+        .. container.EnvFrom.SelectMany(source => store.All<V1ConfigMap>().Single(map => map.Name() == source.ConfigMapRef.Name).Data)
+            .Select(entry => new V1EnvVar { Name = entry.Key, Value = entry.Value }),
+        .. container.Env,
+    ];
 }

@@ -23,6 +23,9 @@ internal sealed class ModelKubelet : IKubelet
     /// <summary>What was done to nodes, such as "start 4" or "remove 4".</summary>
     public List<string> History { get; } = [];
 
+    /// <summary>The environment of each start.</summary>
+    public List<IList<V1EnvVar>> Starts { get; } = [];
+
     /// <summary>Changes what nodes report.</summary>
     public Func<NodeReport, NodeReport> Distort { get; set; } = report => report;
 
@@ -37,6 +40,7 @@ internal sealed class ModelKubelet : IKubelet
         V1Container container = pod.Spec.Containers[0];
         container.Ports.Single(port => port.Name == "http").ContainerPort = id;
         _nodes[id] = new Node { Version = container.Image.Split(':')[1] };
+        Starts.Add(container.Env);
         return Changed($"start {id}");
     }
 

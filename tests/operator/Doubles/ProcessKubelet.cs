@@ -27,7 +27,8 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
             variables[name] = Address(name, id);
         }
 
-        variables["MAREKVS_SEEDS"] = $"{Address("MAREKVS_GOSSIP_ADDR", 1)},{Address("MAREKVS_GOSSIP_ADDR", 2)}";
+        IEnumerable<int> pods = Enumerable.Range(1, store.All<V1StatefulSet>().Single().Spec.Replicas!.Value);
+        variables["MAREKVS_SEEDS"] = string.Join(',', pods.Select(seed => Address("MAREKVS_GOSSIP_ADDR", seed)));
         variables["MAREKVS_ADVERTISE"] = "127.0.0.1";
         variables["MAREKVS_PORT_TLS"] = TlsPort(id);
         variables["MAREKVS_PLAIN"] = "true";
