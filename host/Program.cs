@@ -1,4 +1,5 @@
 using System.Collections;
+using Marekvs.Host.Http;
 using Marekvs.Host.Import;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
@@ -16,17 +17,17 @@ if (ImportTools.AreMeant(args))
 return await new CommandLine(tools.CreateCommands()).RunAsync(args, environment, async options =>
 {
     PoolThreads.SurviveOutOfMemory();
-    int? code = await LaunchAsync(options);
-    while (code is null)
+    int? code = await LaunchAsync(options, restarts: 0);
+    for (int restarts = 1; code is null; restarts++)
     {
-        code = await LaunchAsync(options with { RepairJournal = false });
+        code = await LaunchAsync(options with { RepairJournal = false }, restarts);
     }
 
     return code.Value;
 });
 
 // Runs a node to its end. No exit code: it is to be started again.
-async Task<int?> LaunchAsync(LaunchOptions options)
+async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
 {
     const int Fine = 0;
     const int StartFailed = 1;
@@ -41,6 +42,7 @@ async Task<int?> LaunchAsync(LaunchOptions options)
         : NodeLogging.Open(settings, time, mistakes);
     using ILoggerFactory logs = logging.Factory;
     await using NodeBlueprint blueprint = NodeBlueprint.Draw(settings, logs, time, mistakes);
+    NodeMetrics.AddRestarts(blueprint.Metrics, restarts);
     logging.Follow(blueprint.Server.Live);
     if (mistakes.Count > 0)
     {

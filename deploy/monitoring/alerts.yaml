@@ -3,11 +3,24 @@ groups:
   - name: marekvs
     rules:
       - alert: MarekvsNodeDown
-        expr: up == 0 and on (job, instance) max_over_time(marekvs_ready[1d]) >= 0
+        expr: up == 0 and on (job) max_over_time(marekvs_ready[1d])
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} does not answer."
+      - alert: MarekvsClusterDown
+        expr: group by (job) (max_over_time(marekvs_ready[1d])) unless on (job) up == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "No node of {{ $labels.job }} answers."
+      # A pod without an address is no scrape target. This rule needs kube-state-metrics.
+      - alert: MarekvsPodPending
+        expr: kube_pod_status_phase{phase="Pending"} == 1 and on (namespace, pod) max_over_time(marekvs_ready[1d])
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The pod {{ $labels.pod }} does not start."
       - alert: MarekvsNodeNotReady
         expr: marekvs_ready == 0
         for: 15m
@@ -21,7 +34,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} takes no writes: its disk is full or refused a sync."
       - alert: MarekvsStoreFailing
-        expr: increase(marekvs_checkpoint_failures_total[10m]) > 0 or increase(marekvs_storage_failures_total[10m]) > 0
+        expr: >-
+          increase(marekvs_checkpoint_failures_total[10m]) > 0 or increase(marekvs_storage_failures_total[10m]) > 0
+          or increase(marekvs_storage_restarts_total[10m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "The store of {{ $labels.instance }} fails; its log says why."
@@ -36,6 +51,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "All nodes that have {{ $value }} partitions of {{ $labels.job }} are out of reach."
+      - alert: MarekvsClusterIdMismatch
+        expr: increase(marekvs_cluster_gossip_refused_other_id_total[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is in contact with a node of another cluster ID; its log names the remedy."
       - alert: MarekvsUnderreplicated
         expr: max by (job) (marekvs_underreplicated_partitions) > 0
         for: 15m

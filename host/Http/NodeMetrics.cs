@@ -33,6 +33,11 @@ internal sealed class NodeMetrics
         registry.AddBeforeCollectCallback(metrics.Refresh);
     }
 
+    /// <summary>A restart within the process resets all other counters, usually before the failure that caused it is scraped.</summary>
+    public static void AddRestarts(CollectorRegistry registry, int restarts) => Metrics.WithCustomRegistry(registry)
+        .CreateCounter("marekvs_storage_restarts_total", "Times this process reopened its data after the store or journal failed.")
+        .Inc(restarts);
+
     private void Refresh()
     {
         NodeStatus status = NodeStatus.Read(_server);

@@ -26,7 +26,11 @@ public sealed class StoreFailureTests
             Storage = "rocksdb",
             Environment = new Dictionary<string, string> { ["MAREKVS_CHECKPOINT_SECONDS"] = "86400" },
             RespAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports.Next()}"),
+            HttpAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{ports.Next()}"),
         });
+        using var http = new HttpClient { DefaultRequestHeaders = { ConnectionClose = true } };
+        var metrics = new Uri($"http://{node.Http}/metrics");
+        Assert.Contains("marekvs_storage_restarts_total 0", await http.GetStringAsync(metrics));
         using (RespClient client = node.Connect())
         {
             SampleData.Write(client, 0, Keys, ValueBytes);
@@ -42,6 +46,7 @@ public sealed class StoreFailureTests
         SampleData.AssertAllThere(again, 0, Keys, ValueBytes);
         Assert.AreEqual(0, ServerFigures.InfoNumber(again, "rdb_changes_since_last_save"));
         Assert.IsFalse(node.HasExited);
+        Assert.MatchesRegex("marekvs_storage_restarts_total [1-9]", await http.GetStringAsync(metrics));
     }
 
     private static bool CanSave(NodeProcess node)

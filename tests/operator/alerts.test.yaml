@@ -1,0 +1,53 @@
+# promtool test rules tests/operator/alerts.test.yaml
+rule_files: [../../deploy/monitoring/alerts.yaml]
+tests:
+  - name: a replaced pod fails at its new address, and another job is ignored
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_ready{job="db", instance="old"}', values: 1x5 stale}
+      - {series: 'up{job="db", instance="old"}', values: 1x5 stale}
+      - {series: 'up{job="db", instance="new"}', values: _x6 0x60}
+      - {series: 'up{job="db", instance="peer"}', values: 1x66}
+      - {series: 'up{job="web", instance="web"}', values: 0x66}
+    promql_expr_test:
+      - expr: &firing count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{alertname="MarekvsNodeDown", instance="new"}', value: 1}]
+  - name: no pod has an address
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_ready{job="db", namespace="shop", pod="db-1"}', values: 1x5 stale}
+      - {series: 'up{job="db"}', values: 1x5 stale}
+      - {series: 'kube_pod_status_phase{namespace="shop", pod="db-1", phase="Pending"}', values: 0x5 1x60}
+      - {series: 'kube_pod_status_phase{namespace="shop", pod="web", phase="Pending"}', values: 1x66}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="MarekvsClusterDown"}', value: 1}
+          - {labels: '{alertname="MarekvsPodPending"}', value: 1}
+  - name: scaling down raises nothing
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_ready{job="db", instance="db-2"}', values: 1x5 stale}
+      - {series: 'up{job="db", instance="db-2"}', values: 1x5 stale}
+      - {series: 'up{job="db", instance="db-1"}', values: 1x66}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1h, exp_samples: []}
+  - name: the store fails and is reopened between two scrapes
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_checkpoint_failures_total{instance="db-1"}', values: 0x10}
+      - {series: 'marekvs_storage_restarts_total{instance="db-1"}', values: 0x5 1x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="MarekvsStoreFailing", instance="db-1"}', value: 1}]
+  - name: a node of another cluster ID is in contact
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_cluster_gossip_refused_other_id_total{instance="db-1"}', values: 0+5x10}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: [{labels: '{alertname="MarekvsClusterIdMismatch", instance="db-1"}', value: 1}]
