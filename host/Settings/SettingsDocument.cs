@@ -16,6 +16,7 @@ internal static class SettingsDocument
         `MAREKVS_CONFIG` names another file. The first column is the place in the file: `journal.sync` is `sync` in the
         object `journal`. An environment variable wins over the file, and an option such as `--journal.sync always` over
         both. [redis.conf and the arguments of redis-server](migration.md#in-the-place-of-redis-server) work too.
+        A variable `FALLBACK_MAREKVS_X` applies unless `MAREKVS_X` is set.
 
         `--check-config` checks file and environment and starts nothing. All mistakes are reported at once, with what was
         probably meant. `--settings` prints this page for the chosen providers.
