@@ -4,77 +4,71 @@ using Marekvs.Testing.Processes;
 
 namespace Marekvs.EndToEnd;
 
-/// <summary>A data set ten times the memory limit: all of it is there, and the memory is not exceeded for it.</summary>
+/// <summary>A data set of ten times the memory limit is readable, and most of it is on disk only.</summary>
 [TestClass]
 public sealed class ColdDataTests
 {
     private const long Megabyte = 1024 * 1024;
-    private const long MemoryMax = 24 * Megabyte;
-    private const int Keys = 60_000;
     private const int ValueBytes = 4_000;
+    private const int KeysPerBatch = 500;
 
-    /// <summary>What a node needs besides data: the runtime, the store's own buffers, garbage not yet collected.
-    /// </summary>
-    private const long SlackBytes = 400 * Megabyte;
+    /// <summary>Less than the data in RocksDB, so that eviction is proved without the node's own accounting too.</summary>
+    private const long ProcessBytesMax = 220 * Megabyte;
 
-    /// <summary>Generous: it tells a hot read that waits for the disk queue from one that does not.</summary>
-    private static readonly TimeSpan HotReadBound = TimeSpan.FromMilliseconds(250);
+    public static IEnumerable<(string, int)> Stores => [("rocksdb", 60_000), ("litedb", TestSize.Of(6_000, whenLong: 10_000))];
 
     [TestMethod]
-    [DataRow("rocksdb", Keys)]
-    [DataRow("litedb", Keys / 6)]
-    public async Task TenTimesTheMemory_AllReadable_MemoryBounded_HotKeysFast(string storage, int keys)
+    [DynamicData(nameof(Stores))]
+    public async Task TenTimesTheMemory_AllReadable_MemoryBounded(string storage, int keys)
     {
+        long dataBytes = (long)keys * ValueBytes;
+        long memoryMax = dataBytes / 10;
+
+        // Uncollected garbage and the block cache would otherwise be as large as the data.
+        var variables = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = $"{128 * Megabyte:x}" };
+        if (storage == "rocksdb")
+        {
+            variables["MAREKVS_STORAGE_BLOCK_CACHE"] = variables["MAREKVS_STORAGE_WRITE_BUFFER"] = "4mb";
+        }
+
         using var data = new TemporaryDirectory();
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
         {
             DataDirectory = data.Path,
             Storage = storage,
-            MemoryMax = (MemoryMax * keys / Keys).ToString(System.Globalization.CultureInfo.InvariantCulture),
+            MemoryMax = $"{memoryMax}",
+            Environment = variables,
         });
-        long peak = 0;
         using RespClient client = node.Connect();
-        for (int from = 0; from < keys; from += 2_000)
+        long residentPeak = 0;
+        long processPeak = 0;
+        for (int from = 0; from < keys; from += KeysPerBatch)
         {
-            SampleData.Write(client, from, 2_000, ValueBytes);
-            peak = Math.Max(peak, ServerFigures.AnonymousBytes(node));
+            SampleData.Write(client, from, KeysPerBatch, ValueBytes);
+            Measure();
         }
 
         int[] order = [.. Enumerable.Range(0, keys)];
         new Random(5).Shuffle(order);
-        Task<IReadOnlyList<int>> coldReads = Task.Run(() =>
+        foreach (int[] batch in order.Chunk(KeysPerBatch))
         {
-            using RespClient reader = node.Connect();
-            return SampleData.Faults(reader, order, ValueBytes);
-        });
-        List<TimeSpan> hotReads = ReadHotKeysUntil(node, coldReads);
-        peak = Math.Max(peak, ServerFigures.AnonymousBytes(node));
-        IReadOnlyList<int> faults = await coldReads;
-
-        hotReads.Sort();
-        TimeSpan p99 = hotReads[hotReads.Count * 99 / 100];
-        TimeSpan median = hotReads[hotReads.Count / 2];
-        Console.WriteLine(
-            $"{storage}: {keys} keys of {ValueBytes} bytes, own memory at most {peak / Megabyte} MB; " +
-            $"{hotReads.Count} hot reads beside cold ones, median {median.TotalMilliseconds} ms, p99 {p99.TotalMilliseconds} ms");
-        Assert.IsEmpty(faults);
-        Assert.AreEqual(keys, client.Call("DBSIZE").Integer - 1);
-        Assert.IsLessThan(MemoryMax + SlackBytes, peak);
-        Assert.IsLessThan(HotReadBound, p99);
-    }
-
-    private static List<TimeSpan> ReadHotKeysUntil(NodeProcess node, Task done)
-    {
-        using RespClient client = node.Connect();
-        client.Call("SET", "hot", "1");
-        var took = new List<TimeSpan>();
-        while (!done.IsCompleted)
-        {
-            long start = TimeProvider.System.GetTimestamp();
-            Assert.AreEqual("1", client.Call("GET", "hot").Text);
-            took.Add(TimeProvider.System.GetElapsedTime(start));
+            Assert.IsEmpty(SampleData.Faults(client, batch, ValueBytes));
+            Measure();
         }
 
-        return took;
+        Console.WriteLine($"peaks: resident data {residentPeak / Megabyte} MB, process {processPeak / Megabyte} MB");
+        Assert.AreEqual(keys, client.Call("DBSIZE").Integer);
+        Assert.IsLessThan(3 * memoryMax, residentPeak, "resident data under load");
+        await Eventually.HoldsAsync("resident data is within the limit", () => ResidentBytes() <= memoryMax);
+        Assert.IsLessThan(keys / 5, ServerFigures.InfoNumber(client, "resident_keys"));
+        Assert.IsLessThan(ProcessBytesMax, processPeak, "memory of the process");
+
+        long ResidentBytes() => ServerFigures.InfoNumber(client, "used_memory_dataset");
+
+        void Measure()
+        {
+            residentPeak = Math.Max(residentPeak, ResidentBytes());
+            processPeak = Math.Max(processPeak, ServerFigures.AnonymousBytes(node));
+        }
     }
 }

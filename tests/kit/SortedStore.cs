@@ -77,6 +77,9 @@ public sealed class SortedStore : IStore
     /// <summary>What reading throws.</summary>
     public Exception? ReadFailure { get; set; }
 
+    /// <summary>Called before a row is read by its key.</summary>
+    public Action? BeforeGet { get; set; }
+
     /// <summary>Called when a scan has its snapshot.</summary>
     public Action? AfterScanOpened { get; set; }
 
@@ -122,6 +125,7 @@ public sealed class SortedStore : IStore
     {
         Interlocked.Increment(ref _read);
         Interlocked.Increment(ref _lookups);
+        BeforeGet?.Invoke();
         if (ReadFailure is { } failure)
         {
             throw failure;

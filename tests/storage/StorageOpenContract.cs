@@ -46,11 +46,24 @@ public abstract class StorageOpenContract<TProvider> : StorageContract<TProvider
     }
 
     [TestMethod]
-    public void SizeBytes_AskedWhileTheStoreCloses_Answers()
+    public async Task SizeBytes_AskedWhileTheStoreCloses_Answers()
     {
-        IStore store = Store;
-        FillForDamage();
-        Assert.IsGreaterThanOrEqualTo(0, store.SizeBytes);
+        for (int round = 0; round < 10; round++)
+        {
+            IStore store = Store;
+            Put(store, [(byte)round], new byte[100]);
+            store.Flush();
+            Assert.IsGreaterThan(0, store.SizeBytes);
+
+            Task closing = Task.Run(Close);
+            while (!closing.IsCompleted)
+            {
+                Assert.IsGreaterThanOrEqualTo(0, store.SizeBytes);
+            }
+
+            await closing;
+            Assert.IsGreaterThanOrEqualTo(0, store.SizeBytes);
+        }
     }
 
     /// <summary>The files whose damage an open must notice.</summary>

@@ -51,9 +51,10 @@ public sealed class RedisNumberTests
         Assert.IsFalse(RedisNumber.TryParseInt64(Encoding.ASCII.GetBytes(text), out _));
 
     [TestMethod]
-    public void TryParseInt64_AnyInteger_RoundTrips() => Gen.Long.Sample(
-        value => RedisNumber.TryParseInt64(
-            Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture)), out long read) && read == value);
+    public void TryParseInt64_AnyInteger_RoundTrips() => Gen.Long.SampleSeeded(
+        value => Assert.IsTrue(RedisNumber.TryParseInt64(
+            Encoding.ASCII.GetBytes(value.ToString(CultureInfo.InvariantCulture)), out long read) && read == value),
+        count: 1_000);
 
     [TestMethod]
     [DataRow("inf", double.PositiveInfinity)]
@@ -148,8 +149,8 @@ public sealed class RedisNumberTests
         Assert.AreEqual(expected, RedisNumber.Format(value));
 
     [TestMethod]
-    public void Format_AnyDouble_ReadsBackTheSame() => Gen.Double.Where(double.IsFinite).Sample(
-        value => RedisNumber.TryParseDouble(Encoding.ASCII.GetBytes(RedisNumber.Format(value)), out double read)
-            && read.Equals(value),
-        iter: 50_000);
+    public void Format_AnyDouble_ReadsBackTheSame() => Gen.Double.Where(double.IsFinite).SampleSeeded(
+        value => Assert.IsTrue(RedisNumber.TryParseDouble(Encoding.ASCII.GetBytes(RedisNumber.Format(value)), out double read)
+            && read.Equals(value)),
+        count: 50_000);
 }

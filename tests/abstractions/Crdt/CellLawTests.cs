@@ -1,5 +1,5 @@
-using CsCheck;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Testing;
 using static Marekvs.Abstractions.Tests.Crdt.ReachableStates;
 
 namespace Marekvs.Abstractions.Tests.Crdt;
@@ -7,10 +7,10 @@ namespace Marekvs.Abstractions.Tests.Crdt;
 [TestClass]
 public sealed class CellLawTests
 {
-    private const int Samples = 20_000;
+    private static readonly int Samples = TestSize.Of(5_000, whenLong: 20_000);
 
     [TestMethod]
-    public void Join_ReachableStates_IsCommutativeAssociativeIdempotent() => Histories.Sample(
+    public void Join_ReachableStates_IsCommutativeAssociativeIdempotent() => Histories.SampleSeeded(
         steps =>
         {
             Cell[] cells = Run(steps);
@@ -22,10 +22,10 @@ public sealed class CellLawTests
             AssertSame(Join(joined, a), joined, "absorbs what it has");
             AssertSame(Join(joined, b), joined, "absorbs what it has");
         },
-        iter: Samples);
+        count: Samples);
 
     [TestMethod]
-    public void Join_ReachableStates_OrderDoesNotShow() => Histories.Sample(
+    public void Join_ReachableStates_OrderDoesNotShow() => Histories.SampleSeeded(
         steps =>
         {
             Cell[] cells = Run(steps);
@@ -37,10 +37,10 @@ public sealed class CellLawTests
             Assert.AreEqual(first.TryGetVisible(out CellDot one), last.TryGetVisible(out CellDot other));
             Assert.AreEqual(one.Dot, other.Dot);
         },
-        iter: Samples);
+        count: Samples);
 
     [TestMethod]
-    public void Write_ReachableStates_ReadsBackTheSame() => Histories.Sample(
+    public void Write_ReachableStates_ReadsBackTheSame() => Histories.SampleSeeded(
         steps =>
         {
             foreach (Cell cell in Run(steps))
@@ -55,10 +55,10 @@ public sealed class CellLawTests
                 }
             }
         },
-        iter: Samples);
+        count: Samples);
 
     [TestMethod]
-    public void Prune_EverythingCovered_ChangesNothingAReaderSees() => Histories.Sample(
+    public void Prune_EverythingCovered_ChangesNothingAReaderSees() => Histories.SampleSeeded(
         steps =>
         {
             foreach (Cell cell in Run(steps))
@@ -76,17 +76,17 @@ public sealed class CellLawTests
                 }
             }
         },
-        iter: Samples);
+        count: Samples);
 
     [TestMethod]
-    public void CausalJoin_WithNothingApplied_IsTheJoin() => Histories.Sample(
+    public void CausalJoin_WithNothingApplied_IsTheJoin() => Histories.SampleSeeded(
         steps =>
         {
             Cell[] cells = Run(steps);
             Cell joined = CausalJoin.Of(cells[0], cells[1], _ => false, _ => false, new Stamp(1));
             AssertSame(Join(cells[0], cells[1]), joined, "no context, no difference");
         },
-        iter: Samples);
+        count: Samples);
 
     private static void AssertSame(Cell expected, Cell found, string law) =>
         Assert.AreEqual(Convert.ToHexString(Encode(expected)), Convert.ToHexString(Encode(found)), law);

@@ -1,5 +1,5 @@
-using CsCheck;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Testing;
 
 namespace Marekvs.Abstractions.Tests.Crdt;
 
@@ -7,7 +7,7 @@ namespace Marekvs.Abstractions.Tests.Crdt;
 [TestClass]
 public sealed class HostileBytesTests
 {
-    private const int Rounds = 300_000;
+    private static readonly int Rounds = TestSize.Of(60_000, whenLong: 300_000);
 
     public TestContext TestContext { get; set; } = null!;
 
@@ -96,17 +96,8 @@ public sealed class HostileBytesTests
     private static List<byte[]> Samples()
     {
         var records = new List<byte[]>();
-        ReachableStates.Histories.Sample(
-            steps =>
-            {
-                lock (records)
-                {
-                    records.AddRange(ReachableStates.Run(steps).Select(ReachableStates.Encode));
-                }
-            },
-            iter: 500,
-            threads: 1,
-            seed: "0000KGmE4x06");
+        ReachableStates.Histories.SampleSeeded(
+            steps => records.AddRange(ReachableStates.Run(steps).Select(ReachableStates.Encode)), count: 500);
         return records;
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using CsCheck;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Sketches;
+using Marekvs.Testing;
 using static Marekvs.Abstractions.Tests.Crdt.ReachableStates;
 
 namespace Marekvs.Abstractions.Tests.Crdt;
@@ -12,11 +13,11 @@ namespace Marekvs.Abstractions.Tests.Crdt;
 [TestClass]
 public sealed class SketchLawTests
 {
-    private const int Samples = 1_000;
+    private static readonly int Samples = TestSize.Of(250, whenLong: 1_000);
     private const int HeaderBytes = 16;
 
     [TestMethod]
-    public void Join_ReachableStates_IsCommutativeAssociativeIdempotent() => Histories.Sample(
+    public void Join_ReachableStates_IsCommutativeAssociativeIdempotent() => Histories.SampleSeeded(
         steps =>
         {
             Cell[] cells = Run(steps, Write);
@@ -27,7 +28,7 @@ public sealed class SketchLawTests
             AssertSame(Join(Join(a, b), a), Join(a, b), "absorbs what it has");
             AssertSame(CellCodec.Read(Encode(a)), a, "reads back");
         },
-        iter: Samples);
+        count: Samples);
 
     [TestMethod]
     public void Join_AnyBytesUnderOneDot_IsCommutativeAssociativeIdempotent()

@@ -19,17 +19,18 @@ public sealed class VersionVectorTests
         });
 
     [TestMethod]
-    public void Join_AnyVectors_IsCommutativeAssociativeIdempotent() => Gen.Select(Vectors, Vectors, Vectors).Sample(
-        (a, b, c) =>
+    public void Join_AnyVectors_IsCommutativeAssociativeIdempotent() => Gen.Select(Vectors, Vectors, Vectors).SampleSeeded(
+        vectors =>
         {
+            (VersionVector a, VersionVector b, VersionVector c) = vectors;
             Assert.AreEqual(Text(Join(a, b)), Text(Join(b, a)));
             Assert.AreEqual(Text(Join(Join(a, b), c)), Text(Join(a, Join(b, c))));
             Assert.AreEqual(Text(a), Text(Join(a, a)));
         },
-        iter: 10_000);
+        count: 10_000);
 
     [TestMethod]
-    public void Write_AnyVector_ReadsBackTheSame() => Vectors.Sample(
+    public void Write_AnyVector_ReadsBackTheSame() => Vectors.SampleSeeded(
         vector =>
         {
             byte[] bytes = [.. Encode(vector), 0xEE];
@@ -37,7 +38,7 @@ public sealed class VersionVectorTests
             Assert.AreEqual(bytes.Length - 1, consumed);
             Assert.AreEqual(Text(vector), Text(read));
         },
-        iter: 5_000);
+        count: 5_000);
 
     [TestMethod]
     public void Covers_DotsAroundAnEntry_AreAtOrBelowIt()

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Testing;
 
 namespace Marekvs.Abstractions.Tests.History;
 
@@ -15,7 +16,7 @@ public sealed class HistoryTests
             CultureInfo.InvariantCulture,
             out int count)
             ? count
-            : 2000;
+            : TestSize.Of(500, whenLong: 2000);
 
     public TestContext TestContext { get; set; } = null!;
 

@@ -23,19 +23,19 @@ public sealed class RoutingFailureTests
             return client;
         })];
         await cluster.WaitForBlockedAsync(Keys);
+        int timeouts = HandoffTimeouts(cluster);
         cluster.Nodes[2].Kill();
 
         // Every key has an owner among the two; some had the one that is gone.
         using (RespClient client = cluster.Nodes[0].Connect())
         {
-            long killedAt = TimeProvider.System.GetTimestamp();
             for (int i = 0; i < Keys; i++)
             {
                 SetOnce(client, $"lock:{i}");
             }
 
-            TimeSpan took = TimeProvider.System.GetElapsedTime(killedAt);
-            Assert.IsLessThan(TimeSpan.FromSeconds(10), took, "no longer than it takes to notice");
+            // These nodes declare a peer down only after ten minutes, so they cannot have waited for the failure detector.
+            Assert.AreEqual(timeouts, HandoffTimeouts(cluster), "no handoff waited for its timeout");
             for (int i = 0; i < Keys; i++)
             {
                 client.Call("RPUSH", Key(i), "job");
@@ -119,6 +119,8 @@ public sealed class RoutingFailureTests
         Signal.Send(lagging.Id, Signal.Continue);
         Assert.AreEqual(1, client.Read().Integer);
     }
+
+    private static int HandoffTimeouts(ProcessCluster cluster) => cluster.Nodes.Sum(node => node.Log.AsSpan().Count("counts as cut off"));
 
     private static string KeyLedBy(NodeProcess node)
     {

@@ -44,11 +44,6 @@ public sealed class SuccessionTests
         }
 
         string twice = string.Join(' ', given.CountBy(one => one).Where(one => one.Value > 1).Select(one => one.Key).Take(20));
-        if (twice.Length > 0 && cluster.Nodes.Exists(node => node.Log.Contains("counts as cut off", StringComparison.Ordinal)))
-        {
-            Assert.Inconclusive("Nodes stood still for so long that they went on apart, and each side may give the same numbers");
-        }
-
         Assert.AreEqual("", twice);
     }
 

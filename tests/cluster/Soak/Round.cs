@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.IO.Hashing;
+using System.Text;
 using Marekvs.Cluster.Tests.Histories;
 using Marekvs.Testing;
 
@@ -42,7 +44,7 @@ internal sealed class Round(int number)
     public static string Lengthen(string value)
     {
         byte[] noise = new byte[LongBytes / 4 * 3];
-        new Random(value.GetHashCode(StringComparison.Ordinal)).NextBytes(noise);
+        new Random((int)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(value))).NextBytes(noise);
         return $"{value} {Convert.ToBase64String(noise)}";
     }
 

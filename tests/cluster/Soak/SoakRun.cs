@@ -15,6 +15,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     public const int Clients = 2 * Nodes;
 
     private const int RoundsKept = 2;
+    private const int FaultFreeAttempts = 3;
 
     private readonly ClusterWatch _watch = new(cluster);
     private readonly SoakFaults _faults = new(cluster, network, random);
@@ -22,6 +23,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     private readonly Queue<Round> _kept = [];
     private readonly Queue<Round> _deleted = [];
     private readonly List<string> _violations = [];
+    private int _rounds;
 
     /// <summary>Starts nodes, and plays a round for each fault.</summary>
     /// <returns>The promises that were broken.</returns>
@@ -58,10 +60,9 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         await RequireAsync(_watch.FindUnrest);
         await DoAsync(LastingData.Write);
         await RequireOfAllAsync(LastingData.FindLoss);
-        foreach ((int index, string fault) in faults.TakeWhile(_ => _violations.Count == 0).Index())
+        foreach (string fault in faults.TakeWhile(_ => _violations.Count == 0))
         {
-            await PlayAsync(new Round(index + 1), fault);
-            await LookBackAsync();
+            await PlayUntilCheckedAsync(fault);
         }
 
         await RequireAtOnceAsync(() => FindAtAny(LastingData.FindLoss));
@@ -69,7 +70,25 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         return _violations;
     }
 
-    private async Task PlayAsync(Round round, string fault)
+    /// <summary>Uniqueness and atomicity can be checked only if all links held. A fault-free round in which they did not is
+    /// repeated, and fails the run if that keeps happening.</summary>
+    private async Task PlayUntilCheckedAsync(string fault)
+    {
+        for (int attempt = 0; attempt < FaultFreeAttempts; attempt++)
+        {
+            bool wasChecked = await PlayAsync(new Round(++_rounds), fault);
+            await LookBackAsync();
+            if (wasChecked || fault != SoakFaults.None || _violations.Count > 0)
+            {
+                return;
+            }
+        }
+
+        _violations.Add($"links broke or calls went unanswered in {FaultFreeAttempts} consecutive rounds without a fault");
+    }
+
+    /// <returns>Whether the guarantees for connected nodes were checked.</returns>
+    private async Task<bool> PlayAsync(Round round, string fault)
     {
         _kept.Enqueue(round);
         await RequireOfAllAsync(client =>
@@ -95,6 +114,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         _report.Add(round, fault, wasConnected, [.. clients.SelectMany(c => c.Waits)], TimeProvider.System.GetElapsedTime(ended));
         _violations.AddRange(SoakCheck.OfAnswers([.. round.History]));
         _violations.AddRange(wasConnected && state is not null ? SoakCheck.OfConnected([.. round.History], state) : []);
+        return wasConnected;
     }
 
     private async Task<SoakClient[]> WorkAsync(Round round, string fault)

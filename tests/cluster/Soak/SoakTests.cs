@@ -1,10 +1,11 @@
 using Marekvs.Cluster.Tests.Faults;
 using Marekvs.Cluster.Tests.Histories;
+using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Soak;
 
-/// <summary>About two minutes of the long run. It counts rounds, so a slow machine takes longer and leaves no fault out.
+/// <summary>A few rounds of the long run. It counts rounds, so a slow machine takes longer and leaves no fault out.
 /// </summary>
 [TestClass]
 public sealed class SoakTests
@@ -13,7 +14,8 @@ public sealed class SoakTests
     public async Task FiveNodes_KilledCutAndWiped_KeepAllPromises()
     {
         using NodeNetwork network = FaultRun.MakeNetwork(SoakRun.Nodes);
-        string[] faults = [SoakFaults.None, "kill", "split", "kill-two", "wipe"];
+        string[] faults = TestSize.Of<string[]>(
+            [SoakFaults.None, "split", "wipe"], whenLong: [SoakFaults.None, "kill", "split", "kill-two", "wipe"]);
         IReadOnlyList<string> violations = await SoakRun.RunAsync(network, faults, new Random(1), Console.Out);
         Assert.IsEmpty(violations, HistoryCheck.Describe(violations));
     }

@@ -141,7 +141,10 @@ public sealed class StackExchangeTests
         KeyValuePair<string, string>[] memory = await server.ConfigGetAsync("maxmemory");
         Assert.HasCount(1, memory);
         Assert.IsTrue((await server.ClientListAsync()).Any(client => client.Name == "endtoend"));
-        Assert.IsGreaterThanOrEqualTo(0, await server.DatabaseSizeAsync());
+        IDatabase unused = connection.GetDatabase(protocol == RedisProtocol.Resp2 ? 12 : 13);
+        Assert.AreEqual(0, await server.DatabaseSizeAsync(unused.Database));
+        await unused.StringSetAsync([new("one", 1), new("two", 2)]);
+        Assert.AreEqual(2, await server.DatabaseSizeAsync(unused.Database));
         await server.PingAsync();
         DateTimeOffset asked = TimeProvider.System.GetUtcNow();
         DateTimeOffset told = await server.TimeAsync();
