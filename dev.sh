@@ -101,6 +101,7 @@ case "$command" in
   format) dotnet format whitespace --folder . --exclude artifacts --verify-no-changes "$@" ;;
   compat) dotnet run -c Release --project tests/compat -- suite "$@" ;;
   sim)
+    export MAREKVS_TEST_LONG=1
     # Nodes keep a part each, unless MAREKVS_SIM_KIND names seeds in which they keep everything.
     variable=MAREKVS_OWNERSHIP_SEED one=ManySeeds_NothingIsLost many=ManySeeds_NothingIsLost
     if [[ -n ${MAREKVS_SIM_KIND:-} ]]; then

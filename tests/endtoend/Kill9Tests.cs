@@ -16,15 +16,15 @@ public sealed class Kill9Tests
     [DataRow("rocksdb", "interval", 12, 101)]
     [DataRow("rocksdb", "always", 6, 201)]
     [DataRow("litedb", "interval", 8, 301)]
-    public Task Kill9_UnderLoad_KeepsEveryAcknowledgedWrite(string storage, string sync, int rounds, int seed) =>
-        RunAsync(new NodeSettings { DataDirectory = null, Storage = storage, Sync = sync }, rounds, seed);
+    public Task Kill9_UnderLoad_KeepsEveryAcknowledgedWrite(string storage, string sync, int longRounds, int seed) =>
+        RunAsync(new NodeSettings { DataDirectory = null, Storage = storage, Sync = sync }, longRounds, seed);
 
     /// <summary>Hardly anything fits into memory, files are small and checkpoints never rest: keys are dropped, brought
     /// in and written again all the time, and segments are let go as soon as they may be.</summary>
     [TestMethod]
     [DataRow("rocksdb", 8, 401)]
     [DataRow("litedb", 4, 501)]
-    public Task Kill9_WithHardlyAnyMemory_KeepsEveryAcknowledgedWrite(string storage, int rounds, int seed)
+    public Task Kill9_WithHardlyAnyMemory_KeepsEveryAcknowledgedWrite(string storage, int longRounds, int seed)
     {
         var settings = new NodeSettings
         {
@@ -39,11 +39,12 @@ public sealed class Kill9Tests
                 ["MAREKVS_SHARDS"] = "4",
             },
         };
-        return RunAsync(settings, rounds, seed);
+        return RunAsync(settings, longRounds, seed);
     }
 
-    private static async Task RunAsync(NodeSettings settings, int rounds, int seed)
+    private static async Task RunAsync(NodeSettings settings, int longRounds, int seed)
     {
+        int rounds = TestSize.Of(3, whenLong: longRounds);
         using var data = new TemporaryDirectory();
         var random = new Random(seed);
         var history = new SurvivalHistory(Connections);

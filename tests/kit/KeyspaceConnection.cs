@@ -13,10 +13,6 @@ public sealed class KeyspaceConnection : ISession
 {
     private static readonly TimeSpan Patience = Eventually.Patience;
 
-    /// <summary>Whether small keys are laid to rest before each command, so that all commands are tried on
-    /// such.</summary>
-    private static readonly bool RestsBetween = Environment.GetEnvironmentVariable("MAREKVS_TEST_RESTING") == "1";
-
     private readonly Keyspace _keyspace;
     private readonly ModuleTable _modules;
     private readonly RespWriter _writer = new();
@@ -35,6 +31,9 @@ public sealed class KeyspaceConnection : ISession
 
     /// <inheritdoc/>
     public long Id { get; }
+
+    /// <summary>Whether small keys are packed off-heap before each command, so that commands are tested on that form.</summary>
+    public bool PacksKeys { get; set; } = Environment.GetEnvironmentVariable("MAREKVS_TEST_RESTING") == "1";
 
     /// <inheritdoc/>
     public bool InTransaction { get; set; }
@@ -117,7 +116,7 @@ public sealed class KeyspaceConnection : ISession
             return WrongNumber(command.Name);
         }
 
-        if (RestsBetween)
+        if (PacksKeys)
         {
             // Here and not later: whoever started the command relies on what it has done at once.
             _keyspace.CheckpointAsync().GetAwaiter().GetResult();

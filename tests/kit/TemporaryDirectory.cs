@@ -5,6 +5,10 @@ public sealed class TemporaryDirectory : IDisposable
 {
     private const string FilesInMemory = "/dev/shm";
 
+    // Containers often have only 64 MB there.
+    private static readonly bool HasRoomInMemory =
+        Directory.Exists(FilesInMemory) && new DriveInfo(FilesInMemory).AvailableFreeSpace > 1L << 30;
+
     /// <summary>Creates the directory.</summary>
     public TemporaryDirectory() => Path = Directory.CreateTempSubdirectory("marekvs-").FullName;
 
@@ -14,7 +18,7 @@ public sealed class TemporaryDirectory : IDisposable
     public string Path { get; }
 
     /// <summary>Creates a directory whose files are in memory, where the system has such a place.</summary>
-    public static TemporaryDirectory InMemory() => Directory.Exists(FilesInMemory)
+    public static TemporaryDirectory InMemory() => HasRoomInMemory
         ? new TemporaryDirectory(System.IO.Path.Combine(FilesInMemory, "marekvs-" + System.IO.Path.GetRandomFileName()))
         : new TemporaryDirectory();
 

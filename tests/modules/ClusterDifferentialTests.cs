@@ -15,12 +15,13 @@ public sealed class ClusterDifferentialTests
     private const int Nodes = 4;
     private const int Conversations = 20;
     private const int Databases = 16;
-    private const int Pipelines = 120;
     private const string Script = "return redis.pcall(unpack(ARGV))";
 
     private const string Stream = "(x|y|z)";
     private const string List = "(l|m|n)";
     private const string Text = "(a|b|c)";
+
+    private static readonly int Pipelines = TestSize.Of(40, whenLong: 120);
 
     private static readonly string[] Streams =
     [

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests;
 
@@ -12,19 +13,20 @@ public sealed class SimulationTests
     private const string KeyVariable = "MAREKVS_SIM_KEY";
     private const string KindVariable = "MAREKVS_SIM_KIND";
     private const string AloneVariable = "MAREKVS_SIM_ALONE_SEEDS";
-    private const string SeedsAtLeast = "300";
     private const string Full = "full";
-    private const string AloneSeeds = "50";
     private const string ScriptsVariable = "MAREKVS_SIM_SCRIPTS_SEEDS";
-    private const string ScriptSeeds = "200";
     private const string NewcomersVariable = "MAREKVS_SIM_NEWCOMERS_SEEDS";
-    private const string NewcomerSeeds = "60";
     private const int FailuresMax = 20;
     private const int SlowestShown = 8;
-    private const int FamilySeeds = 20;
-    private const int StreamSeeds = 50;
-    private const int ProducerSeeds = 60;
-    private const int UsualSeeds = 100;
+
+    private static readonly string SeedsAtLeast = TestSize.Of("60", whenLong: "300");
+    private static readonly string AloneSeeds = TestSize.Of("10", whenLong: "50");
+    private static readonly string ScriptSeeds = TestSize.Of("20", whenLong: "200");
+    private static readonly string NewcomerSeeds = TestSize.Of("15", whenLong: "60");
+    private static readonly int FamilySeeds = TestSize.Of(5, whenLong: 20);
+    private static readonly int StreamSeeds = TestSize.Of(15, whenLong: 50);
+    private static readonly int ProducerSeeds = TestSize.Of(10, whenLong: 60);
+    private static readonly int UsualSeeds = TestSize.Of(15, whenLong: 100);
 
     /// <summary>What seeds may stand for, by the name that <see cref="KindVariable"/> gives it.</summary>
     private static readonly Dictionary<string, Func<int, SimulationOptions>> Kinds = new()
@@ -87,13 +89,7 @@ public sealed class SimulationTests
     [TestMethod]
     public void Cluster_OneSeed_WithATrace()
     {
-        string? text = Environment.GetEnvironmentVariable(SeedVariable);
-        if (text is null)
-        {
-            Assert.Inconclusive($"{SeedVariable} names no seed");
-        }
-
-        int seed = int.Parse(text, CultureInfo.InvariantCulture);
+        int seed = int.Parse(Environment.GetEnvironmentVariable(SeedVariable) ?? "1", CultureInfo.InvariantCulture);
         string kind = Environment.GetEnvironmentVariable(KindVariable) ?? Full;
         using var simulation = new Simulation(seed, Kinds[kind](seed))
         {

@@ -9,7 +9,6 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Two real nodes with one copy of every partition: what one of them knows when the other is lost.</summary>
 [TestClass]
-[DoNotParallelize]
 public sealed class LostOwnersTests
 {
     private static readonly PlacementNode[] Nodes = [new(1, ""), new(2, "")];

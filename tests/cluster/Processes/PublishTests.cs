@@ -5,7 +5,6 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: clients on different nodes talk to each other.</summary>
 [TestClass]
-[DoNotParallelize]
 public sealed class PublishTests
 {
     private const int Messages = 1000;

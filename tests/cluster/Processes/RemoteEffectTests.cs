@@ -5,7 +5,6 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: what is written on one node is felt by clients of another.</summary>
 [TestClass]
-[DoNotParallelize]
 public sealed class RemoteEffectTests
 {
     [TestMethod]

@@ -6,7 +6,6 @@ namespace Marekvs.Cluster.Tests.Processes;
 
 /// <summary>Real processes: who follows a stream by its ids reads what a single node would let him read.</summary>
 [TestClass]
-[DoNotParallelize]
 public sealed class StreamReadTests
 {
     private const int Entries = 400;

@@ -6,6 +6,8 @@ namespace Marekvs.Testing.Processes;
 /// </summary>
 public static class BuiltFiles
 {
+    private static readonly Lazy<string?> Precompiled = new(FindPrecompiled);
+
     /// <summary>The node.</summary>
     public static string HostAssembly => Metadata("HostAssembly");
 
@@ -17,9 +19,19 @@ public static class BuiltFiles
 
     /// <summary>What runs a node's assembly. A packed program may be tested in place of the node that was built.</summary>
     public static string[] CommandOf(string assembly) =>
-        Environment.GetEnvironmentVariable("MAREKVS_TEST_PROGRAM") is { Length: > 0 } program && assembly == HostAssembly
-            ? [program]
-            : ["dotnet", "exec", assembly];
+        assembly != HostAssembly ? ["dotnet", "exec", assembly]
+        : Environment.GetEnvironmentVariable("MAREKVS_TEST_PROGRAM") is { Length: > 0 } program ? [program]
+        : ["dotnet", "exec", Precompiled.Value ?? assembly];
+
+    /// <summary>The ReadyToRun copy that <c>tests/precompiled</c> makes, or null if it is missing or out of date.</summary>
+    private static string? FindPrecompiled()
+    {
+        string built = Path.GetDirectoryName(HostAssembly)!;
+        string copy = built + "-precompiled";
+        var marker = new FileInfo(Path.Combine(copy, "complete"));
+        DateTime changed = Directory.EnumerateFiles(built, "*", SearchOption.AllDirectories).Max(File.GetLastWriteTimeUtc);
+        return marker.Exists && marker.LastWriteTimeUtc >= changed ? Path.Combine(copy, Path.GetFileName(HostAssembly)) : null;
+    }
 
     private static string Metadata(string key) => Assembly.GetEntryAssembly()!
         .GetCustomAttributes<AssemblyMetadataAttribute>()

@@ -247,6 +247,8 @@ public sealed partial class NodeProcess : IDisposable
             start.Environment.Remove(name);
         }
 
+        // Mapping code twice costs an eighth of the start-up time.
+        start.Environment["DOTNET_EnableWriteXorExecute"] = "0";
         foreach ((string name, string value) in settings.Variables())
         {
             start.Environment[name] = value;

@@ -44,6 +44,8 @@ public sealed class PfcountTests : CommandTests
     [TestMethod]
     public void Pfcount_AfterAChange_KeepsTheCountInTheString()
     {
+        // The packed form has no cached count; the next test covers it.
+        Keyspace.Connection.PacksKeys = false;
         Given("PFADD p a b c");
         Expect(Resp.Bulk("\0\0\0\0\0\0\0\u0080"), "GETRANGE p 8 15");
         Expect(Resp.Integer(3), "PFCOUNT p");

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Ownership;
 
@@ -16,9 +17,14 @@ public sealed class OwnershipTests
     public void ManySeeds_NothingIsLost_NothingComesBack_NothingStays()
     {
         string? watched = Environment.GetEnvironmentVariable(KeyVariable);
-        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count: 2000, seed => MovingRun.Run(seed, watched));
+        int count = TestSize.Of(100, whenLong: 2000);
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, count, seed => MovingRun.Run(seed, watched));
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
+
+    /// <summary>One seed in 250 spreads its keys over all partitions, which the default range does not reach.</summary>
+    [TestMethod]
+    public void Seed_WithAllPartitions_LosesNothing() => Assert.IsNull(MovingRun.Run(250).Fault);
 
     [TestMethod]
     public void Seed_RunTwice_HasTheSameHistory() =>
