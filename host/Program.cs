@@ -16,7 +16,6 @@ if (ImportTools.AreMeant(args))
 
 return await new CommandLine(tools.CreateCommands()).RunAsync(args, environment, async options =>
 {
-    PoolThreads.SurviveOutOfMemory();
     int? code = await LaunchAsync(options, restarts: 0);
     for (int restarts = 1; code is null; restarts++)
     {
@@ -34,7 +33,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
     const int ConfigurationMistakes = 2;
     const int JournalFailed = 3;
 
-    TimeProvider time = TimeProvider.System;
+    var time = new GuardedTimeProvider();
     List<string> mistakes = [];
     NodeSettings settings = SettingsReader.Read(options.ConfigFile, environment, mistakes, options.Redis);
     NodeLogging logging = options.Report is not null

@@ -1,9 +1,6 @@
-using System.Runtime.ExceptionServices;
-using Marekvs.Abstractions;
-
 namespace Marekvs.Host.Startup;
 
-/// <summary>Configures the runtime's thread pool, in which commands of other nodes' clients run and parked calls go on.</summary>
+/// <summary>Sizes the runtime's thread pool, in which commands of other nodes' clients run and parked calls go on.</summary>
 internal static class PoolThreads
 {
     /// <summary>A checkpoint and a round of upkeep, which may both take long.</summary>
@@ -16,9 +13,4 @@ internal static class PoolThreads
         ThreadPool.GetMinThreads(out int workers, out int completions);
         ThreadPool.SetMinThreads(Math.Max(workers, Environment.ProcessorCount + OfBackground), completions);
     }
-
-    /// <summary>Lets the process go on when a timer or work item fails for lack of memory; a periodic timer fires again.
-    /// Dedicated threads are left out, since they would end unnoticed: they guard their own loops. Once per process.</summary>
-    public static void SurviveOutOfMemory() => ExceptionHandling.SetUnhandledExceptionHandler(
-        static exception => OutOfMemoryGuard.Matches(exception) && Thread.CurrentThread.IsThreadPoolThread);
 }
