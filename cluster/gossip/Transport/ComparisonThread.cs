@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Marekvs.Abstractions;
 
 namespace Marekvs.Cluster.Gossip.Transport;
 
@@ -12,7 +13,7 @@ internal sealed class ComparisonThread : IDisposable
     /// <param name="complaints">Hears of failures.</param>
     /// <param name="wake">Called after each read.</param>
     public ComparisonThread(Complaints complaints, Action wake) =>
-        _thread = new Thread(() => Run(complaints, wake)) { IsBackground = true, Name = "comparisons" };
+        _thread = new Thread(() => OutOfMemoryGuard.Run(() => Run(complaints, wake))) { IsBackground = true, Name = "comparisons" };
 
     public void Start() => _thread.Start();
 

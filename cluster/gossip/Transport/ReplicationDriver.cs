@@ -122,7 +122,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             DeadAfter = settings.DisconnectAfter,
             CompressesOnDemand = settings.CompressesOnDemand,
         };
-        _thread = new Thread(Run) { IsBackground = true, Name = "replication" };
+        _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "replication" };
     }
 
     public ushort Port => _mesh.Port;
@@ -321,6 +321,17 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private void Run()
     {
+        if (_view is { } view)
+        {
+            // Entered again after a failed allocation. A message may be lost, from which the protocols recover on a new link.
+            foreach (ushort node in view.Members.Select(static member => member.Origin.Node))
+            {
+                _mesh.Drop(node);
+            }
+
+            _complaints.Tell("Replication reconnects", "this node ran out of memory");
+        }
+
         while (!_end.IsCancellationRequested)
         {
             bool hasEvent = TryAwait(out MeshEvent happened);

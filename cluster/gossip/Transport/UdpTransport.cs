@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
@@ -124,6 +125,11 @@ internal sealed class UdpTransport : IDisposable
             catch (SocketException e)
             {
                 _logger.LogDebug("A datagram was not received: {Reason}", e.Message);
+            }
+            catch (Exception e) when (OutOfMemoryGuard.Matches(e))
+            {
+                // Gossip tolerates a lost datagram.
+                Thread.Yield();
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {

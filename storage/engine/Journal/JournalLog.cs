@@ -80,7 +80,7 @@ internal sealed class JournalLog : IDisposable
         _sequence = sequence;
         if (preparesAhead)
         {
-            _preparer = new Thread(PrepareSegments) { IsBackground = true, Name = "journal-prepare" };
+            _preparer = new Thread(() => OutOfMemoryGuard.Run(PrepareSegments)) { IsBackground = true, Name = "journal-prepare" };
             _preparer.Start();
             _prepareNext.Set();
         }

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions;
+
 namespace Marekvs.Storage.Engine.Journal;
 
 /// <summary>
@@ -21,7 +23,7 @@ internal sealed class JournalSyncer : IDisposable
     {
         _journal = journal;
         _intervalMilliseconds = MillisecondsOf(interval);
-        _thread = new Thread(Run) { IsBackground = true, Name = "journal-sync" };
+        _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "journal-sync" };
     }
 
     /// <summary>Begins to sync, unless somebody waited for it before.</summary>
@@ -97,6 +99,12 @@ internal sealed class JournalSyncer : IDisposable
 
     private void Run()
     {
+        if (Volatile.Read(ref _hasWaiters))
+        {
+            // After a failed allocation, their signal is already consumed.
+            _due.Set();
+        }
+
         while (!_closing)
         {
             if (!_due.WaitOne(_journal.HasFailed ? Timeout.Infinite : _intervalMilliseconds) &&
@@ -126,7 +134,6 @@ internal sealed class JournalSyncer : IDisposable
             {
                 if (!_hasWaiters)
                 {
-                    // Nothing is allocated then: the process would end if this thread found no memory.
                     continue;
                 }
 

@@ -134,8 +134,16 @@ internal sealed class ChunkJoins(
 
         _body.Clear();
         context.Clock.Observe(clear.Stamp);
-        _joins.Clear(clear);
-        commit.Conclude(_joins.Effects, ChangeCause.Peer);
+        try
+        {
+            _joins.Clear(clear);
+            commit.Conclude(_joins.Effects, ChangeCause.Peer);
+        }
+        catch (OutOfMemoryException e)
+        {
+            RecordJoins.Abort(e);
+        }
+
         return true;
     }
 
@@ -208,26 +216,34 @@ internal sealed class ChunkJoins(
             return false;
         }
 
-        watches.Join(partition, chunk, theirs, _changes);
-        if (_changes.Count == 0)
+        try
         {
-            return true;
-        }
-
-        context.Clock.Observe(_newest);
-        entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
-        foreach ((byte[] suffix, RecordState state) in _changes)
-        {
-            if (entry.Elements?.Knows(suffix) == false)
+            watches.Join(partition, chunk, theirs, _changes);
+            if (_changes.Count == 0)
             {
-                reader.LoadElement(entry, suffix);
+                return true;
             }
 
-            _joins.Put(entry, suffix, state);
+            context.Clock.Observe(_newest);
+            entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
+            foreach ((byte[] suffix, RecordState state) in _changes)
+            {
+                if (entry.Elements?.Knows(suffix) == false)
+                {
+                    reader.LoadElement(entry, suffix);
+                }
+
+                _joins.Put(entry, suffix, state);
+            }
+
+            _joins.ConcludeLate(entry);
+            commit.Conclude(_joins.Effects, ChangeCause.Peer);
+        }
+        catch (OutOfMemoryException e)
+        {
+            RecordJoins.Abort(e);
         }
 
-        _joins.ConcludeLate(entry);
-        commit.Conclude(_joins.Effects, ChangeCause.Peer);
         waits.NoteJoined(data.ShardOf(partition));
         return true;
     }

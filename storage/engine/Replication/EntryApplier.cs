@@ -208,8 +208,16 @@ internal sealed class EntryApplier(
                 return false;
             }
 
-            Join(entry);
-            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
+            try
+            {
+                Join(entry);
+                changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
+            }
+            catch (OutOfMemoryException e)
+            {
+                RecordJoins.Abort(e);
+            }
+
             waits.NoteJoined(locks.First(mask));
 
             // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.

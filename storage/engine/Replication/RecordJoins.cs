@@ -160,6 +160,11 @@ internal sealed class RecordJoins(
         supplies.Release();
     }
 
+    /// <summary>Ends the process when a join fails halfway. It is in the journal and cannot be undone, and a checkpoint
+    /// would make the half permanent; replay completes it.</summary>
+    public static void Abort(OutOfMemoryException failure) =>
+        Environment.FailFast("Out of memory while applying a write of another node.", failure);
+
     private List<KeyEntry> Bring(SpaceKeys keys, CallSupplies supplies)
     {
         if (keys.FindStored() is { } rows)

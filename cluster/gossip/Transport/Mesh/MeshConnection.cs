@@ -190,7 +190,7 @@ internal sealed class MeshConnection : IDisposable
                 }
             }
         }
-        catch (RecordFormatException e)
+        catch (Exception e) when (e is RecordFormatException or OutOfMemoryException)
         {
             IsDamaged = true;
             return e.Message;
@@ -284,5 +284,6 @@ internal sealed class MeshConnection : IDisposable
     }
 
     private static bool IsEnd(Exception e) =>
-        e is IOException or SocketException or OperationCanceledException or ObjectDisposedException or AuthenticationException;
+        e is IOException or SocketException or OperationCanceledException or ObjectDisposedException or AuthenticationException
+            or OutOfMemoryException;
 }

@@ -253,6 +253,11 @@ internal sealed class MeshTransport : IAsyncDisposable
                 _complaints.Tell("The mesh accepts no connection", e.Message);
                 await Task.Delay(AcceptAgainAfter, _time);
             }
+            catch (OutOfMemoryException)
+            {
+                // The peer connects again.
+                Thread.Yield();
+            }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
                 return;
@@ -508,7 +513,7 @@ internal sealed class MeshTransport : IAsyncDisposable
     }
 
     private static bool IsFailure(Exception e) =>
-        e is MeshRefusedException or RecordFormatException or IOException or SocketException
+        e is MeshRefusedException or RecordFormatException or IOException or SocketException or OutOfMemoryException
             or OperationCanceledException or ObjectDisposedException or AuthenticationException or CryptographicException;
 
     private sealed record Dialer(PeerAddress Place, CancellationTokenSource End);
