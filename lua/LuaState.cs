@@ -21,10 +21,14 @@ public sealed class LuaState
     /// <summary>As in Redis: functions that wait for each other through the host.</summary>
     private const int HostLevelsMax = 195;
 
+    private const int HeapCheckBytes = 256 * 1024;
+
     private readonly LuaThread _main;
     private readonly LuaTable _kept = new();
     private int _hostLevels;
     private long _allocatedBefore;
+    private long _allocatedAtHeapCheck;
+    private bool _isHeapTight;
     private volatile int _request;
     private volatile string? _reason;
 
@@ -49,6 +53,10 @@ public sealed class LuaState
 
     /// <summary>Bytes that a script may hold.</summary>
     public long MemoryMax { get; init; } = 64 << 20;
+
+    /// <summary>Called while a script allocates; may throw to end it. Returns whether the heap is so tight that the next call
+    /// cannot wait for <see cref="LookAtMemory"/>.</summary>
+    public Func<bool>? CheckHeap { get; init; }
 
     /// <summary>Seconds since some beginning, as <c>os.clock</c> tells them.</summary>
     public Func<double> Clock { get; init; } = static () => 0;
@@ -103,7 +111,8 @@ public sealed class LuaState
     {
         _request = Run;
         Generator.IsSeeded = false;
-        _allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+        _isHeapTight = false;
+        _allocatedBefore = _allocatedAtHeapCheck = GC.GetAllocatedBytesForCurrentThread();
         return _main.Start(function, arguments);
     }
 
@@ -187,10 +196,19 @@ public sealed class LuaState
             throw new LuaStoppedException(_reason!);
         }
 
-        Interlocked.CompareExchange(ref _request, Run, Look);
-
         // What was allocated is cheap to know, and nobody can hold more.
         long allocated = GC.GetAllocatedBytesForCurrentThread();
+        if (allocated - _allocatedAtHeapCheck >= HeapCheckBytes)
+        {
+            _allocatedAtHeapCheck = allocated;
+            _isHeapTight = CheckHeap?.Invoke() ?? false;
+        }
+
+        if (!_isHeapTight)
+        {
+            Interlocked.CompareExchange(ref _request, Run, Look);
+        }
+
         if (allocated - _allocatedBefore > MemoryMax)
         {
             _allocatedBefore = allocated;

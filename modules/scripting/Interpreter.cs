@@ -26,6 +26,11 @@ internal sealed class Interpreter
         Lua = new LuaState
         {
             MemoryMax = Limits.ScriptBytesMax,
+            CheckHeap = static () =>
+            {
+                HeapRoom.OfProcess.Take(0);
+                return HeapRoom.OfProcess.Capacity - HeapRoom.OfProcess.Used < Limits.ScriptBytesMax / 2;
+            },
             Clock = () => (double)time.GetTimestamp() / time.TimestampFrequency,
             Chance = () => _keyspace!.Random.Next(),
         };

@@ -86,6 +86,14 @@ public sealed class MemoryPressureTests
     });
 
     [TestMethod]
+    public Task Script_ThatFillsTheHeap_IsRefusedAndUndone() => RunAsync((_, client) =>
+    {
+        const string Script = "redis.call('SET', KEYS[1], 1) local t for i = 1, 1e7 do t = {t, string.rep('x', 500) .. i} end";
+        Assert.AreEqual(OutOfMemory, client.Call("EVAL", Script, "1", "k").Text);
+        Assert.AreEqual(0, client.Call("EVAL", "return redis.call('DBSIZE')", "0").Integer);
+    });
+
+    [TestMethod]
     public Task TrackedKeys_LargerThanTheHeap_AreInvalidated() => RunAsync((_, client) =>
     {
         client.Call("CLIENT", "TRACKING", "ON");
