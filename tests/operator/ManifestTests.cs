@@ -119,12 +119,7 @@ public sealed class ManifestTests
     /// <summary>Runs a command that needs no cluster, in an environment that names none.</summary>
     private static async Task<string> HelmAsync(string arguments)
     {
-        string? helm = Environment.GetEnvironmentVariable("MAREKVS_TEST_HELM");
-        if (string.IsNullOrEmpty(helm))
-        {
-            Assert.Inconclusive("MAREKVS_TEST_HELM does not name a helm");
-        }
-
+        string helm = Prerequisites.Helm;
         using var home = new TemporaryDirectory();
         var start = new ProcessStartInfo(helm, [.. arguments.Split(' '), "--kube-version=1.31.0", Deploy.PathOf("chart")])
         {
