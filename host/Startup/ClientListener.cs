@@ -192,13 +192,22 @@ internal sealed class ClientListener : IConnectionListener
     /// line is noticed, and network equipment does not forget who is only silent.</summary>
     private static void KeepAlive(Socket socket, int seconds)
     {
-        if (seconds > 0)
+        if (seconds <= 0)
+        {
+            return;
+        }
+
+        try
         {
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
             socket.SetSocketOption(
                 SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, Math.Max(1, seconds / ProbesUntilDead));
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, ProbesUntilDead);
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.ProtocolOption)
+        {
+            // Wine lacks some of these options. The system's defaults apply then.
         }
     }
 }
