@@ -48,14 +48,14 @@ internal sealed class BackupFolder(string path, string data)
 
     public string CreateJournal() => Directory.CreateDirectory(UnsealedJournal).FullName;
 
-    /// <summary>What the node keeps beside journal and store, by relative paths. Each file is replaced as a whole when it
-    /// changes, by way of one with an extension.</summary>
+    /// <summary>What the node keeps beside journal and store, by relative paths. Each file is appended to, or replaced as
+    /// a whole by way of one with an extension.</summary>
     public Dictionary<string, byte[]> ReadSmallFiles() => Directory.GetDirectories(data, DataLayout.ClusterPrefix + "*")
         .Append(Path.Combine(data, DataLayout.Shared))
         .SelectMany(Directory.GetFiles)
         .Append(Path.Combine(data, DataLayout.RecordKinds))
         .Where(file => !Path.HasExtension(file))
-        .ToDictionary(file => Path.GetRelativePath(data, file), File.ReadAllBytes);
+        .ToDictionary(file => Path.GetRelativePath(data, file), ReadBesideWriter);
 
     /// <summary>Completes the backup, and makes it safe against power loss.</summary>
     public void Seal(Dictionary<string, byte[]> smallFiles)
@@ -98,4 +98,13 @@ internal sealed class BackupFolder(string path, string data)
 
     private static bool IsUnusedBackup(string directory) =>
         File.Exists(Path.Combine(directory, MarkName)) && !File.Exists(Path.Combine(directory, DataLayout.Lock));
+
+    /// <summary>Reads a file that the node may be appending to, which Windows allows only with this sharing mode.</summary>
+    private static byte[] ReadBesideWriter(string name)
+    {
+        using var file = new FileStream(name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var content = new MemoryStream();
+        file.CopyTo(content);
+        return content.ToArray();
+    }
 }
