@@ -14,6 +14,7 @@ export MAREKVS_RESP_ADDR=127.0.0.1:0 MAREKVS_HTTP_ADDR=127.0.0.1:0 MAREKVS_SEGME
 
 fail() {
   echo "$1" >&2
+  [[ -z $node ]] || timeout 2 cat <&3 >&2 || true
   exit 1
 }
 
@@ -91,6 +92,8 @@ try_system() {
     echo "$what: UNTESTED, needs $missing"
     return
   fi
+  # The runtime crashes in both emulators while W^X maps its generated code twice.
+  ((${#emulator[@]} == 0)) || local -x DOTNET_EnableWriteXorExecute=0 QEMU_CPU=neoverse-n1
   if [[ $1 == win-* ]]; then
     unzip -q "$dist/$name.zip"
     wineboot --init >/dev/null 2>&1
