@@ -128,13 +128,17 @@ try_deb() {
 
 # As a container has it: the layers read-only, a volume, /proc and two devices, and a user without rights.
 try_image() {
-  local layer
+  local layer config
   tar -xzf "$dist/marekvs-$version-image.tar.gz"
   mkdir -p root/{proc,dev}
   for layer in $(sed 's/.*"Layers":\[\([^]]*\).*/\1/; s/[",]/ /g' manifest.json); do
     tar -xf "$layer" -C root
   done
   touch root/dev/{null,urandom}
+  config=$(cat "$(sed 's/.*"Config":"\([^"]*\).*/\1/' manifest.json)")
+  expect '"Entrypoint":["/app/tini","-s","--","/app/marekvs"]' "$config"
+  expect '"TMPDIR=/data"' "$config"
+  expect 'tini version' "$(chroot root /app/tini --version)"
   MAREKVS_DATA_DIR=/data DOTNET_EnableDiagnostics=0 try_node unshare --mount sh -ec '
     mount --bind root root
     mount --bind root/data root/data
