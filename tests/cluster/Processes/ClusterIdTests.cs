@@ -113,7 +113,4 @@ public sealed class ClusterIdTests
     }
 
     private static bool Logs(NodeProcess node, string text) => node.Log.Contains(text, StringComparison.Ordinal);
-
-    private static string IdOf(NodeProcess node) =>
-        Ask(node, "INFO", "cluster").Split("\r\n").Single(line => line.StartsWith("cluster_id:", StringComparison.Ordinal));
 }

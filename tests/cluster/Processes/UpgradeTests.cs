@@ -41,6 +41,7 @@ public sealed class UpgradeTests
             await cluster.WaitForOwnersAsync();
         }
 
+        Assert.HasCount(1, cluster.Nodes.Select(ProcessCluster.IdOf).Distinct());
         await run.StopAsync();
         run.CheckNoneRefused();
         await run.CheckAsync(cluster.Nodes, TimeProvider.System.GetTimestamp());

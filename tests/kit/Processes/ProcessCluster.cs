@@ -173,6 +173,10 @@ public sealed class ProcessCluster : IDisposable
     public static long KeysHeldBy(NodeProcess node) => Ask(node, "INFO", "keyspace").Split(":keys=").Skip(1)
         .Sum(database => long.Parse(database.Split(',')[0], CultureInfo.InvariantCulture));
 
+    /// <summary>The line of INFO with the cluster ID.</summary>
+    public static string IdOf(NodeProcess node) =>
+        Ask(node, "INFO", "cluster").Split("\r\n").Single(line => line.StartsWith("cluster_id:", StringComparison.Ordinal));
+
     /// <summary>The time of day on a node, in seconds.</summary>
     public static long SecondsOf(NodeProcess node)
     {
