@@ -27,15 +27,15 @@ async function hotKeys(client) {
   const report = Object.fromEntries(pairs((await client.ask('HOTKEYS', 'GET'))?.[0] ?? []));
   const rows = pairs(report['by-cpu-time-us'] ?? []).map(([key, microseconds]) => [stored(key), duration(microseconds / 1e6)]);
   return 'tracking-active' in report
-    ? [table(['Key', 'Time of its commands'], rows, 'No key was used.'),
-      note(report['tracking-active'] ? 'Watching…' : `Watched at ${time(report['collection-start-time-unix-ms'])}.`)]
-    : [note('Watching slows commands a little.')];
+    ? [table(['Key', 'CPU time'], rows, 'No key was used.'),
+      note(report['tracking-active'] ? 'Tracking…' : `Tracked at ${time(report['collection-start-time-unix-ms'])}.`)]
+    : [note('Tracking slows commands slightly.')];
 }
 
 async function slowCommands(client) {
   const rows = (await client.ask('SLOWLOG', 'GET', ROWS))
     .map(([, at, microseconds, words]) => [time(at * 1000), duration(microseconds / 1e6), stored(words.join(' '))]);
-  return [table(['When', 'Took', 'Command'], rows, 'None.')];
+  return [table(['Time', 'Duration', 'Command'], rows, 'None.')];
 }
 
 async function clients(client) {
@@ -43,7 +43,7 @@ async function clients(client) {
     .map(line => Object.fromEntries(line.split(' ').map(field => field.split(/=(.*)/))))
     .sort((a, b) => b['tot-cmds'] - a['tot-cmds']).slice(0, ROWS)
     .map(one => [one.addr, stored(one.name || one['lib-name']), stored(one.user), count(Number(one['tot-cmds'])), one.cmd]);
-  return [table(['Address', 'Name', 'User', 'Commands', 'Last'], rows, 'None.')];
+  return [table(['Address', 'Name', 'User', 'Commands', 'Last command'], rows, 'None.')];
 }
 
 /** Goes through all databases, and stops now and then with the largest keys so far. */
@@ -51,7 +51,7 @@ async function* largeKeys(client) {
   let [largest, seen, pauseAt] = [[], 0, KEYS_AT_ONCE];
   const result = scope => [
     table(['Key', 'Database', 'In memory'], largest.map(one => [stored(one.key), one.database, size(one.bytes)]), 'No keys.'),
-    note(`Of ${scope} ${count(seen)} keys.`),
+    note(`Scanned ${scope} ${count(seen)} keys.`),
   ];
   for (const [, database] of (await client.ask('INFO', 'keyspace')).matchAll(/^db(\d+):/gm)) {
     let [cursor, keys] = ['0', []];

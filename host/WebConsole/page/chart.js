@@ -18,5 +18,5 @@ export function chart(title, samples, name, format) {
     element('figcaption', {}, title, element('strong', {}, format(values.at(-1)))),
     shape('svg', { viewBox: '0 0 1 1', preserveAspectRatio: 'none', 'aria-hidden': true },
       shape('polygon', { points: span > 0 ? `0,1 ${points} 1,1` : '' }), shape('polyline', { points })),
-    element('small', { className: 'quiet' }, `at most ${format(highest)} in the last ${duration(Math.round(span / 1000))}`));
+    element('small', { className: 'quiet' }, `peak ${format(highest)} in the last ${duration(Math.round(span / 1000))}`));
 }

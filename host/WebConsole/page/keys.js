@@ -65,7 +65,7 @@ async function value(client, database, key) {
     return [...head(size(await ask('STRLEN'))), element('pre', {}, readable(await ask('GETRANGE', 0, STRING_BYTES), STRING_BYTES))];
   }
   if (!COLLECTIONS.has(type)) {
-    return type === 'none' ? [note('This key is gone.')] : head('the console cannot show this type');
+    return type === 'none' ? [note('This key no longer exists.')] : head('the console cannot show this type');
   }
   const [length, first, headings, toRows] = COLLECTIONS.get(type);
   const rows = toRows(await ask(...first)).map(cells => cells.map(stored));

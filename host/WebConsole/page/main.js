@@ -50,7 +50,7 @@ function chooseView() {
 }
 
 function showOutage() {
-  Object.assign(find('outage'), { hidden: false, textContent: 'The node does not answer. Trying again…' });
+  Object.assign(find('outage'), { hidden: false, textContent: 'The node is not responding. Retrying…' });
 }
 
 async function refresh() {

@@ -12,15 +12,15 @@ export async function showOverview() {
   find('identity').textContent = `node ${node.id} · version ${versions.marekvs} · up ${duration(node.uptimeSeconds)}`;
   showHealth(status);
   show('charts', ...history.length === 0 ? [] : [
-    chart('Commands a second', history, 'commands', count),
+    chart('Commands per second', history, 'commands', count),
     chart('Latency, 99th percentile', history, 'latencyMicroseconds', value => duration(value / 1e6)),
-    chart(`Data in memory, of ${size(memory.maxBytes)}`, history, 'memoryBytes', size),
+    chart(`Data in memory (max ${size(memory.maxBytes)})`, history, 'memoryBytes', size),
     chart('Data on disk', history, 'storeBytes', size),
   ]);
   show('members',
-    table(['Node', 'State', 'Address', 'Zone', 'Behind this node', 'Last heard'], cluster.members.map(describe), 'None yet.'),
+    table(['Node', 'State', 'Address', 'Zone', 'Replication lag', 'Last seen'], cluster.members.map(describe), 'None yet.'),
     note(`This node has ${count(status.data.keys)} keys and ${count(status.clients.connected)} clients.`));
-  show('warnings', table(['When', 'What'], errors.map(error => [time(error.at), error.message]), 'None.'));
+  show('warnings', table(['Time', 'Message'], errors.map(error => [time(error.at), error.message]), 'None.'));
 }
 
 function showHealth(status) {
@@ -31,9 +31,9 @@ function showHealth(status) {
 }
 
 function describe(member) {
-  const [tone, state] = isAbsent(member) ? ['bad', 'out of reach'] : [member.state === 'active' ? 'good' : 'doubtful', member.state];
+  const [tone, state] = isAbsent(member) ? ['bad', 'unreachable'] : [member.state === 'active' ? 'good' : 'doubtful', member.state];
   return [
-    `${member.node}${member.self ? ' (this one)' : ''}`,
+    `${member.node}${member.self ? ' (this node)' : ''}`,
     element('span', { className: tone }, state),
     member.address,
     member.zone || '–',

@@ -19,17 +19,17 @@ function sees(id, text) {
 
 await page.goto(url);
 await sees('login', 'Password');
-assert.doesNotMatch(await page.textContent('body'), /version|All is well/);
+assert.doesNotMatch(await page.textContent('body'), /version|Healthy/);
 await page.keyboard.type('wrong\n');
 await sees('login-error', 'WRONGPASS');
 await page.keyboard.type('sésame\n');
-await sees('health', 'All is well');
-await sees('members', '(this one)');
-await sees('charts', 'Commands a second');
+await sees('health', 'Healthy');
+await sees('members', '(this node)');
+await sees('charts', 'Commands per second');
 await sees('clients', 'console');
-await press('button', 'Watch for 10 s');
-await sees('hot', /Watching…|Watched at/);
-await press('button', 'Look at 5,000 keys');
+await press('button', 'Track for 10 s');
+await sees('hot', /Tracking…|Tracked at/);
+await press('button', 'Scan 5,000 keys');
 await sees('large', 'In memorylong0');
 
 await press('link', 'Keys');
@@ -50,7 +50,7 @@ const verdict = await page.evaluate(async () => {
   status.cluster.members.push({ node: 2, state: 'down', compatible: true });
   return (await import('./console/health.js')).judge(status);
 });
-assert.deepEqual(verdict, { tone: 'doubtful', title: 'Needs a look', findings: ['Node 2 cannot be reached.'] });
+assert.deepEqual(verdict, { tone: 'doubtful', title: 'Needs attention', findings: ['Node 2 cannot be reached.'] });
 assert.deepEqual(complaints, []);
 
 await press('button', 'Log out');
