@@ -7,58 +7,63 @@ using Marekvs.Benchmarks.Import;
 using Marekvs.Benchmarks.Large;
 using Marekvs.Benchmarks.Micro;
 using Marekvs.Benchmarks.Size;
+using Marekvs.Benchmarks.Sustained;
 
 const string Usage = """
-    Usage: dotnet run -c Release --project tests/benchmarks -- <what> [options]
+    Usage: ./dev.sh bench <benchmark> [options]
 
-      compare   the node against redis-server, driven by redis-benchmark
+      sustained throughput, CPU time and p99 latency on a million keys, compared with Valkey
                   --rounds 3             interleaved rounds; the table shows medians
-                  --tests set,get,...    tests of redis-benchmark
-                  --pipeline 1,16        commands in flight per connection
-                  --seconds 3            about how long one run lasts
-                  --subject node|redis   redis measures the noise: the same server twice
-                  --storage rocksdb      the node's store
-      tls       the processor time that TLS adds to a request, in the node and in redis-server
+                  --scale 100            percentage of the standard request and key counts
+                  --valkey PROGRAM       path of valkey-server, if it is not on PATH
+      compare   short runs of many commands, compared with redis-server; leaves out most checkpoint work
                   --rounds 3             interleaved rounds; the table shows medians
-                  --redis redis-server   which one
-      size      small things by the million: memory, rate, pauses and restart, beside redis-server and others
-                  --count 1000000        how many of each shape
-                  --shapes hashes,...    small keys: hashes, sets, zsets, lists, strings, counters; parts of one large
-                                         key: members, fields, elements, entries
+                  --tests set,get,...    workloads to run
+                  --pipeline 1,16        pipeline depths
+                  --seconds 3            approximate duration of each run
+                  --subject node|redis   redis compares Redis with itself, to measure noise
+                  --storage rocksdb      the node's storage backend
+      tls       CPU time that TLS adds to a request, compared with redis-server
+                  --rounds 3             interleaved rounds; the table shows medians
+                  --redis PROGRAM        path of redis-server, if it is not on PATH
+      size      memory per key or element, insert rate, latency and restart time, compared with redis-server
+                  --count 1000000        keys or elements per shape
+                  --shapes hashes,...    small keys: hashes, sets, zsets, lists, strings, counters; elements of one
+                                         large key: members, fields, elements, entries
                   --rounds 1             interleaved rounds; the table shows medians
-                  --valkey PROGRAM       valkey-server, if it is to take part
-                  --garnet PROGRAM       garnet-server, the same
-      cold      a data set ten times the memory limit: the node against RocksDB behind the same sockets
-                  --memory 64            the limit, in megabytes
-                  --value 1000           bytes of a value
-                  --seconds 5            how long each step lasts
-      import    an RDB file: loaded by redis-server, imported, and taken from a master, which is then followed under load
-                  --keys 2000000         small strings in the file
-                  --memory 1024          the node's limit, in megabytes
-                  --rate 50000           writes a second at the master
-                  --seconds 10           for how long
-      export    a snapshot for redis-cli --rdb, and what a Redis replica adds to each write
+                  --valkey PROGRAM       also measure this valkey-server
+                  --garnet PROGRAM       also measure this garnet-server
+      cold      a data set ten times the memory limit, compared with plain RocksDB behind the same network layer
+                  --memory 64            memory limit in MB
+                  --value 1000           value size in bytes
+                  --seconds 5            duration of each step
+      import    RDB import, full sync from a Redis master, and replication lag under load
+                  --keys 2000000         small strings in the RDB file
+                  --memory 1024          memory limit in MB
+                  --rate 50000           writes per second on the master
+                  --seconds 10           duration of those writes
+      export    a snapshot with redis-cli --rdb, and the cost per write of feeding a Redis replica
                   --keys 1000000         strings in the snapshot
-                  --memory 128           the node's limit, in megabytes
-      large     one collection far larger than memory: large [hash] [set] [zset] [list], all four without one
-                  --elements 10000000    how many elements it gets
-                  --memory 128           the limit, in megabytes
-      cluster   three nodes in network namespaces (as root): what a cluster costs, and how fast it heals
+                  --memory 128           memory limit in MB
+      large     one collection far larger than memory: large [hash] [set] [zset] [list] (default: all four)
+                  --elements 10000000    elements in the collection
+                  --memory 128           memory limit in MB
+      cluster   replication cost and recovery time of three nodes in network namespaces (needs root)
                   --only idle,cost,...   idle, cost, throughput, propagation, counters, streams, heal, restart, wipe,
                                          bootstrap, scale, growth
-                  --rounds 5             cuts that are healed
-                  --cut 7                seconds that a cut lasts
-                  --keys 200000          keys of 100 bytes that a joining node gets
-                  --link 100mbit         the speed of each node's link; without it there is no limit
-                  --keep all             all: nodes keep everything; own: what they own, which scale is about
-                  --seconds 3            about how long one load lasts
-      copies    four nodes with two copies of each key: keys held elsewhere against a node's own, and against nodes
-                that keep everything
-                  --keys 80000           keys of 100 bytes for a pipeline; other steps take a part
-                  --pipeline 50          commands in flight
-                  --from memory          store: no node has a key in memory when it is first read
-      micro     single steps of a command, with BenchmarkDotNet
-                  --filter keyspace      only classes whose name holds this
+                  --rounds 5             network partitions to recover from
+                  --cut 7                duration of each network partition in seconds
+                  --keys 200000          keys stored before a node joins
+                  --link 100mbit         bandwidth of each node (default: unlimited)
+                  --keep all|own         all: fully replicated; own: sharded, for the scale step
+                  --seconds 3            approximate duration of each load
+      copies    cost of sharding on four nodes with two replicas: remote and local reads, compared with full replication
+                  --rounds 5             interleaved rounds; the table shows medians
+                  --keys 80000           100-byte values for the pipelined steps; other steps use fewer
+                  --pipeline 50          pipeline depth
+                  --from memory|store    store unloads the keys from memory before the first read
+      micro     microbenchmarks, with BenchmarkDotNet
+                  --filter keyspace      run only classes whose name contains this text
 
     """;
 
@@ -73,12 +78,15 @@ try
     string[] words = [.. args.Skip(1).TakeWhile(word => !word.StartsWith("--", StringComparison.Ordinal))];
     if (words.Length > 0 && args[0] != "large")
     {
-        throw new OptionException($"what is {string.Join(' ', words)}?");
+        throw new OptionException($"unexpected argument: {string.Join(' ', words)}");
     }
 
     Options options = Options.Parse(args.Skip(1 + words.Length));
     switch (args.FirstOrDefault())
     {
+        case "sustained":
+            await SustainedRun.RunAsync(options);
+            return 0;
         case "compare":
             await Comparison.RunAsync(CompareOptions.From(options));
             return 0;

@@ -40,7 +40,7 @@ internal sealed class ComparisonTable(string baseline, string subject)
         }
     }
 
-    private static LoadResult Median(IEnumerable<LoadResult> results)
+    public static LoadResult Median(IEnumerable<LoadResult> results)
     {
         LoadResult[] all = [.. results];
         return new LoadResult(

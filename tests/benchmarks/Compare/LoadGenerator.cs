@@ -113,11 +113,11 @@ internal static class LoadGenerator
         }
     }
 
-    private static Task<LoadResult> RunAsync(
+    public static Task<LoadResult> RunAsync(
         ServerProcess server, IReadOnlyList<string> test, int pipeline, int requests, int range) =>
         RunAsync(server.EndPoint, () => server.ProcessorTime, test, pipeline, requests, range);
 
-    private static async Task SendAsync(ServerProcess server, IReadOnlyList<string> command)
+    public static async Task SendAsync(ServerProcess server, IReadOnlyList<string> command)
     {
         using Process process = Process.Start(
             new ProcessStartInfo("redis-cli", ["-e", "-p", Text(server.Port), .. command]) { RedirectStandardOutput = true })!;

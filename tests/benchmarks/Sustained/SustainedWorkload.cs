@@ -1,0 +1,40 @@
+namespace Marekvs.Benchmarks.Sustained;
+
+/// <summary>One redis-benchmark run of the sustained benchmark.</summary>
+/// <param name="Name">The label in the table.</param>
+/// <param name="Requests">The number of requests.</param>
+/// <param name="Range">The number of distinct values of <c>__rand_int__</c>.</param>
+/// <param name="Command">The command, with spaces between its arguments.</param>
+internal sealed record SustainedWorkload(string Name, int Requests, int Range, string Command)
+{
+    private const int Keys = 1_000_000;
+    private const int Queues = 100;
+
+    private static readonly string Value = new('v', 100);
+
+    /// <summary>The workloads in the order in which they must run.</summary>
+    public static IReadOnlyList<SustainedWorkload> All { get; } =
+    [
+        new("SET, from empty", 2_000_000, Keys, $"SET k:__rand_int__ {Value}"),
+        new("SET, overwrite", 1_500_000, Keys, $"SET k:__rand_int__ {Value}") { UsesPreviousData = true },
+        new("GET", 2_000_000, Keys, "GET k:__rand_int__") { UsesPreviousData = true },
+        new("GET, no pipeline", 200_000, Keys, "GET k:__rand_int__") { UsesPreviousData = true, Pipeline = 1 },
+        new("SET EX 2, new keys", 1_000_000, 100 * Keys, $"SET t:__rand_int__ {Value} EX 2") { Ttl = TimeSpan.FromSeconds(2) },
+        new("INCR", 1_500_000, Keys, "INCR c:__rand_int__"),
+        new("HSET of 3 fields", 1_000_000, Keys, "HSET h:__rand_int__ a __rand_int__ b 2 c three"),
+        new("HGETALL", 1_000_000, Keys, "HGETALL h:__rand_int__") { UsesPreviousData = true },
+        new("ZADD, one large set", 700_000, Keys, "ZADD z __rand_int__ m:__rand_int__"),
+        new("RPUSH", 1_000_000, Queues, $"RPUSH q:__rand_int__ {Value}"),
+        new("LPOP", 900_000, Queues, "LPOP q:__rand_int__") { UsesPreviousData = true },
+    ];
+
+    /// <summary>Whether it runs on the previous workload's data instead of an empty database.</summary>
+    public bool UsesPreviousData { get; private init; }
+
+    public int Pipeline { get; private init; } = 16;
+
+    /// <summary>The time to wait after the run, so that expiry counts toward its CPU time.</summary>
+    public TimeSpan Ttl { get; private init; }
+
+    public SustainedWorkload Scale(int percent) => this with { Requests = Requests / 100 * percent, Range = Range / 100 * percent };
+}
