@@ -3,8 +3,8 @@ using Marekvs.Cluster.Tests.Histories;
 namespace Marekvs.Cluster.Tests.Soak;
 
 /// <summary>
-/// Judges a round by what its clients were told and what is there in the end. It knows the promises of docs/cluster.md,
-/// and nothing of how nodes keep them. No rule speaks of time.
+/// Judges a round by what its clients were told and what is there in the end. It knows the promises of
+/// docs/consistency.md, and nothing of how nodes keep them. No rule speaks of time.
 /// </summary>
 internal static class SoakCheck
 {
