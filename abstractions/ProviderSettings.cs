@@ -65,7 +65,7 @@ public sealed class ProviderSettings
             if (setting is null)
             {
                 string known = string.Join(", ", declared.Select(s => s.Name));
-                _mistakes.Add($"unknown setting \"{name}\"; known are: {(known.Length == 0 ? "none" : known)}");
+                _mistakes.Add($"unknown setting \"{name}\"; valid settings: {(known.Length == 0 ? "none" : known)}");
             }
             else if (!IsValid(setting, value))
             {

@@ -46,7 +46,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
     if (mistakes.Count > 0)
     {
         await Console.Error.WriteLineAsync(
-            $"marekvs cannot start, for the configuration has mistakes: {mistakes.Count}");
+            $"marekvs cannot start; configuration errors: {mistakes.Count}");
         mistakes.ForEach(mistake => Console.Error.WriteLine($"  - {mistake}"));
         return ConfigurationMistakes;
     }
@@ -89,7 +89,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
     }
     catch (OperationCanceledException) when (blueprint.Server.Lifetime.IsStopping)
     {
-        logs.CreateLogger("Marekvs").LogInformation("Stopped before the data was open; the next start begins anew");
+        logs.CreateLogger("Marekvs").LogInformation("Stopped before the data was open; the next start repeats the recovery");
         return Fine;
     }
     catch (StartException e)

@@ -14,7 +14,7 @@ internal static class OperatorCommand
     {
         var kubeconfig = new Option<FileInfo>("--kubeconfig") { Description = "Use the current context of this file." };
         var inCluster = new Option<bool>("--in-cluster") { Description = "Use the service account of this pod." };
-        var space = new Option<string>("--namespace") { Description = "The namespace to look after.", Required = true };
+        var space = new Option<string>("--namespace") { Description = "The namespace to watch.", Required = true };
         var identity = new Option<string>("--identity") { Description = "A name that no other running operator has.", Required = true };
         var image = new Option<string>("--image")
         {
@@ -44,7 +44,7 @@ internal static class OperatorCommand
                 string name = given.GetRequiredValue(space);
                 var lease = new LeaderLease(api, name, given.GetRequiredValue(identity), time);
                 var reconciler = new Reconciler(api, NodeClient.Sockets, given.GetRequiredValue(image), time, log);
-                log.WriteLine($"Looking after namespace {name} at {api.BaseUri}");
+                log.WriteLine($"Watching namespace {name} at {api.BaseUri}");
                 await new ControlLoop(api, name, lease, reconciler, time, log).RunAsync(stopping);
                 return 0;
             }

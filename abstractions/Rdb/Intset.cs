@@ -24,7 +24,7 @@ public static class Intset
         bool isWidth = width is sizeof(short) or sizeof(int) or sizeof(long);
         if (!isWidth || count * (ulong)width != (ulong)reader.Remaining)
         {
-            throw new RecordFormatException("a set of integers has another length than it says");
+            throw new RecordFormatException("intset length mismatch");
         }
 
         long[] numbers = new long[count];

@@ -34,7 +34,7 @@ public ref struct ListpackReader
         ushort count = _bytes.ReadUInt16();
         if (length != source.Length || source.Length == HeaderBytes || source[^1] != End)
         {
-            throw new RecordFormatException("a listpack has another length than it says");
+            throw new RecordFormatException("listpack length mismatch");
         }
 
         _left = count == CountUnknown ? -1 : count;
@@ -65,7 +65,7 @@ public ref struct ListpackReader
         expected = expected[..ListpackWriter.WriteBackLength(expected, _bytes.Position - start)];
         if (!_bytes.ReadBytes(expected.Length).SequenceEqual(expected) || _bytes.Remaining == 0)
         {
-            throw new RecordFormatException("a listpack entry has another length than it says");
+            throw new RecordFormatException("listpack entry length mismatch");
         }
 
         return true;

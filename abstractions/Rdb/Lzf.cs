@@ -32,7 +32,7 @@ public static class Lzf
     {
         if (length == 0 || length > (long)packed.Length * MatchMax)
         {
-            throw new RecordFormatException("packed bytes cannot be that many");
+            throw new RecordFormatException("invalid length of LZF data");
         }
 
         byte[] text = new byte[length];
@@ -54,7 +54,7 @@ public static class Lzf
             int from = at - (((control & 0x1F) << 8) | reader.ReadByte()) - 1;
             if (from < 0)
             {
-                throw new RecordFormatException("packed bytes point before their beginning");
+                throw new RecordFormatException("invalid back reference in LZF data");
             }
 
             // One by one: what is repeated may reach into what is being written.
@@ -66,7 +66,7 @@ public static class Lzf
             at += count;
         }
 
-        return at == length ? text : throw new RecordFormatException("packed bytes end too early");
+        return at == length ? text : throw new RecordFormatException("truncated LZF data");
     }
 
     /// <summary>Packs bytes.</summary>
@@ -118,7 +118,7 @@ public static class Lzf
 
     private static Span<byte> Room(byte[] text, int at, int count) => count <= text.Length - at
         ? text.AsSpan(at, count)
-        : throw new RecordFormatException("packed bytes become too many");
+        : throw new RecordFormatException("LZF data exceeds its declared length");
 
     /// <summary>Writes into bounded room; what does not fit is dropped and told.</summary>
     private ref struct Writer(Span<byte> room)

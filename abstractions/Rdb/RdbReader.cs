@@ -76,7 +76,7 @@ public ref struct RdbReader(ReadOnlySpan<byte> source)
 
     private static int ToSize(ulong length) => length <= Limits.ValueBytesMax
         ? (int)length
-        : throw new RecordFormatException("a string is longer than any may be");
+        : throw new RecordFormatException("a string exceeds the maximum length");
 
     private ulong ReadLength(byte first) => (first & LengthKinds, first) switch
     {
@@ -84,7 +84,7 @@ public ref struct RdbReader(ReadOnlySpan<byte> source)
         (Length14, _) => (ulong)(((first & ~LengthKinds) << 8) | _bytes.ReadByte()),
         (_, Length32) => BinaryPrimitives.ReadUInt32BigEndian(_bytes.ReadBytes(sizeof(uint))),
         (_, Length64) => BinaryPrimitives.ReadUInt64BigEndian(_bytes.ReadBytes(sizeof(ulong))),
-        _ => throw new RecordFormatException("unknown form of a length"),
+        _ => throw new RecordFormatException("unknown length encoding"),
     };
 
     private byte[] Unpack()

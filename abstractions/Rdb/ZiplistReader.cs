@@ -38,7 +38,7 @@ public ref struct ZiplistReader
         ushort count = _bytes.ReadUInt16();
         if (length != source.Length || source.Length == HeaderBytes || source[^1] != End)
         {
-            throw new RecordFormatException("a ziplist has another length than it says");
+            throw new RecordFormatException("ziplist length mismatch");
         }
 
         _left = count == CountUnknown ? -1 : count;
@@ -69,7 +69,7 @@ public ref struct ZiplistReader
         Current = ReadEntry();
         if (lengthBefore != _lengthBefore || _bytes.Remaining == 0)
         {
-            throw new RecordFormatException("a ziplist entry has another length than it says");
+            throw new RecordFormatException("ziplist entry length mismatch");
         }
 
         _lengthBefore = (uint)(_bytes.Position - start);

@@ -33,7 +33,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         if (settings.Keeps == Keeping.All && !context.Replica.Holdings.Held.IsAll)
         {
             throw new ClusterException(
-                "This data directory has only some of the partitions, and every node is to keep all: set MAREKVS_PARTIAL=true " +
+                "This data directory has only some of the partitions, but full replication is configured: set MAREKVS_PARTIAL=true " +
                 "or auto, or start with an empty directory.");
         }
 
@@ -120,7 +120,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     {
         if (Interlocked.Exchange(ref _isLeaving, 1) == 0 && View.Self.State == MemberState.Active)
         {
-            _context.Logger.LogInformation("Leaving the cluster: the others take in what they lack of this node");
+            _context.Logger.LogInformation("Leaving the cluster: waiting for peers to catch up with this node");
             _membership.Enter(MemberState.Leaving);
         }
 
@@ -130,7 +130,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         }
         catch (OperationCanceledException)
         {
-            _context.Logger.LogWarning("Not every peer has taken in all of this node; the journal keeps it");
+            _context.Logger.LogWarning("Not all peers have caught up with this node; its writes remain in the journal");
         }
     }
 
@@ -144,13 +144,13 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
             .. Enum.GetValues<MemberState>().Select(state => new ClusterFigure(
                 $"members_{state.ToString().ToLowerInvariant()}", $"Members seen as {state}.",
                 view.Members.Count(m => m.State == state))),
-            new("members_incompatible", "Members that know other record kinds; nothing is placed on them.",
+            new("members_incompatible", "Members with incompatible record kinds; they own no partitions.",
                 view.Members.Count(m => !m.IsCompatible)),
-            new("record_kinds_held", "Record kinds that are not written yet, for not all members know them.",
+            new("record_kinds_held", "Record kinds that are not written yet because some members do not support them.",
                 _context.Replica.Kinds?.Known.Count(kind => !kind.IsInUse) ?? 0),
-            new("view_number", "Views this node has had.", view.Number),
+            new("view_number", "Membership views since startup.", view.Number),
             .. view.Members.Where(m => !m.IsSelf && m.State != MemberState.Left).Select(m => new ClusterFigure(
-                "peer_silence_seconds", "Time since a peer was last heard of.",
+                "peer_silence_seconds", "Time since a peer was last seen.",
                 Math.Max(0, now - m.HeardAt) / 1000.0)
             {
                 Peer = m.Origin.Node,
@@ -209,11 +209,11 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         string? error = _replication.ClockError is string mistake ? "CLUSTERDOWN " + mistake : null;
         if (error is not null && WriteRefusal is null)
         {
-            _context.Logger.LogError("No client may write here: {Reason}", error);
+            _context.Logger.LogError("Refusing client writes: {Reason}", error);
         }
         else if (error is null && WriteRefusal is not null)
         {
-            _context.Logger.LogInformation("The clock agrees with those of most others again: clients may write");
+            _context.Logger.LogInformation("The clock agrees with the majority of nodes again: accepting writes");
         }
 
         Volatile.Write(ref _writeRefusal, error);

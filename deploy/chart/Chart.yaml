@@ -1,6 +1,6 @@
 apiVersion: v2
 name: marekvs
-description: A distributed, leaderless key-value database that speaks Redis's protocol
+description: A distributed, disk-native key-value database that speaks Redis's protocol
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,13 +1,13 @@
-# The name of the cluster and its objects; that of the release if empty. Set it in a subchart. Choose it once.
+# The name of the cluster and its objects; empty: the release name. Set it in a subchart. Do not change it later.
 fullnameOverride: ""
 
-# Nodes. Before lowering it, read "Removing a node" in docs/kubernetes.md.
+# Number of nodes. Before lowering it, read "Removing a node" in docs/kubernetes.md.
 size: 3
-# Copies of each partition. Choose it once.
+# Number of replicas of each partition. Do not change it later.
 replicas: 3
-# Whether a node keeps only the partitions it owns: true, false, or auto for once size exceeds replicas. Choose it once.
+# Sharding: true, false (fully replicated), or auto (sharded once size exceeds replicas). Do not change it later.
 partial: auto
-# Whether empty nodes may found a cluster: true, false, or auto for until an upgrade finds a ready pod.
+# Whether empty nodes may found a cluster: true, false, or auto (true until an upgrade finds a ready pod).
 newCluster: auto
 
 image:
@@ -16,12 +16,12 @@ image:
   tag: ""
   pullSecrets: []
 
-# A Secret of yours with the keys password, cluster-secret and, optionally, users. Named as the cluster if empty.
+# An existing Secret with the keys password, cluster-secret and, optionally, users. Defaults to the cluster's name.
 secretName: ""
-# A Secret with tls.crt, tls.key and ca.crt. With it clients, HTTP and nodes speak TLS only. Choose it once.
+# A Secret with tls.crt, tls.key and ca.crt. With it clients, HTTP and nodes speak TLS only. Do not change it later.
 tlsSecretName: ""
 
-# Choose it once: Kubernetes refuses a change. To grow volumes, edit their claims.
+# Cannot be changed later. To grow volumes, edit their claims.
 storage:
   size: 10Gi
   className: ""
@@ -37,7 +37,7 @@ security:
   # The user and group ID.
   user: 65532
   seLinuxLevel: "s0:c532,c655"
-  # Sets neither, as OpenShift requires.
+  # Let the platform assign the user and SELinux level, as OpenShift requires.
   assignedByPlatform: false
 
 # Further variables of docs/settings.md, such as MAREKVS_SYNC: "always".
@@ -49,7 +49,7 @@ tolerations: []
 
 networkPolicy:
   enabled: true
-  # Who may reach the port for clients, and who that for HTTP: pods of the same namespace. An empty list admits nobody.
+  # Allowed sources for the client port and the HTTP port. Default: pods in the same namespace. An empty list denies all.
   clients:
     - podSelector: {}
   monitors:

@@ -32,25 +32,25 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} takes no writes: its disk is full or refused a sync."
+          summary: "{{ $labels.instance }} refuses writes: its disk is full or a sync failed."
       - alert: MarekvsStoreFailing
         expr: >-
           increase(marekvs_checkpoint_failures_total[10m]) > 0 or increase(marekvs_storage_failures_total[10m]) > 0
           or increase(marekvs_storage_restarts_total[10m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "The store of {{ $labels.instance }} fails; its log says why."
+          summary: "The store of {{ $labels.instance }} is failing; check its log."
       - alert: MarekvsDataDamaged
         expr: increase(marekvs_digest_mismatches_total[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "Memory or disk of {{ $labels.instance }} returned what was not written."
+          summary: "{{ $labels.instance }} detected data corruption in memory or on disk."
       - alert: MarekvsPartitionsOutOfReach
         expr: max by (job) (marekvs_cluster_partitions_out_of_reach) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "All nodes that have {{ $value }} partitions of {{ $labels.job }} are out of reach."
+          summary: "{{ $value }} partitions of {{ $labels.job }} have no reachable replica."
       - alert: MarekvsClusterIdMismatch
         expr: increase(marekvs_cluster_gossip_refused_other_id_total[10m]) > 0
         labels: { severity: critical }
@@ -61,7 +61,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.job }} have too few copies."
+          summary: "{{ $value }} partitions of {{ $labels.job }} are under-replicated."
       - alert: MarekvsPeerCutOff
         expr: marekvs_cluster_peer_connected == 0
         for: 5m
@@ -85,4 +85,4 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} will soon turn clients away."
+          summary: "{{ $labels.instance }} is close to its connection limit."

@@ -43,11 +43,11 @@ spec:
                 - {rule: has(self.tlsSecretName) == has(oldSelf.tlsSecretName), message: TLS cannot be switched on or off}
                 - {rule: "has(oldSelf.restore) || !has(self.restore)", message: only a new cluster can be restored}
               properties:
-                size: {type: integer, default: 3, minimum: 1, maximum: 1000, description: "Nodes; with autoscaling, the fewest."}
-                replicas: {type: integer, default: 3, minimum: 1, maximum: 16, description: Copies of each partition.}
+                size: {type: integer, default: 3, minimum: 1, maximum: 1000, description: "Number of nodes; the minimum when autoscaling."}
+                replicas: {type: integer, default: 3, minimum: 1, maximum: 16, description: Number of replicas of each partition.}
                 partial:
                   type: boolean
-                  description: Whether a node keeps only the partitions it owns. Without it, once size exceeds replicas.
+                  description: Sharded (true) or fully replicated (false). If unset, sharded once size exceeds replicas.
                 image: {type: string, default: marekvs, minLength: 1, description: The image without its tag.}
                 version: {type: string, minLength: 1, description: The tag of the image.}
                 storage:
@@ -57,18 +57,18 @@ spec:
                     - rule: has(self.className) == has(oldSelf.className) && (!has(self.className) || self.className == oldSelf.className)
                       message: className cannot be changed
                   properties:
-                    size: {type: string, pattern: "^[1-9][0-9]{0,5}[MGT]i?$", description: Of each node's volume. Volumes only grow.}
+                    size: {type: string, pattern: "^[1-9][0-9]{0,5}[MGT]i?$", description: Volume size per node. It can only grow.}
                     className: {type: string, maxLength: 253}
                 secretName: {type: string, minLength: 1, description: "A Secret with password, cluster-secret and, optionally, users."}
                 tlsSecretName: {type: string, minLength: 1, description: "A Secret with tls.crt, tls.key and ca.crt."}
                 autoscaling:
                   type: object
-                  description: Targets for the average node; the one that is nearest decides.
+                  description: Targets for the average per node; the one that needs the most nodes decides.
                   required: [maxSize]
                   properties:
                     maxSize: {type: integer, minimum: 1, maximum: 1000}
-                    memoryPercent: {type: integer, minimum: 1, maximum: 99, description: "Data in memory, of memory.max."}
-                    diskPercent: {type: integer, minimum: 1, maximum: 99, description: "The store, of storage.size."}
+                    memoryPercent: {type: integer, minimum: 1, maximum: 99, description: "Data in memory, in percent of memory.max."}
+                    diskPercent: {type: integer, minimum: 1, maximum: 99, description: "Data on disk, in percent of storage.size."}
                     commandsPerSecond: {type: integer, minimum: 1, maximum: 1000000000}
                     periodSeconds: {type: integer, default: 300, minimum: 10, maximum: 86400, description: Time between decisions.}
                 backups:
@@ -80,7 +80,7 @@ spec:
                       x-kubernetes-validations:
                         - {rule: has(self.claimName) != has(self.s3), message: give either claimName or s3}
                       properties:
-                        claimName: {type: string, minLength: 1, description: A PersistentVolumeClaim of yours.}
+                        claimName: {type: string, minLength: 1, description: An existing PersistentVolumeClaim.}
                         s3:
                           type: object
                           required: [url, secretName]
@@ -101,21 +101,21 @@ spec:
                     everyHours: {type: integer, minimum: 1, maximum: 8784}
                     request: {type: string, pattern: "^[-_.:A-Za-z0-9]{1,63}$", description: Each new value makes one backup.}
                     beforeDeletion: {type: boolean, description: Deleting the resource waits for a last backup.}
-                    keep: {type: integer, default: 7, minimum: 1, maximum: 100000, description: Older backups are deleted.}
-                    timeoutMinutes: {type: integer, default: 360, minimum: 1, maximum: 10080, description: For each node.}
+                    keep: {type: integer, default: 7, minimum: 1, maximum: 100000, description: Number of backups to retain.}
+                    timeoutMinutes: {type: integer, default: 360, minimum: 1, maximum: 10080, description: Timeout per node.}
                 restore:
                   type: object
-                  description: The backup that a new cluster begins with.
+                  description: The backup to restore into a new cluster.
                   required: [from, backup]
                   properties:
                     from: *store
-                    backup: {type: string, pattern: "^[-_A-Za-z0-9]+(/[-_A-Za-z0-9]+)*$", description: Its name.}
-                    timeoutMinutes: {type: integer, default: 1440, minimum: 1, maximum: 10080, description: For each node.}
+                    backup: {type: string, pattern: "^[-_A-Za-z0-9]+(/[-_A-Za-z0-9]+)*$", description: The backup's name.}
+                    timeoutMinutes: {type: integer, default: 1440, minimum: 1, maximum: 10080, description: Timeout per node.}
                 paused: {type: boolean, description: The operator changes nothing while it is set.}
                 settings: {type: object, additionalProperties: {type: string}, description: Further MAREKVS_ variables.}
                 resources:
                   type: object
-                  description: Of each node. CPU and memory each keep their default unless a request or a limit names them.
+                  description: Resources per node. CPU and memory each keep their default unless a request or a limit names them.
                   default: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 2Gi}}
                   properties: &resources
                     requests: &quantities
@@ -126,14 +126,14 @@ spec:
                         pattern: '^[0-9]+(\.[0-9]+)?([mkMGT]|[KMGT]i)?$'
                         not: {maxLength: 0, maximum: 0, exclusiveMaximum: true}
                     limits: *quantities
-                jobResources: {type: object, properties: *resources, description: Of backup and restore Jobs.}
+                jobResources: {type: object, properties: *resources, description: Resources of backup and restore Jobs.}
                 security:
                   type: object
                   properties:
                     user: {type: integer, minimum: 1, maximum: 2147483647, description: The user and group ID of nodes and Jobs.}
                     seLinuxLevel: {type: string, pattern: "^s[0-9][-0-9sc:,.]*$", description: Shared by nodes and Jobs.}
-                    assignedByPlatform: {type: boolean, description: "Sets neither, as OpenShift requires."}
-                podAnnotations: {type: object, additionalProperties: {type: string}, description: A change restarts the nodes in turn.}
+                    assignedByPlatform: {type: boolean, description: "Let the platform assign the user and SELinux level, as OpenShift requires."}
+                podAnnotations: {type: object, additionalProperties: {type: string}, description: A change causes a rolling restart.}
                 nodeSelector: {type: object, additionalProperties: {type: string}}
                 tolerations:
                   type: array

@@ -19,10 +19,11 @@ internal sealed class ConfigDirectives(NodeSettings settings)
     private readonly SortedSet<string> _unmet = new(StringComparer.Ordinal);
 
     /// <summary>For people: what tunes parts that this server does not have; null for nothing.</summary>
-    public string? Idle => _idle.Count == 0 ? null : $"Without meaning here: {string.Join(", ", _idle)}";
+    public string? Idle => _idle.Count == 0 ? null : $"Ignored directives that do not apply to Marekvs: {string.Join(", ", _idle)}";
 
     /// <summary>For people: what somebody may count on, and does not get; null for nothing.</summary>
-    public string? Unmet => _unmet.Count == 0 ? null : $"This server does not do what these ask for: {string.Join(", ", _unmet)}";
+    public string? Unmet =>
+        _unmet.Count == 0 ? null : $"Ignored directives that Marekvs does not support: {string.Join(", ", _unmet)}";
 
     public void Apply(IReadOnlyList<ConfigParameter> parameters, List<string> mistakes)
     {

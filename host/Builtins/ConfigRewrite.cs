@@ -123,7 +123,7 @@ internal sealed class ConfigRewrite(
             if (server.Settings.Overrides.TryGetValue(setting, out string? source))
             {
                 logger.LogWarning(
-                    "{Setting} is in {File} now, but {Source} will win at the next start",
+                    "{Setting} was saved to {File}, but {Source} will override it at the next start",
                     setting.Name, file, source);
             }
         }

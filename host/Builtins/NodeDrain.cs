@@ -31,7 +31,7 @@ internal sealed class NodeDrain(NodeLifetime lifetime, ILogger logger)
         {
             if (_drain is null or { IsFaulted: true } || (_drain.IsCompleted && !IsConfirmed))
             {
-                logger.LogInformation("Draining: no new connections; the other nodes take over, then a checkpoint");
+                logger.LogInformation("Draining: refusing new connections, handing off to the other nodes, then writing a checkpoint");
                 lifetime.BeginDraining();
                 _leave = leave();
                 _drain = CheckpointAfterAsync(_leave, checkpoint);
@@ -45,11 +45,11 @@ internal sealed class NodeDrain(NodeLifetime lifetime, ILogger logger)
         {
             await leave;
             await checkpoint();
-            logger.LogInformation("Drained: the store holds everything");
+            logger.LogInformation("Drained: all changes are in the store");
         }
         catch (StorageException e)
         {
-            logger.LogError(e, "The checkpoint of the drain failed; the journal holds everything");
+            logger.LogError(e, "The checkpoint after draining failed; all changes are still in the journal");
             throw;
         }
     }

@@ -6,16 +6,16 @@ internal static class StatusFacts
 {
     public static IReadOnlyList<StatusFact> All { get; } =
     [
-        new("node.ready", "ready", "1 while clients should be sent here.", s => s.Server.Lifetime.IsReady ? 1 : 0),
+        new("node.ready", "ready", "1 while the node is ready for clients.", s => s.Server.Lifetime.IsReady ? 1 : 0),
 
         new("data.keys", "keys", "Existing keys.", s => s.Keyspace.Keys),
         new("data.keysWithDeadline", "keys_with_deadline", "Keys with a time to live.",
             s => s.Keyspace.KeysWithDeadline),
-        Counter("data.expiredKeys", "expired_keys", "Keys removed at their deadline.",
+        Counter("data.expiredKeys", "expired_keys", "Keys removed because they expired.",
             s => s.Keyspace.ExpiredKeys, "stats"),
-        Counter("data.evictedKeys", "evicted_keys", "Keys that this node deleted to keep the data within its bound.",
+        Counter("data.evictedKeys", "evicted_keys", "Keys that this node deleted under the eviction policy.",
             s => s.Keyspace.EvictedKeys, "stats"),
-        new("data.bytes", "data_bytes", "What counts against that bound; 0 without a bound or a policy.",
+        new("data.bytes", "data_bytes", "Data size counted against the eviction limit; 0 without a limit or a policy.",
             s => s.Keyspace.DataBytes)
         {
             Section = "memory",
@@ -23,30 +23,30 @@ internal static class StatusFacts
         Counter("data.hits", "keyspace_hits", "Reads that found their key.", s => s.Keyspace.Hits, "stats"),
         Counter("data.misses", "keyspace_misses", "Reads that did not find their key.",
             s => s.Keyspace.Misses, "stats"),
-        Counter("data.coldCalls", "cold_calls", "Calls that waited for data from the store.",
+        Counter("data.coldCalls", "cold_calls", "Commands that waited for a read from the store.",
             s => s.Keyspace.ColdCalls, "stats"),
-        new("data.parkedCalls", "parked_calls", "Calls waiting for data from the store.", s => s.Keyspace.ParkedCalls)
+        new("data.parkedCalls", "parked_calls", "Commands waiting for a read from the store.", s => s.Keyspace.ParkedCalls)
         {
             Section = "stats",
         },
-        new("data.waitingCalls", "waiting_calls", "Calls waiting for a key to change.", s => s.Keyspace.WaitingCalls),
-        new("data.knownOrigins", "known_origins", "Lives of nodes that this node has heard of.",
+        new("data.waitingCalls", "waiting_calls", "Commands blocked on a key.", s => s.Keyspace.WaitingCalls),
+        new("data.knownOrigins", "known_origins", "Node incarnations known to this node.",
             s => s.Keyspace.KnownOrigins),
 
         new("memory.residentKeys", "resident_keys", "Keys held in memory.", s => s.Keyspace.ResidentKeys)
         {
             Section = "memory",
         },
-        new("memory.residentBytes", "resident_bytes", "Memory that data takes, about.", s => s.Keyspace.ResidentBytes),
-        new("memory.maxBytes", "memory_max_bytes", "Memory that data may take.", s => s.Keyspace.MemoryMax),
-        Counter("memory.droppedEntries", "dropped_entries", "Entries dropped from memory; the store has them.",
+        new("memory.residentBytes", "resident_bytes", "Estimated memory used by data.", s => s.Keyspace.ResidentBytes),
+        new("memory.maxBytes", "memory_max_bytes", "Memory limit for data.", s => s.Keyspace.MemoryMax),
+        Counter("memory.droppedEntries", "dropped_entries", "Entries unloaded from memory; they remain on disk.",
             s => s.Keyspace.DroppedEntries, "memory"),
         new("memory.heapBytes", "gc_heap_bytes", "Memory of the managed heap.",
             _ => GC.GetGCMemoryInfo().HeapSizeBytes),
-        Counter("memory.pauseSeconds", "gc_pause_seconds", "Time the collector stopped the node.",
+        Counter("memory.pauseSeconds", "gc_pause_seconds", "Time paused for garbage collection.",
             _ => GC.GetTotalPauseDuration().TotalSeconds),
 
-        new("journal.writable", "journal_writable", "1 while the journal takes writes.",
+        new("journal.writable", "journal_writable", "1 while the journal is writable.",
             s => s.Keyspace.IsWritable ? 1 : 0),
         Counter("journal.entries", "journal_entries", "Entries appended to the journal.",
             s => s.Keyspace.JournalEntries, "persistence"),
@@ -56,23 +56,23 @@ internal static class StatusFacts
         {
             Section = "persistence",
         },
-        new("journal.unsyncedBytes", "journal_unsynced_bytes", "Bytes that a power loss could take.",
+        new("journal.unsyncedBytes", "journal_unsynced_bytes", "Journal bytes not yet synced to disk.",
             s => s.Keyspace.UnsyncedBytes)
         {
             Section = "persistence",
         },
 
-        Counter("checkpoints.completed", "checkpoints", "Checkpoints that ended well.", s => s.Keyspace.Checkpoints),
+        Counter("checkpoints.completed", "checkpoints", "Checkpoints that succeeded.", s => s.Keyspace.Checkpoints),
         Counter("checkpoints.failed", "checkpoint_failures", "Checkpoints that failed.",
             s => s.Keyspace.CheckpointFailures, "persistence"),
-        new("checkpoints.dirtyKeys", "dirty_keys", "Changed keys the store does not have yet.",
+        new("checkpoints.dirtyKeys", "dirty_keys", "Changed keys waiting for a checkpoint.",
             s => s.Keyspace.DirtyKeys),
         new("checkpoints.lastTimestampSeconds", "last_checkpoint_timestamp_seconds", "When the last checkpoint ended.",
             s => s.Keyspace.LastCheckpointAt / 1000.0),
         new("checkpoints.lastSeconds", "last_checkpoint_seconds", "How long the last checkpoint took.",
             s => s.Keyspace.LastCheckpointMilliseconds / 1000.0),
 
-        new("store.bytes", "store_bytes", "Bytes the store takes on disk, about.", s => s.Keyspace.StoreBytes)
+        new("store.bytes", "store_bytes", "Estimated size of the store on disk.", s => s.Keyspace.StoreBytes)
         {
             Section = "persistence",
         },
@@ -81,45 +81,45 @@ internal static class StatusFacts
         Counter("store.refusedCommands", "storage_failures", "Commands refused because the store failed.",
             s => s.Server.Statistics.StorageFailures),
         Counter("store.scrubRounds", "digest_scrub_rounds",
-            "Times that all records were read again to check the digests.", s => s.Keyspace.ScrubRounds, "persistence"),
-        Counter("store.scrubbedRecords", "digest_scrub_records", "Records read again to check the digests.",
+            "Completed scrub passes, which verify digests against all records.", s => s.Keyspace.ScrubRounds, "persistence"),
+        Counter("store.scrubbedRecords", "digest_scrub_records", "Records verified by the scrub.",
             s => s.Keyspace.ScrubbedRecords, "persistence"),
         Counter("store.scrubSkipped", "digest_scrub_skipped",
-            "Partitions and collections not checked in their turn, for they changed all the time.",
+            "Partitions and collections that the scrub skipped because they kept changing.",
             s => s.Keyspace.ScrubSkipped, "persistence"),
-        Counter("store.digestMismatches", "digest_mismatches", "Digests that were not those of their records.",
+        Counter("store.digestMismatches", "digest_mismatches", "Digests that did not match their records.",
             s => s.Keyspace.DigestMismatches, "persistence"),
 
         new("clients.connected", "clients", "Connections.", s => s.Server.Clients.Count),
-        new("clients.max", "clients_max", "Connections that may be open at one time.", s => s.Server.Live.MaxClients),
+        new("clients.max", "clients_max", "Maximum number of connections.", s => s.Server.Live.MaxClients),
         new("clients.blocked", "blocked_clients", "Connections waiting for a key.", s => s.Server.Clients.BlockedCount)
         {
             Section = "clients",
         },
         Counter("clients.accepted", "connections", "Connections accepted.",
             s => s.Server.Statistics.ConnectionsReceived),
-        Counter("clients.rejected", "connections_rejected", "Connections turned away.",
+        Counter("clients.rejected", "connections_rejected", "Connections rejected.",
             s => s.Server.Statistics.ConnectionsRejected),
-        Counter("clients.commands", "client_commands", "Commands run, of all kinds together.",
+        Counter("clients.commands", "client_commands", "Commands processed.",
             s => s.Server.Statistics.CommandsProcessed),
         Counter("clients.receivedBytes", "received_bytes", "Bytes received from clients.",
             s => s.Server.Statistics.InputBytes),
         Counter("clients.sentBytes", "sent_bytes", "Bytes sent to clients.", s => s.Server.Statistics.OutputBytes),
         Counter("clients.slowCalls", "slow_calls", "Calls that took longer than slowlog-log-slower-than.",
             s => s.Server.Clients.CallTimes.Slow.Total, "stats"),
-        Counter("clients.protocolErrors", "protocol_errors", "Connections closed because what they sent was no RESP.",
+        Counter("clients.protocolErrors", "protocol_errors", "Connections closed for a protocol error.",
             s => s.Server.Statistics.ProtocolErrors, "stats"),
         Counter("clients.queryLimitDisconnections", "query_limit_disconnections",
             "Connections closed for a command that grew too large.", s => s.Server.Statistics.QueryLimitDisconnections),
         Counter("clients.outputLimitDisconnections", "output_limit_disconnections",
-            "Connections closed because they did not read.", s => s.Server.Statistics.OutputLimitDisconnections),
+            "Connections closed for not reading their replies.", s => s.Server.Statistics.OutputLimitDisconnections),
         Counter("clients.evicted", "evicted_clients", "Connections closed to free memory.", s => s.Server.Statistics.EvictedClients),
-        Counter("clients.handlerFailures", "handler_failures", "Connections closed for a mistake of our own code.",
+        Counter("clients.handlerFailures", "handler_failures", "Connections closed after an internal error.",
             s => s.Server.Statistics.HandlerFailures, "stats"),
 
         new("cluster.underreplicatedPartitions", "underreplicated_partitions",
-            "Partitions with fewer copies than there should be.", s => s.Cluster.Underreplicated),
-        new("cluster.effectiveReplicasMin", "effective_replicas_min", "Copies of the partition that has the fewest.",
+            "Partitions with fewer replicas than configured.", s => s.Cluster.Underreplicated),
+        new("cluster.effectiveReplicasMin", "effective_replicas_min", "Lowest replica count of any partition.",
             s => s.Cluster.LeastCopies),
     ];
 

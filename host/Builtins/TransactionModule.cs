@@ -28,15 +28,15 @@ internal sealed class TransactionModule : IModule
             Row("MULTI", 1, Common | AllowBusy | Connection | Fast, Multi, "1.2.0", "O(1)",
                 "Begins a transaction: commands are queued until EXEC."),
             Row("EXEC", 1, Common | SkipSlowlog, Exec, "1.2.0", "Depends on the commands queued.",
-                "Runs the queued commands as one."),
+                "Runs the queued commands atomically."),
             Row("DISCARD", 1, Common | AllowBusy | Connection | Fast, Discard, "2.0.0",
                 "O(N) where N is the number of commands queued.",
-                "Forgets the queued commands."),
+                "Discards the queued commands."),
             Row("WATCH", -2, Common | AllowBusy | Fast, KeySpec.All.Used(KeyUse.RO), Watch, "2.2.0",
                 "O(1) for every key.",
-                "Lets the next transaction run only if keys stay as they are."),
+                "Aborts the next transaction if any of the keys changes."),
             Row("UNWATCH", 1, NoScript | AllowBusy | Loading | Stale | Connection | Fast, Unwatch, "2.2.0", "O(1)",
-                "Forgets all watched keys."));
+                "Stops watching all keys."));
     }
 
     private static Reply Multi(in CommandCall call)

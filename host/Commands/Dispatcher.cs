@@ -530,7 +530,7 @@ internal sealed class Dispatcher
 
     private Step OnHandlerFailure(Session session, CommandEntry entry, int mark, Exception failure)
     {
-        _logger.LogError(failure, "{Command} of module {Module} broke a promise; closing client id={Id} addr={Address}",
+        _logger.LogError(failure, "Internal error in {Command} of module {Module}; closing client id={Id} addr={Address}",
             entry.Spec.Name, entry.Module, session.Id, session.RemoteAddress);
         _statistics.CountHandlerFailure();
         session.Writer.RollBackTo(mark);

@@ -267,7 +267,7 @@ internal sealed class ClientRegistry : IDisposable
             Statistics.CountOutputLimit();
             _logger.LogWarning(
                 "Client id={Id} addr={Address} scheduled to be closed ASAP for overcoming of output buffer limits: "
-                + "{Bytes} bytes waited for it", session.Id, session.RemoteAddress, bytes);
+                + "{Bytes} bytes were pending", session.Id, session.RemoteAddress, bytes);
         }
     }
 

@@ -65,14 +65,14 @@ internal sealed class RespConnectionHandler : ConnectionHandler
         }
         catch (Exception gone) when (gone is IOException or OperationCanceledException or WebSocketException)
         {
-            _logger.LogDebug("Client id={Id} addr={Address} left: {Reason}", session.Id, session.RemoteAddress,
+            _logger.LogDebug("Client id={Id} addr={Address} disconnected: {Reason}", session.Id, session.RemoteAddress,
                 gone.Message);
         }
 #pragma warning disable CA1031 // A fault in one connection must not reach the server or any other connection.
         catch (Exception fault)
         {
             _clients.Statistics.CountHandlerFailure();
-            _logger.LogError(fault, "Client id={Id} addr={Address} closed: the loop that served it failed", session.Id,
+            _logger.LogError(fault, "Client id={Id} addr={Address} closed after an internal error", session.Id,
                 session.RemoteAddress);
         }
 #pragma warning restore CA1031
@@ -97,7 +97,7 @@ internal sealed class RespConnectionHandler : ConnectionHandler
         }
         catch (IOException gone)
         {
-            _logger.LogDebug("A client that was turned away had already left: {Reason}", gone.Message);
+            _logger.LogDebug("A rejected client had already disconnected: {Reason}", gone.Message);
         }
     }
 }

@@ -69,7 +69,7 @@ internal sealed class DebugModule : IModule
             Group = "server",
             Since = "1.0.0",
             Complexity = "Depends on subcommand.",
-            Summary = "Serves tests of servers and client libraries.",
+            Summary = "Provides hooks for testing servers and client libraries.",
         });
     }
 

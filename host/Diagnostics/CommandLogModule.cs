@@ -29,7 +29,7 @@ internal sealed class CommandLogModule(ClientRegistry clients) : IModule
             Row("SLOWLOG|LEN", 2, Operator, CountSlow, "2.2.12", "O(1)",
                 "Counts the entries.", OnEachNode, "response_policy:agg_sum", "nondeterministic_output"),
             Row("SLOWLOG|RESET", 2, Operator, ResetSlow, "2.2.12", "O(N) where N is the number of entries",
-                "Forgets all entries.", OnEachNode, "response_policy:all_succeeded"),
+                "Removes all entries.", OnEachNode, "response_policy:all_succeeded"),
             Row("SLOWLOG|HELP", 2, Loading | Stale, SlowHelp, "6.2.0", "O(1)",
                 "Explains the subcommands."),
             Row("COMMANDLOG|GET", 4, Operator, Get, "8.1.0", "O(N) where N is the number of entries returned",
@@ -37,7 +37,7 @@ internal sealed class CommandLogModule(ClientRegistry clients) : IModule
             Row("COMMANDLOG|LEN", 3, Operator, Count, "8.1.0", "O(1)",
                 "Counts the entries of a log.", OnEachNode, "response_policy:agg_sum", "nondeterministic_output"),
             Row("COMMANDLOG|RESET", 3, Operator, Reset, "8.1.0", "O(N) where N is the number of entries",
-                "Forgets all entries of a log.", OnEachNode, "response_policy:all_succeeded"),
+                "Removes all entries of a log.", OnEachNode, "response_policy:all_succeeded"),
             Row("COMMANDLOG|HELP", 2, Loading | Stale, Help, "8.1.0", "O(1)",
                 "Explains the subcommands."));
     }

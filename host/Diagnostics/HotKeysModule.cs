@@ -23,13 +23,13 @@ internal sealed class HotKeysModule(CallAccounts accounts, TimeProvider time, bo
     public void Register(IModuleRegistry registry) => registry.AddCommands(
         "server",
         Row("HOTKEYS|START", -2, Operator, Start, "8.6.0", "O(1)",
-            "Begins to look for the keys that cost most.", OnOneNode),
+            "Starts tracking hot keys.", OnOneNode),
         Row("HOTKEYS|STOP", 2, Operator, Stop, "8.6.0", "O(1)",
-            "Ends the search and keeps what it found.", OnOneNode),
-        Row("HOTKEYS|GET", 2, Operator, Get, "8.6.0", "O(N) where N is the number of keys followed.",
-            "Shows what was found.", "nondeterministic_output", OnOneNode, "response_policy:special"),
+            "Stops tracking hot keys and keeps the results.", OnOneNode),
+        Row("HOTKEYS|GET", 2, Operator, Get, "8.6.0", "O(N) where N is the number of keys tracked.",
+            "Returns the hot keys found.", "nondeterministic_output", OnOneNode, "response_policy:special"),
         Row("HOTKEYS|RESET", 2, Operator, Reset, "8.6.0", "O(1)",
-            "Forgets what was found.", OnOneNode),
+            "Discards the tracking results.", OnOneNode),
         Row("HOTKEYS|HELP", 2, Loading | Stale, Help, "8.6.1", "O(1)",
             "Explains the subcommands."));
 

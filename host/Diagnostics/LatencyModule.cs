@@ -26,18 +26,18 @@ internal sealed class LatencyModule(ServerContext server) : IModule
         registry.AddCommands(
             "server",
             Row("LATENCY|DOCTOR", 2, Operator, _commands.Doctor, "2.8.13", "O(1)",
-                "Says what the long events were and what may help.", OneFromEachNode),
+                "Reports latency spikes and possible remedies.", OneFromEachNode),
             Row("LATENCY|GRAPH", 3, Operator, _commands.Graph, "2.8.13", "O(1)",
                 "Draws the newest samples of an event.", OneFromEachNode),
             Row("LATENCY|HISTOGRAM", -2, Operator, _commands.Histogram, "7.0.0",
                 "O(N) where N is the number of commands with a histogram.",
-                "Tells how often commands took how long.", OneFromEachNode),
+                "Returns latency histograms of commands.", OneFromEachNode),
             Row("LATENCY|HISTORY", 3, Operator, _commands.History, "2.8.13", "O(1)",
-                "Tells the newest samples of an event.", OneFromEachNode),
+                "Returns the newest samples of an event.", OneFromEachNode),
             Row("LATENCY|LATEST", 2, Operator, _commands.Latest, "2.8.13", "O(1)",
-                "Tells the newest sample of every event.", OneFromEachNode),
+                "Returns the newest sample of every event.", OneFromEachNode),
             Row("LATENCY|RESET", -2, Operator, _commands.Reset, "2.8.13", "O(1)",
-                "Forgets the samples of events.", "request_policy:all_nodes", "response_policy:all_succeeded"),
+                "Removes the samples of events.", "request_policy:all_nodes", "response_policy:all_succeeded"),
             Row("LATENCY|HELP", 2, Loading | Stale, Help, "2.8.13", "O(1)",
                 "Explains the subcommands."));
     }

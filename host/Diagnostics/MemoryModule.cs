@@ -24,16 +24,16 @@ internal sealed class MemoryModule(ServerContext server, RateSampler sampler) : 
         registry.AddCommands(
             "server",
             Row("MEMORY|DOCTOR", 2, None, _commands.Doctor, "4.0.0", "O(1)",
-                "Says what is noticeable about memory.", OneFromEachShard),
+                "Reports memory problems.", OneFromEachShard),
             Row("MEMORY|MALLOC-STATS", 2, None, MemoryCommands.Collector, "4.0.0", "Depends on the heap.",
-                "Shows figures of the memory manager.", OneFromEachShard),
+                "Returns garbage collector statistics.", OneFromEachShard),
             Row("MEMORY|PURGE", 2, None, MemoryCommands.Purge, "4.0.0", "Depends on the heap.",
-                "Gives memory that is not needed back.", "request_policy:all_shards", "response_policy:all_succeeded"),
+                "Releases unused memory to the operating system.", "request_policy:all_shards", "response_policy:all_succeeded"),
             Row("MEMORY|STATS", 2, None, _commands.Statistics, "4.0.0", "O(1)",
-                "Shows what takes memory.", OneFromEachShard),
+                "Returns a breakdown of memory usage.", OneFromEachShard),
             Row("MEMORY|USAGE", -3, ReadOnly, KeySpec.Range(2, 2).Used(KeyUse.RO), MemoryCommands.Usage, "4.0.0",
                 "O(1)",
-                "Tells how much memory a key takes."),
+                "Returns the memory usage of a key."),
             Row("MEMORY|HELP", 2, Loading | Stale, Help, "4.0.0", "O(1)",
                 "Explains the subcommands."));
     }

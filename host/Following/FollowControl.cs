@@ -65,7 +65,7 @@ internal sealed class FollowControl
             return null;
         }
 
-        _logger.LogInformation("From now on a replica of {Master}", master);
+        _logger.LogInformation("Now a replica of {Master}", master);
         return _orders.Give(new FollowOrder(ReplicationHistory.NewId(), master, database, Node, isOfSetting));
     }
 
@@ -116,7 +116,7 @@ internal sealed class FollowControl
 
     private void LogEnd(FollowOrder order) => _logger.Log(
         _orders.IsLoading ? LogLevel.Warning : LogLevel.Information, "No longer a replica of {Master}{Remark}",
-        order.Master, _orders.IsLoading ? ", of whose data only a part was loaded" : "");
+        order.Master, _orders.IsLoading ? "; its data was only partly loaded" : "");
 
     /// <summary>A setting that is forgotten in a file must not wipe out, at some later start, what has become the
     /// database: it counts once.</summary>
@@ -133,7 +133,8 @@ internal sealed class FollowControl
                 }
                 else if (_orders.Current?.Master != master)
                 {
-                    _logger.LogWarning("The settings still name the master {Master}, which REPLICAOF has left; it is not followed again", master);
+                    _logger.LogWarning(
+                        "Ignoring the configured master {Master}: a REPLICAOF command ended replication from it", master);
                 }
             }
             else if (OwnOrder is { IsOfSetting: true } order)
@@ -144,7 +145,7 @@ internal sealed class FollowControl
         }
         catch (Exception e) when (IsOfDisk(e))
         {
-            _logger.LogError("What the settings say of a master has no effect: {Reason}", e.Message);
+            _logger.LogError("Cannot apply the configured master: {Reason}", e.Message);
         }
     }
 
@@ -196,7 +197,7 @@ internal sealed class FollowControl
         }
         catch (SharedMapException e)
         {
-            _logger.LogWarning("Other nodes are not told how the link to the master is: {Reason}", e.Message);
+            _logger.LogWarning("Cannot share the master link status with other nodes: {Reason}", e.Message);
         }
     }
 
@@ -228,7 +229,7 @@ internal sealed class FollowControl
         FollowState? from = former is null ? null : await former;
         from ??= FollowState.Take(directory) is { } kept && kept.Order.Id == order.Id
             ? kept
-            : throw new IOException("this is not the data directory that followed it");
+            : throw new IOException("replication was started with a different data directory");
         FollowState reached = await Task.Factory.StartNew(
             () => new Follower(_server, _orders, order, monitor).Run(from, stop),
             CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

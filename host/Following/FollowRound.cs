@@ -98,7 +98,7 @@ internal sealed class FollowRound(
     {
         if (!_links.TrueForAll(link => link.SendsFile))
         {
-            throw new FullSyncException("one of the masters cannot go on where it was");
+            throw new FullSyncException("one of the masters cannot resume from its last offset");
         }
 
         var files = new FileStream[_links.Count];
@@ -136,7 +136,7 @@ internal sealed class FollowRound(
     private void Load(FileStream[] files, RdbSurvey[] surveys)
     {
         monitor.Logger.LogInformation(
-            "Replacing the {Here} keys here by the {There} of the master", server.Keyspace.KeyCount, surveys.Sum(survey => survey.Keys));
+            "Replacing {Here} local keys with the master's {There} keys", server.Keyspace.KeyCount, surveys.Sum(survey => survey.Keys));
         Positions.Clear();
         SetLoading(true);
         using (MasterCalls calls = NewCalls())

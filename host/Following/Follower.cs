@@ -43,7 +43,7 @@ internal sealed class Follower(ServerContext server, FollowOrders orders, Follow
                     or SharedMapException or UnauthorizedAccessException;
                 if (!isForeseen)
                 {
-                    monitor.Logger.LogError(e, "Following the master failed, so all is copied anew");
+                    monitor.Logger.LogError(e, "Replication from the master failed; starting a full synchronisation");
                 }
 
                 if (!isForeseen || e is FullSyncException)
@@ -94,7 +94,7 @@ internal sealed class Follower(ServerContext server, FollowOrders orders, Follow
             // No stream tells of slots that go to a master which had none.
             if (masters[0].Slots.Length > 0 && !_search.Find(Access, cancellation).SequenceEqual(masters))
             {
-                throw new IOException("slots have other masters now");
+                throw new IOException("slots have moved to other masters");
             }
         });
     }

@@ -13,7 +13,7 @@ namespace Marekvs.Host.Following;
 internal sealed class FollowingModule(FollowControl control) : IModule
 {
     private const CommandFlags Flags = Admin | NoScript | Stale | NoAsyncLoading;
-    private const string Summary = "Makes the data a copy of that of a Redis and keeps it so, or ends that.";
+    private const string Summary = "Starts or stops replication from a Redis master.";
 
     public string Name => "following";
 

@@ -71,7 +71,7 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
     {
         if (Interlocked.Exchange(ref _trouble, trouble) != trouble && trouble is not null)
         {
-            logger.LogWarning("The master is not followed for now: {Trouble}", trouble);
+            logger.LogWarning("Replication from the master is interrupted: {Trouble}", trouble);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class LinkMonitor(TimeProvider time, ILogger logger)
         Interlocked.Add(ref _leftOut, count);
         if (Interlocked.Increment(ref _logged) <= LoggedMax)
         {
-            logger.LogWarning("Left out of what the master sent ({Count}): {What}", count, what);
+            logger.LogWarning("Left out of the master's data ({Count}): {What}", count, what);
         }
     }
 

@@ -10,7 +10,7 @@ using Marekvs.Storage.Engine;
 namespace Marekvs.Host.Following;
 
 /// <summary>What the masters sent cannot be applied to what is here: all has to be copied anew.</summary>
-internal sealed class FullSyncException(string reason) : IOException($"{reason}, so all is copied anew");
+internal sealed class FullSyncException(string reason) : IOException($"{reason}; a full synchronisation is needed");
 
 /// <summary>Decides what becomes of each command of a master, and keeps what its connection would: the database and the
 /// open transaction. A master changes data and publishes; it has no say over the node.</summary>
@@ -60,7 +60,7 @@ internal sealed class MasterCommands(ServerContext server, MasterCalls calls)
         {
             if (OnlyDatabase is null || OnlyDatabase == Database)
             {
-                calls.LeaveOut(args, "no such command is known here");
+                calls.LeaveOut(args, "unknown command");
             }
 
             return;
@@ -95,7 +95,7 @@ internal sealed class MasterCommands(ServerContext server, MasterCalls calls)
         bool changesData = command.Has(CommandFlags.Write | CommandFlags.MayReplicate) || command.Name is "SCRIPT|LOAD" or "SCRIPT|FLUSH";
         if (!changesData || command.Has(CommandFlags.NoMulti))
         {
-            calls.LeaveOut(args, "it is nothing that a master sends");
+            calls.LeaveOut(args, "not a replication command");
         }
         else if (!IsInTransaction)
         {
@@ -157,7 +157,8 @@ internal sealed class MasterCommands(ServerContext server, MasterCalls calls)
                 // A stray key was left out of the master's file, so its expiry or eviction changes nothing here.
                 return command.Name is "DEL" or "UNLINK" or "HDEL"
                     ? false
-                    : throw new FullSyncException($"the key \"{RdbFileReader.Shown(args[key])}\" has come to a master that had not its slot");
+                    : throw new FullSyncException(
+                        $"the key \"{RdbFileReader.Shown(args[key])}\" moved to a master that did not own its slot");
             }
         }
 
@@ -192,7 +193,7 @@ internal sealed class MasterCommands(ServerContext server, MasterCalls calls)
     private bool IsTaken(ReadOnlySpan<byte> database) => RedisNumber.TryParseInt64(database, out long number) && number == OnlyDatabase;
 
     private static bool RefuseIf(bool bringsOtherKeys, CommandSpec command) =>
-        bringsOtherKeys ? throw new FullSyncException($"{command.Name} brings keys of a database that is not taken") : false;
+        bringsOtherKeys ? throw new FullSyncException($"{command.Name} brings keys from a database that is not replicated") : false;
 
     private static ReadOnlySpan<byte> TargetOfCopy(CommandArgs args)
     {

@@ -23,7 +23,7 @@ internal sealed record Master(ServerAddress Address, string Slots)
     private int ToSlot(string digits) =>
         int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int slot) && slot < Limits.Slots
             ? slot
-            : throw new IOException($"{Address} has a slot that there is not");
+            : throw new IOException($"{Address} reports an invalid slot");
 }
 
 /// <summary>Finds who has the data that an address stands for: that server, or all masters of its Redis Cluster.</summary>
@@ -84,7 +84,7 @@ internal sealed class MasterSearch(ServerAddress named)
         List<Line> lines = nodes[0] == '$' ? Parse(nodes, asked) : [];
         bool isMarekvs = info.Contains("marekvs_version:", StringComparison.Ordinal);
         Doubt = info[0] == '-' && nodes[0] == '-' && !nodes.Contains("disabled", StringComparison.Ordinal)
-            ? $"{asked} answers neither INFO nor CLUSTER NODES: if it is in a Redis Cluster, only its own slots are taken"
+            ? $"{asked} answers neither INFO nor CLUSTER NODES: if it is in a Redis Cluster, only its own slots are copied"
             : null;
         Histories =
         [
@@ -113,7 +113,7 @@ internal sealed class MasterSearch(ServerAddress named)
             }
             else if (slots.Length > 0)
             {
-                throw new IOException($"{asked} does not know where one of the masters of its cluster is");
+                throw new IOException($"{asked} has no address for one of the masters of its cluster");
             }
         }
 

@@ -20,7 +20,7 @@ internal static class LatencySummary
     {
         var text = new StringBuilder();
         text.Append(
-            $"# HELP {Name} Time within which a share of the calls ended, since the start or CONFIG RESETSTAT.\n" +
+            $"# HELP {Name} Command latency quantiles since startup or CONFIG RESETSTAT.\n" +
             $"# TYPE {Name} summary\n");
         foreach (CommandEntry entry in server.Table.All)
         {

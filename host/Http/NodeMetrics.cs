@@ -73,12 +73,12 @@ internal sealed class NodeMetrics
     {
         string[] command = ["command"];
         Counter processed = _factory.CreateCounter("marekvs_commands_total", "Commands run.", command);
-        Counter seconds = _factory.CreateCounter("marekvs_command_seconds_total", "Time commands ran.", command);
-        Counter failed = _factory.CreateCounter("marekvs_commands_failed_total", "Commands that answered an error.",
+        Counter seconds = _factory.CreateCounter("marekvs_command_seconds_total", "Time spent running commands.", command);
+        Counter failed = _factory.CreateCounter("marekvs_commands_failed_total", "Commands that returned an error.",
             command);
         Counter rejected = _factory.CreateCounter("marekvs_commands_rejected_total",
             "Commands refused before they ran.", command);
-        Counter errors = _factory.CreateCounter("marekvs_error_replies_total", "Error answers by code.", ["code"]);
+        Counter errors = _factory.CreateCounter("marekvs_error_replies_total", "Error replies by code.", ["code"]);
         _refresh.Add(_ =>
         {
             foreach (CommandEntry entry in _server.Table.All)
@@ -106,7 +106,7 @@ internal sealed class NodeMetrics
     private void AddProcess(CollectorRegistry registry)
     {
         DotNetStats.Register(registry);
-        Gauge info = _factory.CreateGauge("marekvs_info", "What runs here; always 1.",
+        Gauge info = _factory.CreateGauge("marekvs_info", "Build information; always 1.",
             ["version", "storage", "cluster"]);
         info.WithLabels(NodeVersion.Marekvs, _server.Settings.Storage.Name, _server.Settings.Cluster.Name).Set(1);
     }

@@ -14,7 +14,7 @@ internal static class FileCheck
         RdbSurvey survey = source.Survey;
         terminal.Tell(
             $"{source.Name}: RDB version {survey.Version}{(survey.Writer is null ? "" : $" of {survey.Writer}")}, " +
-            $"{source.File.Length:N0} bytes, {(survey.HasChecksum ? "checksum right" : "no checksum")}");
+            $"{source.File.Length:N0} bytes, {(survey.HasChecksum ? "checksum OK" : "no checksum")}");
         new RdbCommands(source.File, static _ => { }).Send();
         foreach ((string name, string text) in Contents(survey).Concat(Differences(survey).DefaultIfEmpty(("differs", "nothing"))))
         {

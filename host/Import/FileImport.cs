@@ -45,7 +45,7 @@ internal sealed class FileImport
         {
             throw new IOException(
                 $"{_source.Name}: {e.Message}\nThe first {_progress[_source].Items:N0} of its {survey.Keys + survey.Libraries:N0} keys and " +
-                "libraries are in. More may be, some in part; --resume goes on from there.",
+                "libraries were imported. Later ones may be partly imported; continue with --resume.",
                 e);
         }
 

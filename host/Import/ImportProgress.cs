@@ -22,7 +22,7 @@ internal sealed class ImportProgress(string path, ServerAddress target, Terminal
         if (File.Exists(path))
         {
             _marks = FollowOrders.Decode(File.ReadAllBytes(path), ImportJson.Default.DictionaryStringMark) ??
-                throw new InvalidDataException($"{path} is not what an import leaves");
+                throw new InvalidDataException($"{path} is not an import state file");
             IsKept = true;
         }
     }
@@ -43,7 +43,7 @@ internal sealed class ImportProgress(string path, ServerAddress target, Terminal
         {
             if (!_hasFailed)
             {
-                terminal.Complain($"This import cannot be resumed; --state names another place for that: {e.Message}");
+                terminal.Complain($"This import cannot be resumed if it fails; give --state a writable path: {e.Message}");
             }
 
             _hasFailed = true;

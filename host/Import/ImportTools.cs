@@ -15,21 +15,21 @@ internal sealed class ImportTools(IReadOnlyDictionary<string, string> environmen
     private readonly Argument<string[]> _sources = new("sources")
     {
         Description = "RDB files, - for standard input, or redis[s]://[[user]:password@]host[:port] of a running server " +
-            $"(its password also in {SettingTable.MasterPassword.Variable}).",
+            $"(or set its password in {SettingTable.MasterPassword.Variable}).",
         Arity = ArgumentArity.OneOrMore,
     };
 
     private readonly Option<string> _target = new("--to")
     {
-        Description = $"The node, as host:port or a URL (its password also in {SettingTable.Password.Variable}).",
+        Description = $"The target node, as host:port or a URL (or set its password in {SettingTable.Password.Variable}).",
         DefaultValueFactory = _ => "127.0.0.1:6379",
     };
 
-    private readonly Option<bool> _resume = new("--resume") { Description = "Go on where an import of the same data broke off." };
+    private readonly Option<bool> _resume = new("--resume") { Description = "Resume an interrupted import of the same data." };
 
     private readonly Option<string> _state = new("--state")
     {
-        Description = "Where it is noted how far the import is, until it is complete.",
+        Description = "File that records progress until the import is complete.",
         DefaultValueFactory = _ => "marekvs-import.json",
     };
 
@@ -45,11 +45,12 @@ internal sealed class ImportTools(IReadOnlyDictionary<string, string> environmen
 
     public Command[] CreateCommands()
     {
-        var import = new Command("import", "Bring the keys and functions of RDB files into a running node; keys of the same names are replaced.")
+        var import = new Command("import",
+            "Import keys and functions from RDB files into a running node, replacing keys of the same name.")
         {
             _sources, _target, _resume, _state,
         };
-        var check = new Command("check", "Say what is in RDB files, and what would differ after an import.") { _sources };
+        var check = new Command("check", "Report the contents of RDB files, and what would differ after an import.") { _sources };
         import.SetAction(parsed => Run(parsed, (urls, sources) => Import(parsed, urls, sources)));
         check.SetAction(parsed => Run(parsed, (_, sources) => Check(sources)));
         return [import, check];

@@ -28,7 +28,7 @@ internal sealed class ServerUrls(IReadOnlyDictionary<string, string> environment
         if (!Uri.TryCreate(IsUrl(text) ? text : $"redis://{text}", UriKind.Absolute, out Uri? url) ||
             url is not { Scheme: "redis" or "rediss" or "valkey" or "valkeys", PathAndQuery: "/", Fragment: "", Host.Length: > 0 })
         {
-            throw new InvalidDataException("a server is named as redis[s]://[[user]:password@]host[:port], without a database");
+            throw new InvalidDataException("expected redis[s]://[[user]:password@]host[:port], without a database");
         }
 
         string[] login = [.. url.UserInfo.Split(':', 2).Select(Uri.UnescapeDataString)];

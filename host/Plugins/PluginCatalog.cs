@@ -79,7 +79,7 @@ internal sealed class PluginCatalog
     {
         if (!RuntimeFeature.IsDynamicCodeSupported)
         {
-            _mistakes.Add($"{file} does not load: the native build loads no plugins; take the usual one");
+            _mistakes.Add($"{file} does not load: the native build loads no plugins; use the standard build");
             return;
         }
 
@@ -166,7 +166,7 @@ internal sealed class PluginCatalog
             }
             catch (Exception e) when (e is not OutOfMemoryException)
             {
-                _mistakes.Add($"{CodeFile.Of(type)}: {type.FullName} cannot be made: {e.Message}");
+                _mistakes.Add($"{CodeFile.Of(type)}: {type.FullName} cannot be instantiated: {e.Message}");
             }
         }
 
@@ -208,7 +208,7 @@ internal sealed class PluginCatalog
         }
         else if (!_mistakes.Any(m => m.Contains(folder, StringComparison.OrdinalIgnoreCase)))
         {
-            _mistakes.Add($"{folder} brings no {word} named \"{name}\"");
+            _mistakes.Add($"{folder} exports no {word} named \"{name}\"");
         }
 
         return null;

@@ -41,7 +41,7 @@ internal static class PluginFolder
         if (File.Exists(shared))
         {
             mistakes.Add(
-                $"{shared} is a private copy of what the host shares; reference it with Private=\"false\" and " +
+                $"{shared} duplicates an assembly of the host; reference it with Private=\"false\" and " +
                 "ExcludeAssets=\"runtime\" and delete the copy");
             return null;
         }

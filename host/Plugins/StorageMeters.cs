@@ -13,7 +13,7 @@ internal sealed class StorageMeters
     {
         _time = time;
         Histogram seconds = metrics.CreateHistogram(
-            "marekvs_storage_operation_seconds", "Time operations of the store took.", ["operation"],
+            "marekvs_storage_operation_seconds", "Duration of store operations.", ["operation"],
             new HistogramConfiguration { Buckets = Histogram.ExponentialBuckets(0.000_01, 4, 9) });
         Counter failures = metrics.CreateCounter(
             "marekvs_storage_operation_failures_total", "Operations of the store that failed.", ["operation"]);

@@ -14,7 +14,7 @@ internal sealed class HashTemplates
     private long _bytes;
 
     public IReadOnlyList<byte[]> this[ulong number] =>
-        _fields.GetValueOrDefault(number) ?? throw new RecordFormatException("a hash has a template that was not given");
+        _fields.GetValueOrDefault(number) ?? throw new RecordFormatException("a hash refers to an undefined template");
 
     /// <summary>Passes over the fields of a hash that brings its template along: 0 and a listpack, or 1, a count and
     /// strings.</summary>
@@ -55,7 +55,7 @@ internal sealed class HashTemplates
         _bytes += bytes + ObjectBytes;
         if (_bytes > Limits.HashTemplateBytesMax)
         {
-            throw new RecordFormatException("its templates of hashes take more memory than they may");
+            throw new RecordFormatException("its hash templates exceed the memory limit");
         }
     }
 }

@@ -37,7 +37,7 @@ internal sealed class RdbFileReader
         ReadOnlySpan<byte> digits = IsValkey ? header[^3..] : header.StartsWith("REDIS"u8) ? header[^4..] : [];
         if (!int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int version) || version == 0)
         {
-            throw new InvalidDataException("this is no RDB file: it begins with neither REDIS nor VALKEY and a version");
+            throw new InvalidDataException("not an RDB file: it does not begin with REDIS or VALKEY and a version");
         }
 
         Version = version <= VersionMax
@@ -131,7 +131,7 @@ internal sealed class RdbFileReader
         ulong given = footerBytes == 0 ? 0 : (ulong)Input.ReadInt64();
         return given == 0 || given == checksum
             ? (checksum, given != 0)
-            : throw new InvalidDataException("the file is damaged: its checksum is not that of its content");
+            : throw new InvalidDataException("the file is damaged: checksum mismatch");
     }
 
     public InvalidDataException Damaged(string how) =>
@@ -211,7 +211,7 @@ internal sealed class RdbFileReader
         {
             _name.WriteBytes(RdbValueLayout.TypeOf(ValueType, IsValkey) is not null
                 ? Input.ReadString()
-                : throw new RecordFormatException($"{ValueType} is no known type of a value"));
+                : throw new RecordFormatException($"unknown value type {ValueType}"));
         }
 
         EarliestFieldDeadline = isPreview ? 1
@@ -265,7 +265,7 @@ internal sealed class RdbFileReader
         {
             if (name.SequenceEqual("keydb-subexpire-when"u8))
             {
-                LeftOut?.Invoke("deadlines that KeyDB has for members");
+                LeftOut?.Invoke("KeyDB member expirations");
             }
 
             Input.SkipStrings(1);
@@ -280,7 +280,7 @@ internal sealed class RdbFileReader
             Input.SkipLengths(2);
         }
 
-        LeftOut?.Invoke("unfinished migrations of slots, of whose keys the file may have a part");
+        LeftOut?.Invoke("unfinished slot migrations, whose keys may be incomplete in the file");
     }
 
     private void SkipKeyMetadata()
@@ -291,7 +291,7 @@ internal sealed class RdbFileReader
             RdbValueLayout.SkipModuleParts(Input);
         }
 
-        LeftOut?.Invoke("what modules have attached to keys");
+        LeftOut?.Invoke("key metadata of modules");
     }
 
     private static int ToDatabase(ulong number) =>

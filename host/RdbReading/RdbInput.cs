@@ -109,7 +109,7 @@ internal sealed class RdbInput(Stream file)
         };
         if (Math.Max(stored, first == Packed ? ReadLength() : 0) > Limits.ValueBytesMax)
         {
-            throw new RecordFormatException("a string is longer than any may be");
+            throw new RecordFormatException("a string exceeds the maximum length");
         }
 
         Skip(stored);
@@ -121,7 +121,7 @@ internal sealed class RdbInput(Stream file)
         < Length32 => (ulong)(((first - Length14) << 8) | ReadByte()),
         Length32 => BinaryPrimitives.ReadUInt32BigEndian(ReadBytes(sizeof(uint))),
         Length64 => BinaryPrimitives.ReadUInt64BigEndian(ReadBytes(sizeof(ulong))),
-        _ => throw new RecordFormatException("unknown form of a length"),
+        _ => throw new RecordFormatException("unknown length encoding"),
     };
 
     private void MoveWindow(long from, int count)

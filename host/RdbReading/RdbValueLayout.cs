@@ -87,7 +87,7 @@ internal static class RdbValueLayout
                     input.SkipStrings(1);
                     break;
                 default:
-                    throw new RecordFormatException("unknown form of a part of a module's value");
+                    throw new RecordFormatException("unknown encoding in a module value");
             }
         }
     }

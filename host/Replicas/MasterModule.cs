@@ -32,9 +32,9 @@ internal sealed class MasterModule(ServerContext server) : IModule
             Row("PSYNC", -3, Operator | NoAsyncLoading | NoMulti, SyncFromOffset, "2.8.0", "O(N) where N is the size of the data",
                 "Sends every change from an offset on, or after a snapshot."),
             Row("REPLCONF", -1, Operator | Loading | Stale | AllowBusy, Configure, "3.0.0", "O(1)",
-                "Says what a replica wants, and how far it is."),
+                "Sets a replica's options or acknowledges its offset."),
             Row("FAILOVER", -1, Operator | Stale, FailOver, "6.2.0", "O(1)",
-                "Would hand the part of the master over; every node takes writes."));
+                "Not supported: every node accepts writes."));
     }
 
     private static string WordOf(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, WordBytesMax)]);

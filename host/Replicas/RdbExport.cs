@@ -51,7 +51,7 @@ internal sealed class RdbExport(string directory, ScriptStatus scripts, Backgrou
         file.End();
         foreach ((string type, long count) in keys?.LeftOut.ToArray() ?? [])
         {
-            logger.LogWarning("{Count} keys of type {Type} are left out of the snapshot: Redis has no form for them", count, type);
+            logger.LogWarning("{Count} keys of type {Type} are left out of the snapshot: RDB has no encoding for them", count, type);
         }
     }
 

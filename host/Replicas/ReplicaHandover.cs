@@ -22,7 +22,7 @@ internal sealed class ReplicaHandover(ServerContext server, ILogger logger)
             return;
         }
 
-        logger.LogInformation("Writers wait until the replicas have everything");
+        logger.LogInformation("Pausing writes until the replicas have caught up");
         server.Clients.BeginPause(TimeSpan.MaxValue, PauseKind.Write);
         await CatchUpAsync();
 

@@ -77,7 +77,7 @@ internal sealed class ReplicaLink(Session session, bool isPsync, ReplicationHist
             else
             {
                 Enter(ReplicaState.Online, output, Wishes.KnowsPsync2 ? $"+CONTINUE {history.Id}" : "+CONTINUE");
-                logger.LogInformation("Replica {Address} goes on from offset {Offset}", session.RemoteAddress, resumed.Offset);
+                logger.LogInformation("Replica {Address} resumes from offset {Offset}", session.RemoteAddress, resumed.Offset);
             }
 
             if (_cursor is not null)
@@ -94,7 +94,7 @@ internal sealed class ReplicaLink(Session session, bool isPsync, ReplicationHist
 #pragma warning disable CA1031 // Modules write the values: whatever they throw ends this replica alone.
         catch (Exception e)
         {
-            logger.LogError("Replica {Address} gets no snapshot: {Reason}", session.RemoteAddress, e.Message);
+            logger.LogError("Cannot send a snapshot to replica {Address}: {Reason}", session.RemoteAddress, e.Message);
             if (_state == ReplicaState.Waiting)
             {
                 Enter(ReplicaState.Copying, output, $"-ERR there is no snapshot: {e.Message}");
@@ -132,7 +132,7 @@ internal sealed class ReplicaLink(Session session, bool isPsync, ReplicationHist
         bool isLost = _state == ReplicaState.Online
             ? isPsync && Silence > patience
             : session.Output.WaitingBytes > 0 && _time.GetElapsedTime(session.Output.TakenAt) > patience;
-        if ((isLost ? "it has given no sign for longer than repl-timeout" : _cursor?.Ending) is { } reason)
+        if ((isLost ? "no response within repl-timeout" : _cursor?.Ending) is { } reason)
         {
             Drop(reason);
         }

@@ -149,7 +149,7 @@ internal sealed class ReplicaRegistry(
             }
             else if (settings.BacklogSeconds > 0 && _secondsAlone > settings.BacklogSeconds)
             {
-                history.Backlog?.End("no replica has come back");
+                history.Backlog?.End("no replica has reconnected");
             }
             else if (_secondsSincePing >= settings.ReplicaPingSeconds)
             {

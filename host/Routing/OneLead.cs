@@ -160,7 +160,8 @@ internal sealed class OneLead : IPeerQuestions
         }
         catch (OperationCanceledException)
         {
-            _logger.LogWarning("This node cannot lead yet, and refuses what waited: a connected node has not let go");
+            _logger.LogWarning(
+                "Global coordinator handoff timed out: a connected node has not released its keys; waiting commands are refused");
             return LeadClaim.Open;
         }
     }
@@ -195,7 +196,7 @@ internal sealed class OneLead : IPeerQuestions
             {
                 if (isCut)
                 {
-                    _logger.LogWarning("This node leads though others follow one that it cannot reach, or none");
+                    _logger.LogWarning("This node is now the global coordinator, although other nodes use an unreachable one or none");
                 }
 
                 Volatile.Write(ref _readyRound, round);
@@ -242,7 +243,7 @@ internal sealed class OneLead : IPeerQuestions
             }
             catch (SharedMapException e)
             {
-                _logger.LogWarning("That one node leads for all is not on disk: {Reason}", e.Message);
+                _logger.LogWarning("Cannot persist the switch to a global coordinator: {Reason}", e.Message);
             }
         }
     }
@@ -261,7 +262,7 @@ internal sealed class OneLead : IPeerQuestions
         {
             _isAgreed = true;
             _logger.LogInformation(
-                "Clients use keys of several nodes together: one node at a time runs all that looks before it writes");
+                "A command used keys of several coordinators: all read-modify-write commands now run on one global coordinator");
         }
     }
 }

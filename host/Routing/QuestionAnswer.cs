@@ -38,7 +38,7 @@ internal sealed class QuestionAnswer : IExecution
         }
         catch (Exception e)
         {
-            logger.LogError(e, "A question of another node ({Name}) could not be answered", _questions.Name);
+            logger.LogError(e, "A request from another node ({Name}) failed", _questions.Name);
         }
 #pragma warning restore CA1031
 

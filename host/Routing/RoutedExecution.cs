@@ -246,7 +246,7 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
         }
         catch (StorageException failure)
         {
-            _logger.LogError(failure, "{Command} for another node failed: the storage provider failed", Name);
+            _logger.LogError(failure, "{Command} forwarded by another node failed: the storage provider failed", Name);
             Answer(RespErrors.StorageFailed);
         }
         catch (IOException) when (_keyspace.HasJournalFailed)
@@ -260,7 +260,7 @@ internal sealed class RoutedExecution : IExecution, ISession, ITicketHolder, ITh
 #pragma warning disable CA1031 // Whatever a handler throws, the client at the other node is to know that it is over.
         catch (Exception failure)
         {
-            _logger.LogError(failure, "{Command} for another node broke a promise", Name);
+            _logger.LogError(failure, "Internal error in {Command} forwarded by another node", Name);
             Answer("ERR the command failed at the node that ran it; see its log"u8);
         }
 #pragma warning restore CA1031

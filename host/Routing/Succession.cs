@@ -93,7 +93,8 @@ internal sealed class Succession(ICommandRouter router, ushort self, RunsHere ru
 
             if (time.GetElapsedTime(began) >= PeerQuestion.CutAfter && Interlocked.Exchange(ref _apartRound, _round) != _round)
             {
-                logger.LogWarning("Node {Node} counts as cut off: it names other owners than this node does", refuser);
+                logger.LogWarning(
+                    "Assuming a network partition: node {Node} disagrees with this node about partition coordinators", refuser);
             }
 
             await Task.Delay(Pause, time).ConfigureAwait(false);
@@ -159,7 +160,7 @@ internal sealed class Succession(ICommandRouter router, ushort self, RunsHere ru
         }
         catch (OperationCanceledException)
         {
-            logger.LogWarning("A connected node counts as cut off: it has not let go of what this node takes over as an owner");
+            logger.LogWarning("Assuming a network partition: a connected node did not complete the coordinator handoff in time");
             lock (_lock)
             {
                 (_claimed, _claim) = (Owned(), null);

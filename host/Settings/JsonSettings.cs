@@ -34,7 +34,7 @@ internal sealed class JsonSettings
             if (!Utf8.IsValid(text))
             {
                 int line = text.AsSpan(0, Utf8Prefix(text)).Count((byte)'\n') + 1;
-                reader.Report($"{file} has bytes in line {line} that are no UTF-8; save it as UTF-8");
+                reader.Report($"{file} has invalid UTF-8 in line {line}; save it as UTF-8");
                 return;
             }
 
@@ -125,7 +125,7 @@ internal sealed class JsonSettings
             }
             else
             {
-                _reader.Report($"{place} must be a text, a number, true, false or a list of texts");
+                _reader.Report($"{place} must be a string, a number, true, false or a list of strings");
             }
         }
     }

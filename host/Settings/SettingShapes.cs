@@ -41,10 +41,10 @@ internal static class SettingShapes
         OneOf(("no", Demand.No), ("optional", Demand.Optional), ("yes", Demand.Yes));
 
     public static SettingShape<IReadOnlyList<double>> Percentages { get; } = new(
-        "numbers from 0 to 100 with blanks between them", JsonForm.Text, TryPercentages);
+        "numbers from 0 to 100, separated by spaces", JsonForm.Text, TryPercentages);
 
     public static SettingShape<MemorySize> Memory { get; } = new(
-        "a size such as 2gb, or a share of the machine such as 25%", JsonForm.Text | JsonForm.Number,
+        "a size such as 2gb, or a percentage of RAM such as 25%", JsonForm.Text | JsonForm.Number,
         MemorySize.TryParse);
 
     /// <summary>A whole number within bounds.</summary>

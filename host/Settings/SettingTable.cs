@@ -15,23 +15,23 @@ internal static class SettingTable
 
     public static readonly Setting<string> Storage = new(
         "storage.provider", "MAREKVS_STORAGE", "rocksdb", Text,
-        "The store that keeps the data; --settings lists its own settings.");
+        "Storage provider; --settings lists its settings.");
 
     public static readonly Setting<string> Cluster = new(
         "cluster.provider", "MAREKVS_CLUSTER", "standalone", Text,
-        "How nodes find each other; --settings lists its own settings.");
+        "Cluster provider; --settings lists its settings.");
 
     public static readonly Setting<int> NodeId = new(
         "node.id", "MAREKVS_NODE_ID", "1", Number(1, 65535),
-        "This node's number, unique in its cluster and never given to another node.");
+        "Node ID. It must be unique in the cluster and never reused for another node.");
 
     public static readonly Setting<string> DataDirectory = new(
         "node.data", "MAREKVS_DATA_DIR", "data", Text,
-        "Directory of journal and store; one process at a time may use it.");
+        "Data directory, for the journal and the store. Only one process can use it at a time.");
 
     public static readonly Setting<string> BackupDirectory = new(
         "node.backup", "MAREKVS_BACKUP_DIR", "backupdir", Text,
-        "Where BACKUP writes; a relative path is relative to node.data.");
+        "Directory that BACKUP writes to, absolute or relative to node.data.");
 
     public static readonly Setting<string> RdbFile = new(
         "node.rdb", "MAREKVS_RDB_FILE", "", Text,
@@ -39,74 +39,74 @@ internal static class SettingTable
 
     public static readonly Setting<string> PluginsDirectory = new(
         "node.plugins", "MAREKVS_PLUGINS", "plugins", Text,
-        "Where plugins lie; a relative path is relative to the program.");
+        "Plugin directory, absolute or relative to the executable.");
 
     public static readonly Setting<string> MorePlugins = new(
         "node.morePlugins", "MAREKVS_MORE_PLUGINS", "", Text,
-        "A directory like node.plugins that is looked at first, for plugins of your own beside an installed program.");
+        "Additional directory for your own plugins, searched before node.plugins.");
 
     public static readonly Setting<int> Shards = new(
         "node.shards", "MAREKVS_SHARDS", "auto", NumberOrAuto(1, 64),
-        "Parts of the keyspace that can be written at the same time; auto: one per processor.");
+        "Number of lock shards, the parts of the keyspace that can be written in parallel; auto: one per core.");
 
     public static readonly Setting<int> Databases = new(
         "node.databases", "MAREKVS_DATABASES", "16", Number(1, StoredName.Spaces),
-        "Databases that clients may select; the same on all nodes.");
+        "Number of databases. Use the same value on all nodes.");
 
     public static readonly Setting<LogLevel> LogFrom = new(
         "node.logLevel", "MAREKVS_LOGLEVEL", "info",
         OneOf(
             ("debug", LogLevel.Debug), ("info", LogLevel.Information), ("warning", LogLevel.Warning),
             ("error", LogLevel.Error), ("none", LogLevel.None)),
-        "The least severe messages that are printed: debug, info, warning, error or none.");
+        "Log level: debug, info, warning, error or none.");
 
     public static readonly Setting<string> LogFile = new(
         "node.logFile", "MAREKVS_LOGFILE", "", Text,
-        "The file that the log is added to; empty: standard output.");
+        "File to append the log to; empty: standard output.");
 
     public static readonly Setting<string> PidFile = new(
         "node.pidFile", "MAREKVS_PIDFILE", "", Text,
-        "A file that holds the number of the process while it serves.");
+        "File that holds the process ID while the node runs.");
 
     public static readonly Setting<bool> Daemonizes = new(
         "node.daemonize", "MAREKVS_DAEMONIZE", "false", TrueOrFalse,
-        "Go on in the background once the node is ready, unless systemd waits for it.");
+        "Run in the background once the node is ready, unless systemd supervises it.");
 
     public static readonly Setting<ListenAddress> RespAddress = new(
         "listen.resp", "MAREKVS_RESP_ADDR", "127.0.0.1:6379", Address,
-        "Where Redis clients connect; port 0 lets the system choose.");
+        "Address and port for Redis clients; port 0 picks a free port.");
 
     public static readonly Setting<IReadOnlyList<IPAddress>> FurtherAddresses = new(
         "listen.furtherAddresses", "MAREKVS_FURTHER_ADDRS", "", Addresses,
-        "Addresses beside that of listen.resp on which all ports for clients are opened.");
+        "Addresses to bind all client ports to, in addition to that of listen.resp.");
 
     public static readonly Setting<bool> HasPlainPort = new(
         "listen.plain", "MAREKVS_PLAIN", "true", TrueOrFalse,
-        "Whether the port of listen.resp is opened; false leaves TLS and the Unix socket.");
+        "Open the plaintext port of listen.resp; false leaves only TLS and the Unix socket.");
 
     public static readonly Setting<OptionalPort> TlsPort = new(
         "listen.tlsPort", "MAREKVS_PORT_TLS", "0", Port,
-        "Where Redis clients connect with TLS; 0: nowhere; auto lets the system choose.");
+        "TLS port for Redis clients; 0: disabled; auto picks a free port.");
 
     public static readonly Setting<OptionalPort> SentinelPort = new(
         "listen.sentinelPort", "MAREKVS_PORT_SENTINEL", "0", Port,
-        "Where the node answers as a Sentinel, mostly 26379; 0: nowhere; auto lets the system choose.");
+        "Port of the built-in Sentinel, usually 26379; 0: disabled; auto picks a free port.");
 
     public static readonly Setting<string> UnixSocket = new(
         "listen.unixSocket", "MAREKVS_UNIXSOCKET", "", Text,
-        "A socket in the file system for Redis clients.");
+        "Path of a Unix socket for Redis clients.");
 
     public static readonly Setting<UnixFileMode> UnixSocketMode = new(
         "listen.unixSocketMode", "MAREKVS_UNIXSOCKETPERM", "0", Permissions,
-        "Who may use it, such as 770; 0 leaves it to the umask.");
+        "Permissions of the Unix socket, such as 770; 0: use the umask.");
 
     public static readonly Setting<ListenAddress> HttpAddress = new(
         "listen.http", "MAREKVS_HTTP_ADDR", "127.0.0.1:9121", Address,
-        "Where /metrics, /status, /alive, /ready and /drain are served.");
+        "HTTP address and port for /metrics, /status, /alive, /ready and /drain.");
 
     public static readonly Setting<IReadOnlyList<string>> HttpNames = new(
         "listen.httpNames", "MAREKVS_HTTP_NAMES", "", Names,
-        "Public names under which HTTP is asked, such as db1.example.com or *.example.com; addresses and private names " +
+        "Public host names allowed in HTTP requests, such as db1.example.com or *.example.com; addresses and private names " +
         "always work.");
 
     public static readonly Setting<Audience> ConsoleAudience = new(
@@ -120,106 +120,106 @@ internal static class SettingTable
 
     public static readonly Setting<bool> ShowsCluster = new(
         "listen.mode", "MAREKVS_REDIS_MODE", "cluster", OneOf(("cluster", true), ("standalone", false)),
-        "What a node of a cluster shows itself as in INFO, HELLO and CLUSTER NODES: cluster, or standalone, so that " +
-        "StackExchange.Redis sends commands with keys of several slots.");
+        "Mode that a cluster node reports in INFO, HELLO and CLUSTER NODES: cluster or standalone. With standalone, " +
+        "StackExchange.Redis allows cross-slot commands.");
 
     public static readonly Setting<IReadOnlyList<string>> Users = new(
         "access.users", "MAREKVS_USERS", "", Lines,
-        "Users with their ACL rules, such as \"alice on >secret ~cache:* +@read\"; in the environment one a line.")
+        "Users and their ACL rules, such as \"alice on >secret ~cache:* +@read\"; one per line in the environment variable.")
     { IsSecret = true };
 
     public static readonly Setting<string> AclFile = new(
         "access.file", "MAREKVS_ACLFILE", "", Text,
-        "File of users for ACL LOAD and ACL SAVE, read at the start; instead of access.users.");
+        "ACL file, read at startup and used by ACL LOAD and ACL SAVE. Cannot be combined with access.users.");
 
     public static readonly Setting<IReadOnlyList<string>> RenamedCommands = new(
         "access.renamedCommands", "MAREKVS_RENAMED_COMMANDS", "", Lines,
-        "Commands with another name, as in \"CONFIG b840fc\", or with none, as in \"FLUSHALL\"; in the environment one a line.")
+        "Commands to rename (\"CONFIG b840fc\") or disable (\"FLUSHALL\"); one per line in the environment variable.")
     { IsSecret = true };
 
     public static readonly Setting<long> AclLogLength = new(
         "access.logLength", "MAREKVS_ACLLOG_MAX_LEN", "128", LongNumber(0),
-        "Refusals that ACL LOG remembers.");
+        "Maximum number of ACL LOG entries.");
 
     public static readonly Setting<bool> AllowsChannelsAtFirst = new(
         "access.pubsubDefault", "MAREKVS_ACL_PUBSUB_DEFAULT", "resetchannels",
         OneOf(("resetchannels", false), ("allchannels", true)),
-        "Whether a new user may use every channel: resetchannels (none) or allchannels.");
+        "Default channel access of new users: resetchannels (none) or allchannels.");
 
     public static readonly Setting<bool> ProtectedMode = new(
         "listen.protectedMode", "MAREKVS_PROTECTED_MODE", "true", TrueOrFalse,
-        "Refuse clients of other machines while there is no password.");
+        "Refuse remote clients while no password is set.");
 
     public static readonly Setting<int> Backlog = new(
         "listen.backlog", "MAREKVS_BACKLOG", "511", Number(1, 65535),
-        "Connections the system holds until they are accepted.");
+        "TCP listen backlog.");
 
     public static readonly Setting<int> KeepAliveSeconds = new(
         "listen.keepAliveSeconds", "MAREKVS_TCP_KEEPALIVE", "300", Number(0, int.MaxValue),
-        "Ask a client that was silent for so long whether it is still there, and close it when it is not; 0: never.");
+        "Idle time before TCP keepalive probes check for a dead client; 0: disabled.");
 
     public static readonly Setting<int> SocketThreads = new(
         "listen.socketThreads", "MAREKVS_SOCKET_THREADS", "auto", NumberOrAuto(1, 256),
-        "Threads that read sockets and run commands; auto: half the processors, at least one.");
+        "Threads that read sockets and run commands; auto: half the cores, at least one.");
 
     public static readonly Setting<string> TlsCertificate = new(
         "tls.certificate", "MAREKVS_TLS_CERT_FILE", "", Text,
-        "PEM file with this node's certificate, followed by those between it and the authority.");
+        "PEM file with this node's certificate, followed by any intermediate certificates.");
 
     public static readonly Setting<string> TlsKey = new(
         "tls.key", "MAREKVS_TLS_KEY_FILE", "", Text,
-        "PEM file with its private key, unless that is in the same file.");
+        "PEM file with the private key, unless the certificate file includes it.");
 
     public static readonly Setting<string> TlsKeyPassword = new(
         "tls.keyPassword", "MAREKVS_TLS_KEY_FILE_PASS", "", Text,
-        "What that key is encrypted with.")
+        "Passphrase of the private key.")
     { IsSecret = true };
 
     public static readonly Setting<string> TlsClientCertificate = new(
         "tls.clientCertificate", "MAREKVS_TLS_CLIENT_CERT_FILE", "", Text,
-        "Another certificate for the connections that this node makes.");
+        "Separate client certificate for outgoing connections.");
 
     public static readonly Setting<string> TlsClientKey = new(
         "tls.clientKey", "MAREKVS_TLS_CLIENT_KEY_FILE", "", Text,
-        "Its private key.");
+        "Private key of the client certificate.");
 
     public static readonly Setting<string> TlsClientKeyPassword = new(
         "tls.clientKeyPassword", "MAREKVS_TLS_CLIENT_KEY_FILE_PASS", "", Text,
-        "What that key is encrypted with.")
+        "Passphrase of the client certificate's key.")
     { IsSecret = true };
 
     public static readonly Setting<string> TlsAuthorities = new(
         "tls.authorities", "MAREKVS_TLS_CA_CERT_FILE", "", Text,
-        "PEM file with the authorities whose certificates are trusted.");
+        "PEM file with trusted CA certificates.");
 
     public static readonly Setting<string> TlsAuthoritiesDirectory = new(
         "tls.authoritiesDirectory", "MAREKVS_TLS_CA_CERT_DIR", "", Text,
-        "A directory of such files, named *.pem, *.crt or by their hashes.");
+        "Directory of trusted CA certificates, named *.pem, *.crt or by hash.");
 
     public static readonly Setting<Demand> TlsClientCertificates = new(
         "tls.authClients", "MAREKVS_TLS_AUTH_CLIENTS", "yes", Demands,
-        "Whether clients must show a certificate: yes, optional or no.");
+        "Whether clients must present a certificate: yes, optional or no.");
 
     public static readonly Setting<CertifiedName> TlsUserFrom = new(
         "tls.authClientsUser", "MAREKVS_TLS_AUTH_CLIENTS_USER", "off",
         OneOf(("off", CertifiedName.Off), ("CN", CertifiedName.CN), ("URI", CertifiedName.URI)),
-        "Log a client in as the user that its certificate names: off, CN or URI.");
+        "Certificate field that authenticates a client as an ACL user: off, CN or URI.");
 
     public static readonly Setting<string> TlsProtocols = new(
         "tls.protocols", "MAREKVS_TLS_PROTOCOLS", "", Text,
-        "TLSv1.2 or TLSv1.3, to speak only that one.");
+        "Restrict TLS to one version: TLSv1.2 or TLSv1.3.");
 
     public static readonly Setting<bool> TlsResumesSessions = new(
         "tls.sessionCaching", "MAREKVS_TLS_SESSION_CACHING", "true", TrueOrFalse,
-        "Let clients resume sessions, where they are not asked for certificates.");
+        "Allow TLS session resumption when client certificates are not requested.");
 
     public static readonly Setting<int> TlsReloadSeconds = new(
         "tls.reloadSeconds", "MAREKVS_TLS_AUTO_RELOAD_INTERVAL", "10", Number(0, int.MaxValue),
-        "How often the files are read to see whether they have changed; 0: never.");
+        "Interval between checks for changed TLS files; 0: never reload.");
 
     public static readonly Setting<Demand> TlsBetweenNodes = new(
         "tls.cluster", "MAREKVS_TLS_CLUSTER", "no", Demands,
-        "TLS between nodes: no, optional (with those that can, while a cluster goes over) or yes.");
+        "TLS between nodes: no, optional (with peers that support it, for a rolling migration) or yes.");
 
     public static readonly Setting<bool> TlsToMaster = new(
         "tls.replication", "MAREKVS_TLS_REPLICATION", "false", TrueOrFalse,
@@ -227,19 +227,19 @@ internal static class SettingTable
 
     public static readonly Setting<bool> TlsChecksNames = new(
         "tls.checkNames", "MAREKVS_TLS_CHECK_NAMES", "false", TrueOrFalse,
-        "The certificate of a server or node that this one calls must have the name that it is called by.");
+        "On outgoing connections, verify that the peer's certificate matches its host name.");
 
     public static readonly Setting<bool> TlsForHttp = new(
         "tls.http", "MAREKVS_TLS_HTTP", "false", TrueOrFalse,
-        "Serve HTTPS in the place of HTTP.");
+        "Serve HTTPS instead of HTTP.");
 
     public static readonly Setting<bool> TlsForSentinel = new(
         "tls.sentinel", "MAREKVS_TLS_SENTINEL", "false", TrueOrFalse,
-        "Speak TLS on listen.sentinelPort, and send its clients to ports with TLS.");
+        "Use TLS on listen.sentinelPort, and direct its clients to TLS ports.");
 
     public static readonly Setting<IReadOnlyList<string>> SentinelNames = new(
         "sentinel.names", "MAREKVS_SENTINEL_NAMES", "mymaster", Names,
-        "The names under which clients ask for their master.");
+        "Master names that the built-in Sentinel answers for.");
 
     public static readonly Setting<string> SentinelPassword = new(
         "sentinel.password", "MAREKVS_SENTINEL_PASSWORD", "", Text,
@@ -248,130 +248,130 @@ internal static class SettingTable
 
     public static readonly Setting<int> ClientsMax = new(
         "limits.clients", "MAREKVS_MAXCLIENTS", "10000", Number(1, int.MaxValue),
-        "Connections at one time.");
+        "Maximum number of client connections.");
 
     public static readonly Setting<int> IdleSeconds = new(
         "limits.idleSeconds", "MAREKVS_TIMEOUT", "0", Number(0, int.MaxValue),
-        "Close a client that was silent for so long; 0: never.");
+        "Close clients that are idle for this long; 0: never.");
 
     public static readonly Setting<long> BulkBytesMax = new(
         "limits.bulk", "MAREKVS_PROTO_MAX_BULK_LEN", "512mb", Bytes,
-        "The longest argument a client may send.");
+        "Maximum size of one argument.");
 
     public static readonly Setting<long> BacklogBytes = new(
         "limits.replicaBacklog", "MAREKVS_REPL_BACKLOG", "16mb", Bytes,
-        "Changes kept for a Redis replica that loses its connection; one that has missed more copies all data anew.");
+        "Replication backlog for Redis replicas that reconnect; a replica that missed more needs a full synchronisation.");
 
     public static readonly Setting<long> QueryBufferMax = new(
         "limits.queryBuffer", "MAREKVS_QUERY_BUFFER", "1gb", Bytes,
-        "The longest command a client may send.");
+        "Maximum size of one command.");
 
     public static readonly Setting<long> TrackedKeysMax = new(
         "limits.trackedKeys", "MAREKVS_TRACKING_TABLE_MAX_KEYS", "1000000", LongNumber(0),
-        "Keys remembered for client-side caching; 0: no bound.");
+        "Maximum number of keys tracked for client-side caching; 0: unlimited.");
 
     public static readonly Setting<OutputLimits> OutputBytesMax = new(
         "limits.output", "MAREKVS_OUTPUT_LIMITS", OutputLimitText.Format(OutputLimits.Default), OutputLimitText.Shape,
-        "Output that may wait for a client of a class: hard bytes, soft bytes, seconds beyond the soft bytes.");
+        "Output buffer limits per client class: hard limit, soft limit, and seconds allowed above the soft limit.");
 
     public static readonly Setting<MemorySize> ClientMemoryMax = new(
         "limits.clientMemory", "MAREKVS_MAXMEMORY_CLIENTS", "0", ClientMemoryText.Shape,
-        "Memory of all clients together, as a size or a percentage of memory.max; the largest are closed first. "
+        "Memory limit for all clients together, as a size or a percentage of memory.max; the largest are closed first. "
         + "0: unread output may take a quarter of the heap.");
 
     public static readonly Setting<KeyspaceEvents> Events = new(
         "keyspace.events", "MAREKVS_NOTIFY_KEYSPACE_EVENTS", "", EventLetters.Shape,
-        "Keyspace notifications that are published, in the letters of Redis's notify-keyspace-events.");
+        "Keyspace notifications to publish, with the flags of Redis's notify-keyspace-events.");
 
     public static readonly Setting<bool> RemoteEvents = new(
         "keyspace.remoteEvents", "MAREKVS_NOTIFY_REMOTE_EVENTS", "false", TrueOrFalse,
-        "Publish notifications for what other nodes wrote as well: \"replicated\", and \"del\" when the key is gone.");
+        "Also publish notifications for writes from other nodes: \"replicated\", and \"del\" when the key is deleted.");
 
     public static readonly Setting<bool> RoutesDestructive = new(
         "routing.destructive", "MAREKVS_ROUTING_DESTRUCTIVE", "owner", OneOf(("owner", true), ("local", false)),
-        "Where commands run that take something away or look before they write: at the first owner that can be reached, " +
-        "so that all nodes answer as one, or on the local node.");
+        "Where pops, conditional writes and other read-modify-write commands run: owner (on the key's coordinator, " +
+        "so that all nodes give consistent results) or local (on the node that receives them).");
 
     public static readonly Setting<IReadOnlyList<string>> RoutedCounters = new(
         "routing.counters", "MAREKVS_ROUTING_COUNTERS", CounterNames.All, CounterNames.Shape,
-        "Counters whose INCR and its like run there too, so that no two clients get the same number: all, none (each " +
-        "node counts by itself, which is faster), or prefixes of their keys.");
+        "Counters (INCR and similar) that also run on the coordinator, so that no two clients get the same value: all, " +
+        "none (each node increments locally, which is faster), or a list of key prefixes.");
 
     public static readonly Setting<bool> LeadsAsOne = new(
         "routing.leads", "MAREKVS_ROUTING_LEADS", "auto", OneOf(("auto", true), ("spread", false)),
-        "Where they run once clients use keys of several owners together, as most scripts do: auto (all at one node, " +
-        "on which the nodes agree then) or spread (at the owner of each key, and what has several where it was sent).");
+        "What happens once a command uses keys of several coordinators, as most scripts do: auto (switch to one global " +
+        "coordinator) or spread (keep partition coordinators, and run such commands on the node that receives them).");
 
     public static readonly Setting<bool> RoutesInParallel = new(
         "routing.pipelines", "MAREKVS_ROUTING_PIPELINES", "ordered", OneOf(("ordered", false), ("parallel", true)),
-        "How such commands of a pipeline run: ordered (a round trip whenever the next has another owner) or parallel (at " +
-        "all owners at once, in order for each key only).");
+        "How pipelined commands are forwarded: ordered (a round trip whenever the coordinator changes) or parallel (to " +
+        "all coordinators at once, in order per key only).");
 
     public static readonly Setting<bool> ReadsStable = new(
         "streams.read", "MAREKVS_STREAM_READ", "stable", OneOf(("fast", false), ("stable", true)),
-        "What XREAD sees among several nodes: stable (an entry once no older one can still arrive from a connected " +
-        "node, which takes a moment) or fast (what is here; readers miss entries when several nodes write).");
+        "XREAD in a cluster: stable (briefly delay an entry until no older one can arrive from a connected " +
+        "node) or fast (return local entries at once; readers miss entries when several nodes write).");
 
     public static readonly Setting<bool> ReadsWhole = new(
         "copies.read", "MAREKVS_COPIES_READ", "whole", OneOf(("fast", false), ("whole", true)),
-        "What MGET, SINTER and their like see of keys held elsewhere: whole (each transaction whole or not at all, for " +
-        "a round trip to all nodes) or fast (each copy as it is).");
+        "Multi-key remote reads (MGET, SINTER and similar): whole (never see part of a transaction, at the cost of " +
+        "a round trip to all nodes) or fast (use each cached remote key as it is).");
 
     public static readonly Setting<int> IdempotencySeconds = new(
         "streams.idempotencySeconds", "MAREKVS_STREAM_IDMP_DURATION", "100",
         Number(1, Abstractions.Limits.IdempotencySecondsMax),
-        "How long a stream remembers the idempotent ids of XADD IDMP and IDMPAUTO, unless XCFGSET says otherwise.");
+        "How long a stream keeps the idempotency IDs of XADD IDMP and IDMPAUTO, unless XCFGSET overrides it.");
 
     public static readonly Setting<int> IdempotentIdsMax = new(
         "streams.idempotentIdsMax", "MAREKVS_STREAM_IDMP_MAXSIZE", "100", Number(1, Abstractions.Limits.IdempotentIdsMax),
-        "How many of them it remembers of each producer.");
+        "Maximum number of idempotency IDs that a stream keeps per producer.");
 
     public static readonly Setting<SyncMode> Sync = new(
         "journal.sync", "MAREKVS_SYNC", "interval",
         OneOf(("interval", SyncMode.Interval), ("always", SyncMode.Always), ("no", SyncMode.No)),
-        "When writes are safe against power loss: always (before the reply), interval, or no.");
+        "When the journal is synced to disk, so that writes survive a power loss: always (before the reply), interval, or no.");
 
     public static readonly Setting<int> SyncIntervalMs = new(
         "journal.syncIntervalMs", "MAREKVS_SYNC_INTERVAL_MS", "128", Number(1, 60_000),
-        "The longest time between syncs with journal.sync interval.");
+        "Maximum time between syncs when journal.sync is interval.");
 
     public static readonly Setting<long> SegmentBytes = new(
         "journal.segment", "MAREKVS_SEGMENT", "64mb", Bytes,
-        "Bytes of one journal file, 1mb to 1gb.");
+        "Size of one journal segment, 1mb to 1gb.");
 
     public static readonly Setting<int> CheckpointSeconds = new(
         "journal.checkpointSeconds", "MAREKVS_CHECKPOINT_SECONDS", "0", Number(0, 86_400),
-        "The longest time until a change is in the store. 0: 5 seconds, and 30 while much is written.");
+        "Maximum time between checkpoints, which write changes to the store. 0: 5 seconds, or 30 under heavy writes.");
 
     public static readonly Setting<long> CheckpointBytes = new(
         "journal.checkpoint", "MAREKVS_CHECKPOINT_BYTES", "256mb", Bytes,
-        "Write to the store sooner when the journal grew by this much.");
+        "Start a checkpoint early when the journal has grown by this much.");
 
     public static readonly Setting<MemorySize> MemoryMax = new(
         "memory.max", "MAREKVS_MEMORY_MAX", "0", Memory,
         "Memory for data, in bytes or percent; what does not fit stays on disk, unless eviction.policy says otherwise. " +
-        "0: a quarter of the machine, and nothing is evicted for it.");
+        "0: a quarter of RAM, and reaching it evicts no keys.");
 
     public static readonly Setting<EvictionPolicy> Policy = new(
         "eviction.policy", "MAREKVS_MAXMEMORY_POLICY", EvictionPolicy.None.Name,
         OneOf([.. EvictionPolicy.All.Select(policy => (policy.Name, policy))]),
-        "Which keys are deleted when the data reaches its bound, in the words of Redis's maxmemory-policy.");
+        "Which keys are deleted when the data reaches its limit; same values as Redis's maxmemory-policy.");
 
     public static readonly Setting<long> DataMax = new(
         "eviction.max", "MAREKVS_MAXDATA", "0", Bytes,
-        "The bound for all data, in memory and on disk; 0: memory.max under a policy that evicts, else none.");
+        "Size limit for all data, in memory and on disk; 0: memory.max under a policy that evicts, otherwise unlimited.");
 
     public static readonly Setting<int> Samples = new(
         "eviction.samples", "MAREKVS_MAXMEMORY_SAMPLES", "5", Number(1, int.MaxValue),
-        "Keys that are compared for each that is evicted; more than 64 count as 64.");
+        "Keys sampled per eviction; values above 64 count as 64.");
 
     public static readonly Setting<int> LogFactor = new(
         "eviction.lfuLogFactor", "MAREKVS_LFU_LOG_FACTOR", "10", Number(0, int.MaxValue),
-        "The higher, the more uses it takes to raise the frequency of a key.");
+        "LFU counter factor: the higher it is, the more accesses are needed to raise a key's counter.");
 
     public static readonly Setting<int> DecayMinutes = new(
         "eviction.lfuDecayMinutes", "MAREKVS_LFU_DECAY_TIME", "1", Number(0, int.MaxValue),
-        "Minutes after which the frequency of a key falls by one; 0: never.");
+        "Minutes after which a key's LFU counter decays by one; 0: never.");
 
     public static readonly Setting<int> ResidentElements = new(
         "memory.residentElements", "MAREKVS_RESIDENT_ELEMENTS", "4096", Number(16, 10_000_000),
@@ -379,85 +379,85 @@ internal static class SettingTable
 
     public static readonly Setting<int> ReaderThreads = new(
         "memory.readerThreads", "MAREKVS_READER_THREADS", "4", Number(1, 256),
-        "Threads that bring data in from the store.");
+        "Threads that load data from the store.");
 
     public static readonly Setting<int> ScrubRecords = new(
         "keyspace.scrubRecords", "MAREKVS_SCRUB_RECORDS", "1000", Number(0, 1_000_000),
-        "Records read again in a second, in the background, to see that digests are those of the data; 0: none.");
+        "Records per second that the background scrub verifies against their digests; 0: disabled.");
 
     public static readonly Setting<long> BusyMilliseconds = new(
         "scripts.busyMilliseconds", "MAREKVS_BUSY_REPLY_THRESHOLD", "5000", LongNumber(0),
-        "How long a script runs until others are told that the node is busy, and SCRIPT KILL ends it; 0: they wait.");
+        "How long a script runs before other clients get BUSY and SCRIPT KILL can end it; 0: they keep waiting.");
 
     public static readonly Setting<long> SlowMicroseconds = new(
         "diagnostics.slowlogMicroseconds", "MAREKVS_SLOWLOG_SLOWER_THAN", "10000", LongNumber(-1),
-        "SLOWLOG remembers calls that take longer; -1: none.");
+        "SLOWLOG records commands that take longer than this; -1: disabled.");
 
     public static readonly Setting<long> SlowLogLength = new(
         "diagnostics.slowlogLength", "MAREKVS_SLOWLOG_MAX_LEN", "128", LongNumber(0),
-        "Calls that SLOWLOG remembers.");
+        "Maximum number of SLOWLOG entries.");
 
     public static readonly Setting<long> LargeRequestBytes = new(
         "diagnostics.largeRequestBytes", "MAREKVS_LARGE_REQUEST_BYTES", "1048576", LongNumber(-1),
-        "COMMANDLOG remembers requests from this size on; -1: none.");
+        "COMMANDLOG records requests of at least this size; -1: disabled.");
 
     public static readonly Setting<long> LargeRequestLogLength = new(
         "diagnostics.largeRequestLogLength", "MAREKVS_LARGE_REQUEST_LOG_LEN", "128", LongNumber(0),
-        "Large requests that COMMANDLOG remembers.");
+        "Maximum number of large requests in COMMANDLOG.");
 
     public static readonly Setting<long> LargeReplyBytes = new(
         "diagnostics.largeReplyBytes", "MAREKVS_LARGE_REPLY_BYTES", "1048576", LongNumber(-1),
-        "COMMANDLOG remembers calls with replies from this size on; -1: none.");
+        "COMMANDLOG records commands with replies of at least this size; -1: disabled.");
 
     public static readonly Setting<long> LargeReplyLogLength = new(
         "diagnostics.largeReplyLogLength", "MAREKVS_LARGE_REPLY_LOG_LEN", "128", LongNumber(0),
-        "Calls with large replies that COMMANDLOG remembers.");
+        "Maximum number of large replies in COMMANDLOG.");
 
     public static readonly Setting<int> LoggedArguments = new(
         "diagnostics.loggedArguments", "MAREKVS_LOGGED_ARGUMENTS", "32", Number(2, int.MaxValue),
-        "Arguments of a call that SLOWLOG and COMMANDLOG show.");
+        "Maximum arguments per command shown in SLOWLOG and COMMANDLOG.");
 
     public static readonly Setting<long> LoggedArgumentBytes = new(
         "diagnostics.loggedArgumentBytes", "MAREKVS_LOGGED_ARGUMENT_BYTES", "128", LongNumber(1),
-        "Bytes of an argument that SLOWLOG and COMMANDLOG show.");
+        "Maximum bytes per argument shown in SLOWLOG and COMMANDLOG.");
 
     public static readonly Setting<bool> CountsSlotCosts = new(
         "diagnostics.slotStats", "MAREKVS_SLOT_STATS", "false", TrueOrFalse,
-        "Count time and traffic of each slot, for CLUSTER SLOT-STATS.");
+        "Track CPU time and traffic per slot for CLUSTER SLOT-STATS.");
 
     public static readonly Setting<string> ReplicaOf = new(
         "replica.of", "MAREKVS_REPLICAOF", "", ServerAddress.Shape,
-        "Host and port of a Redis to follow, whose data replaces all that is here; not again after REPLICAOF NO ONE.");
+        "Host and port of a Redis master to replicate. Its data replaces all existing data. Ignored after REPLICAOF NO ONE.");
 
     public static readonly Setting<string> MasterUser = new(
         "replica.masterUser", "MAREKVS_MASTERUSER", "", Text,
-        "The user to be at that Redis; empty for the default one.");
+        "User name for the master; empty: the default user.");
 
     public static readonly Setting<string> MasterPassword = new(
         "replica.masterPassword", "MAREKVS_MASTERAUTH", "", Text,
-        "The password to give to that Redis; empty for none.")
+        "Password for the master; empty for none.")
     { IsSecret = true };
 
     public static readonly Setting<long> MasterDatabase = new(
         "replica.masterDatabase", "MAREKVS_MASTERDB", "-1", LongNumber(-1),
-        "The one database of that Redis to take, as database 0; -1: all, under their numbers.");
+        "Replicate only this database of the master, into database 0; -1: all databases, keeping their numbers.");
 
     public static readonly Setting<bool> IsReplicaReadOnly = new(
         "replica.readOnly", "MAREKVS_REPLICA_READ_ONLY", "true", TrueOrFalse,
-        "Refuse writes of clients while a Redis is followed.");
+        "Refuse client writes while replicating from a master.");
 
     public static readonly Setting<bool> HasLongReplies = new(
         "diagnostics.longReplies", "MAREKVS_LONG_REPLIES", "false", TrueOrFalse,
-        "Answer SLOWLOG GET, LATENCY LATEST, CLUSTER SHARDS and INFO commandstats with the elements that Redis 8 and " +
-        "Valkey appended; clients that count elements fail on them.");
+        "Extend SLOWLOG GET, LATENCY LATEST, CLUSTER SHARDS and INFO commandstats with the fields that Redis 8 and " +
+        "Valkey added. This breaks clients that expect a fixed number of fields.");
 
     public static readonly Setting<long> LongMilliseconds = new(
         "diagnostics.latencyThresholdMs", "MAREKVS_LATENCY_MONITOR_THRESHOLD", "0", LongNumber(0),
-        "LATENCY remembers what takes longer; 0: nothing.");
+        "LATENCY records events that take longer than this; 0: disabled.");
 
     public static readonly Setting<bool> CountsDurations = new(
         "diagnostics.latencyTracking", "MAREKVS_LATENCY_TRACKING", "true", TrueOrFalse,
-        "Count calls by how long they take, for LATENCY HISTOGRAM and INFO latencystats.");
+        "Track per-command latency for LATENCY HISTOGRAM and INFO latencystats.");
 
     public static readonly Setting<IReadOnlyList<double>> Percentiles = new(
         "diagnostics.latencyPercentiles", "MAREKVS_LATENCY_PERCENTILES", "50 99 99.9", Percentages,

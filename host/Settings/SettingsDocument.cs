@@ -12,14 +12,14 @@ internal static class SettingsDocument
         """
         # Settings
 
-        `modules.json` beside the program chooses modules and providers and holds their settings; `--config FILE` or
-        `MAREKVS_CONFIG` names another file. The first column is the place in the file: `journal.sync` is `sync` in the
-        object `journal`. An environment variable wins over the file, and an option such as `--journal.sync always` over
+        `modules.json` next to the executable selects modules and providers and holds their settings; `--config FILE` or
+        `MAREKVS_CONFIG` names another file. The first column is the path in the file: `journal.sync` is `sync` in the
+        object `journal`. An environment variable overrides the file, and an option such as `--journal.sync always` overrides
         both. [redis.conf and the arguments of redis-server](migration.md#in-the-place-of-redis-server) work too.
         A variable `FALLBACK_MAREKVS_X` applies unless `MAREKVS_X` is set.
 
-        `--check-config` checks file and environment and starts nothing. All mistakes are reported at once, with what was
-        probably meant. `--settings` prints this page for the chosen providers.
+        `--check-config` validates the file and the environment without starting a node. It reports all errors at once and
+        suggests corrections. `--settings` prints this page for the selected providers.
 
 
         """;

@@ -148,7 +148,7 @@ internal sealed class SettingsReader
                 if (setting.IsSecret && text.Contains('\uFFFD', StringComparison.Ordinal))
                 {
                     // What it was typed in is lost, and nobody could give the password.
-                    _mistakes.Add($"{variable} has bytes that are no UTF-8");
+                    _mistakes.Add($"{variable} has invalid UTF-8");
                 }
             }
             else if (!TryProviderVariable(variable, text))
@@ -188,7 +188,7 @@ internal sealed class SettingsReader
             ((string)_values[SettingTable.AclFile]).Length > 0)
         {
             _mistakes.Add(
-                $"{SettingTable.Users.Name} and {SettingTable.AclFile.Name} are both given; users live in one place");
+                $"{SettingTable.Users.Name} and {SettingTable.AclFile.Name} are both given; use only one of them");
         }
     }
 
@@ -197,7 +197,7 @@ internal sealed class SettingsReader
         bool hasTls = settings.Get(SettingTable.TlsPort).IsOpen;
         if (!hasTls && !settings.Get(SettingTable.HasPlainPort) && settings.UnixSocket.Length == 0)
         {
-            _mistakes.Add("clients could connect nowhere: there is no plain port, none for TLS and no Unix socket");
+            _mistakes.Add("clients cannot connect: no plaintext port, TLS port or Unix socket is configured");
         }
 
         if (!hasTls && settings.Get(SettingTable.TlsForSentinel))
@@ -207,7 +207,7 @@ internal sealed class SettingsReader
 
         if (Encoding.UTF8.GetByteCount(settings.UnixSocket) > SocketPathBytesMax)
         {
-            _mistakes.Add($"the path of a socket has {SocketPathBytesMax} bytes at most: {settings.UnixSocket}");
+            _mistakes.Add($"a Unix socket path is limited to {SocketPathBytesMax} bytes: {settings.UnixSocket}");
         }
     }
 

@@ -166,7 +166,7 @@ internal sealed class MapExchange : IDisposable
         }
         catch (RecordFormatException e)
         {
-            _logger.LogError("Node {Node} sent what is no state of {Map}: {Reason}", peer, map.Name, e.Message);
+            _logger.LogError("Node {Node} sent an invalid state of {Map}: {Reason}", peer, map.Name, e.Message);
         }
 
         return IsAlike(peer, map);

@@ -47,7 +47,8 @@ internal sealed class MapFile(string path, ILogger logger)
         }
         catch (RecordFormatException e)
         {
-            throw new IOException($"{path} is damaged. Without it the node starts and takes what other nodes have: move it away.", e);
+            throw new IOException(
+                $"{path} is damaged. Move it away; the node then starts and fetches its contents from the other nodes.", e);
         }
     }
 

@@ -145,7 +145,7 @@ internal sealed class MapState
 
         return reader.Remaining == 0
             ? new MapState(Empty, registers)
-            : throw new RecordFormatException("something follows a shared map");
+            : throw new RecordFormatException("trailing bytes after a shared map");
     }
 
     private bool IsNew(KeyValuePair<byte[], MapRegister> other) =>

@@ -56,7 +56,7 @@ internal sealed class MemberPorts(ISharedMaps maps, ILogger logger)
         }
         catch (SharedMapException e)
         {
-            logger.LogWarning("Other nodes are not told this one's ports for TLS and Sentinel: {Reason}", e.Message);
+            logger.LogWarning("Cannot share this node's TLS and Sentinel ports with other nodes: {Reason}", e.Message);
         }
     }
 }

@@ -101,7 +101,7 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
             catch (SharedMapException e)
             {
                 // The others have it, and it is written with the next change or compared after a restart.
-                logger.LogWarning("What other nodes have changed is kept in memory only: {Reason}", e.Message);
+                logger.LogWarning("Changes from other nodes are kept in memory only: {Reason}", e.Message);
             }
 
             Volatile.Write(ref _state, joined);
@@ -164,7 +164,7 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
         }
         catch (Exception e)
         {
-            logger.LogError(e, "A module could not take in what has changed in {Map}", name);
+            logger.LogError(e, "A module failed to apply a change to {Map}", name);
         }
 #pragma warning restore CA1031
     }

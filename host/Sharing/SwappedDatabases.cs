@@ -48,7 +48,7 @@ internal sealed class SwappedDatabases
         }
         catch (SharedMapException e)
         {
-            _logger.LogError("Databases are swapped on this node only, and not for good: {Reason}", e.Message);
+            _logger.LogError("The database swap is neither replicated nor persisted: {Reason}", e.Message);
             _keyspace!.MapDatabases(() => Swapped(first, second));
             return Task.CompletedTask;
         }

@@ -101,7 +101,7 @@ internal sealed class ClientListener : IConnectionListener
             {
                 if (!_room.TryTake())
                 {
-                    await WaitAsync("too few files and sockets can be opened yet");
+                    await WaitAsync("too few file descriptors are left");
                     continue;
                 }
 

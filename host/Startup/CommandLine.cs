@@ -25,35 +25,35 @@ internal sealed class CommandLine
     private readonly Argument<string?> _file = new("redis.conf")
     {
         Arity = ArgumentArity.ZeroOrOne,
-        Description = "A configuration of redis-server; - reads it from standard input. Each of its lines and each " +
+        Description = "A redis.conf file, or - for standard input. Any directive or " +
             "setting may follow as an option: --port 6380 --node.id 2.",
     };
 
     private readonly Option<string?> _config = new("--config")
     {
         HelpName = "modules.json",
-        Description = $"The configuration file; wins over {SettingTable.ConfigVariable}.",
+        Description = $"The configuration file; overrides {SettingTable.ConfigVariable}.",
     };
 
-    private readonly Option<bool> _check = new("--check-config") { Description = "Check configuration and plugins, then stop." };
+    private readonly Option<bool> _check = new("--check-config") { Description = "Check the configuration and plugins, then exit." };
 
     private readonly Option<bool> _list = new("--settings")
     {
-        Description = "Print every setting, those of the chosen providers too, as Markdown, then stop.",
+        Description = "Print all settings as Markdown, including those of the selected providers, then exit.",
     };
 
     private readonly Option<bool> _repair = new("--repair-journal")
     {
-        Description = "Cut a damaged journal at the damage; what follows is set aside and lost to this node.",
+        Description = "Truncate a damaged journal at the damage. Later entries are set aside and lost to this node.",
     };
 
     private readonly Option<string?> _completion = new("--completion")
     {
         HelpName = string.Join('|', Completion.Shells),
-        Description = "Print the script that completes this command in a shell, then stop.",
+        Description = "Print a shell completion script, then exit.",
     };
 
-    private readonly Option<bool> _manual = new("--man") { Description = "Print the man page, then stop." };
+    private readonly Option<bool> _manual = new("--man") { Description = "Print the man page, then exit." };
     private readonly Option<bool> _detached = new(Daemon.Option) { Hidden = true };
 
     /// <param name="tools">The subcommands.</param>

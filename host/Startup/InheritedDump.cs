@@ -50,7 +50,7 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
     /// <summary>Loads it, while the data is open and clients are still kept from it.</summary>
     public async Task LoadAsync(ServerContext server, ILogger logger)
     {
-        logger.LogInformation("Loading the {Keys} keys of {File}, this once", survey.Keys, path);
+        logger.LogInformation("Loading the {Keys} keys of {File} (first start only)", survey.Keys, path);
         var monitor = new LinkMonitor(server.Time, logger);
         monitor.CountOmissions(survey);
         await Task.Factory.StartNew(
@@ -75,7 +75,7 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
     {
         if (server.Cluster.IsDistributed)
         {
-            throw new StartException($"{path} could undo what the cluster has written: move it away, and use marekvs import");
+            throw new StartException($"{path} could overwrite newer data in the cluster: move it away, and use marekvs import");
         }
 
         try

@@ -94,7 +94,7 @@ internal sealed class Node : IAsyncDisposable
         bool isAgain = !stop.IsCompleted;
         if (isAgain)
         {
-            _logger.LogCritical("Starting anew: journal and store are opened again and brought up to date");
+            _logger.LogCritical("Restarting: reopening the store and replaying the journal");
             Server.Lifetime.RequestStop();
         }
 
@@ -206,7 +206,7 @@ internal sealed class Node : IAsyncDisposable
         server.Ports.Own = new FurtherPorts(listeners.Ports.Tls?.Port ?? 0, listeners.Ports.Sentinel?.Port ?? 0);
         server.HttpEndPoint = listeners.Ports.Http;
         blueprint.Logs.CreateLogger("Marekvs").LogInformation(
-            "Opening the data in {Directory}; clients get LOADING until it is there", blueprint.Settings.DataDirectory);
+            "Opening the data in {Directory}; clients get LOADING meanwhile", blueprint.Settings.DataDirectory);
     }
 
     /// <summary>Opens data and cluster, and lets the connections that are there reach them.</summary>

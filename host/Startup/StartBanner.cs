@@ -16,7 +16,7 @@ internal static class StartBanner
         logger.LogInformation(
             "Modules {Modules}", string.Join(", ", blueprint.Plugins.Modules.Select(m => m.Name)));
         logger.LogInformation(
-            "Storage {Storage}, cluster {Cluster}, {Shards} shards, {Memory} MiB for data, sync {Sync}",
+            "Storage {Storage}, cluster {Cluster}, {Shards} lock shards, {Memory} MiB for data, sync {Sync}",
             settings.Storage.Name, settings.Cluster.Name, settings.Shards, settings.MemoryMax >> 20,
             settings.Get(SettingTable.Sync).ToString().ToLowerInvariant());
         logger.LogInformation("Data in {Directory}", settings.DataDirectory);
@@ -42,7 +42,7 @@ internal static class StartBanner
         {
             logger.LogWarning(
                 "memory.max lets data take {Data} MiB of {Memory}; the process may need three times as much, and refuses "
-                + "commands when it cannot have it", settings.MemoryMax >> 20, MachineMemory.Bytes >> 20);
+                + "commands when it runs out of memory", settings.MemoryMax >> 20, MachineMemory.Bytes >> 20);
         }
 
         (string Protocol, string Address)[] ways =
@@ -81,7 +81,7 @@ internal static class StartBanner
         if (isOpen && settings.Get(SettingTable.ProtectedMode))
         {
             logger.LogWarning(
-                "Clients of other machines will be refused, for there is no password: set MAREKVS_REQUIREPASS");
+                "Remote clients will be refused because there is no password: set MAREKVS_REQUIREPASS");
         }
         else if (isOpen)
         {

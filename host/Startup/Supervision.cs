@@ -42,7 +42,7 @@ internal sealed class Supervision(string pidFile, IReadOnlyDictionary<string, st
     {
         if (IsBySystemd)
         {
-            Try("systemd cannot be told", () =>
+            Try("systemd cannot be notified", () =>
             {
                 using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
                 socket.SendTo(

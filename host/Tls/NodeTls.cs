@@ -77,7 +77,7 @@ internal sealed class NodeTls : IDisposable
                 if (_state.Files is { } before && TlsFiles.Read(Options, _settings) is var files && files != before)
                 {
                     _state = Load(Options, files);
-                    _logger.LogInformation("The files of TLS have changed; new connections use them");
+                    _logger.LogInformation("Reloaded the changed TLS files; new connections use them");
                 }
 
                 _told = null;
@@ -87,7 +87,7 @@ internal sealed class NodeTls : IDisposable
                 if (_told != e.Message)
                 {
                     _told = e.Message;
-                    _logger.LogWarning("TLS goes on with the files that it had: {Reason}", e.Message);
+                    _logger.LogWarning("Cannot reload the TLS files, keeping the previous ones: {Reason}", e.Message);
                 }
             }
         }

@@ -59,7 +59,7 @@ internal sealed class TlsConnection : SocketConnection
             // Who only looks whether the port is open is no news.
             logger.Log(
                 e is AuthenticationException ? LogLevel.Information : LogLevel.Debug,
-                "No TLS with the client at {Address}: {Reason}", RemoteEndPoint, e.GetBaseException().Message);
+                "TLS handshake with the client at {Address} failed: {Reason}", RemoteEndPoint, e.GetBaseException().Message);
             return;
         }
 
@@ -71,7 +71,7 @@ internal sealed class TlsConnection : SocketConnection
         }
         catch (Exception e) when (IsEnd(e) || e is TimeoutException)
         {
-            logger.LogDebug("The client at {Address} was not told of the end: {Reason}", RemoteEndPoint, e.Message);
+            logger.LogDebug("TLS shutdown with the client at {Address} failed: {Reason}", RemoteEndPoint, e.Message);
         }
         finally
         {

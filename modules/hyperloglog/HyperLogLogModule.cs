@@ -32,7 +32,7 @@ public sealed class HyperLogLogModule : IModule
                 "Merges HyperLogLogs into one."),
             Row("PFDEBUG", 3, Write | DenyOom | Admin, KeySpec.Range(2, 2).Used(RW | Access), SketchDebug.Answer,
                 "2.8.9", "N/A",
-                "Shows the inside of a HyperLogLog."),
+                "Shows the internals of a HyperLogLog."),
             Row("PFSELFTEST", 1, Admin, SketchSelfTest.Answer, "2.8.9", "N/A",
                 "Tests the arithmetic of HyperLogLogs."));
     }

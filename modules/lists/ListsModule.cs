@@ -39,13 +39,13 @@ public sealed class ListsModule : IModule
             Row("BLMOVEM", -6, Write | DenyOom | Blocking, Moves, ListBlockMoves.WaitAndMove, "8.10.0", EachTaken,
                 "Moves elements from one list to another, waiting until there are some.").Routed(),
             Row("BLMPOP", -5, Write | Blocking | MovableKeys, Counted(2), ManyListPops.Wait, "7.0.0", KeysAndTaken,
-                "Takes elements from the first list that has some, waiting until one has.")
+                "Pops elements from the first non-empty list, blocking while all are empty.")
                 .Routed(CommandRouting.FirstWithSome),
             Row("BLPOP", -3, Write | Blocking, TakesFromMany, ManyListPops.WaitLeft, "2.0.0", KeysLookedAt,
-                "Takes the first element of the first list that has one, waiting until one has.")
+                "Pops the head of the first non-empty list, blocking while all are empty.")
                 .Routed(CommandRouting.FirstWithSome),
             Row("BRPOP", -3, Write | Blocking, TakesFromMany, ManyListPops.WaitRight, "2.0.0", KeysLookedAt,
-                "Takes the last element of the first list that has one, waiting until one has.")
+                "Pops the tail of the first non-empty list, blocking while all are empty.")
                 .Routed(CommandRouting.FirstWithSome),
             Row("BRPOPLPUSH", 4, Write | DenyOom | Blocking, Moves, ListMoves.WaitAndMoveRightToLeft,
                 "2.2.0", "O(1)",
@@ -63,9 +63,9 @@ public sealed class ListsModule : IModule
             Row("LMOVEM", -5, Write | DenyOom, Moves, ListBlockMoves.Move, "8.10.0", EachTaken,
                 "Moves elements from one list to another.").Routed(),
             Row("LMPOP", -4, Write | MovableKeys, Counted(1), ManyListPops.Pop, "7.0.0", KeysAndTaken,
-                "Takes elements from the first list that has some.").Routed(CommandRouting.FirstWithSome),
+                "Pops elements from the first non-empty list.").Routed(CommandRouting.FirstWithSome),
             Row("LPOP", -2, Write | Fast, Takes, ListPops.Left, "1.0.0", EachTaken,
-                "Takes elements from the front of a list.").Routed(),
+                "Pops elements from the head of a list.").Routed(),
             Row("LPOS", -3, ReadOnly, KeySpec.One, ListSearch.Find, "6.0.6", EveryElement,
                 "Returns the indexes of elements with a value."),
             Row("LPUSH", -3, Write | DenyOom | Fast, Inserts, ListPushes.Left, "1.0.0", EachValue,
@@ -76,7 +76,7 @@ public sealed class ListsModule : IModule
                 "O(log N + M) where N is the number of elements of the list and M the number returned.",
                 "Returns the elements between two indexes."),
             Row("LREM", 4, Write, KeySpec.One.Used(RW | Delete), ListEdits.Remove, "1.0.0", EveryElement,
-                "Removes elements with a value; the key goes with the last.").Routed(),
+                "Removes elements with a value; deletes the key once empty.").Routed(),
             Row("LSET", 4, Write | DenyOom, KeySpec.One.Used(RW | Update), ListEdits.Set, "1.0.0",
                 "O(log N) where N is the number of elements of the list.",
                 "Replaces the element at an index."),
@@ -84,7 +84,7 @@ public sealed class ListsModule : IModule
                 "O(N) where N is the number of elements removed.",
                 "Removes all elements but those between two indexes."),
             Row("RPOP", -2, Write | Fast, Takes, ListPops.Right, "1.0.0", EachTaken,
-                "Takes elements from the end of a list.").Routed(),
+                "Pops elements from the tail of a list.").Routed(),
             Row("RPOPLPUSH", 3, Write | DenyOom, Moves, ListMoves.MoveRightToLeft, "1.2.0", "O(1)",
                 "Moves the last element of a list to the front of another.").Routed(),
             Row("RPUSH", -3, Write | DenyOom | Fast, Inserts, ListPushes.Right, "1.0.0", EachValue,

@@ -19,9 +19,9 @@ public sealed class PubSubModule(MessageHub hub) : IModule
     private const CommandFlags Publishes = Anywhere | Fast | MayReplicate;
 
     private const string EachName = "O(N) where N is the number of names given.";
-    private const string EveryChannel = "O(N) where N is the number of channels listened to.";
+    private const string EveryChannel = "O(N) where N is the number of channels with subscribers.";
     private const string EveryListener =
-        "O(N+M) where N is the number of listeners of the channel and M the number of all patterns.";
+        "O(N+M) where N is the number of subscribers of the channel and M the number of all patterns.";
 
     private static readonly KeySpec AllSlots = KeySpec.SlotOnly(1, -1);
 
@@ -43,18 +43,18 @@ public sealed class PubSubModule(MessageHub hub) : IModule
             Row("PUBLISH", 3, Publishes, publishing.ToChannel, "2.0.0", EveryListener,
                 "Publishes a message on a channel.").OnChannels(KeySpec.One),
             Row("SPUBLISH", 3, Publishes, KeySpec.SlotOnly(1, 1), publishing.ToShard, "7.0.0",
-                "O(N) where N is the number of listeners of the shard channel.",
+                "O(N) where N is the number of subscribers of the shard channel.",
                 "Publishes a message on a shard channel.").OnChannels(KeySpec.One),
             Row("PUBSUB|CHANNELS", -2, Anywhere, figures.Channels, "2.8.0", EveryChannel,
-                "Lists the channels someone listens to.").Routed(CommandRouting.EveryNode),
+                "Lists the channels with subscribers.").Routed(CommandRouting.EveryNode),
             Row("PUBSUB|NUMSUB", -2, Anywhere, figures.CountChannels, "2.8.0", EachName,
-                "Counts the listeners of channels.").Routed(CommandRouting.EveryNode),
+                "Counts the subscribers of channels.").Routed(CommandRouting.EveryNode),
             Row("PUBSUB|NUMPAT", 2, Anywhere, figures.CountPatterns, "2.8.0", "O(1)",
-                "Counts the patterns someone listens to.").Routed(CommandRouting.EveryNode),
+                "Counts the patterns with subscribers.").Routed(CommandRouting.EveryNode),
             Row("PUBSUB|SHARDCHANNELS", -2, Anywhere, figures.ShardChannels, "7.0.0", EveryChannel,
-                "Lists the shard channels someone listens to.").Routed(CommandRouting.EveryNode),
+                "Lists the shard channels with subscribers.").Routed(CommandRouting.EveryNode),
             Row("PUBSUB|SHARDNUMSUB", -2, Anywhere, figures.CountShardChannels, "7.0.0", EachName,
-                "Counts the listeners of shard channels.").Routed(CommandRouting.EveryNode),
+                "Counts the subscribers of shard channels.").Routed(CommandRouting.EveryNode),
             Row("PUBSUB|HELP", 2, Loading | Stale, ListenerFigures.Help, "6.2.0", "O(1)",
                 "Describes the subcommands."));
     }
@@ -66,8 +66,8 @@ public sealed class PubSubModule(MessageHub hub) : IModule
         registry.AddCommands(
             "pubsub",
             Row($"{prefix}SUBSCRIBE", -2, Subscribes, keys, listening.Begin, since, EachName,
-                $"Listens to {things}.").OnChannels(KeySpec.All, arePatterns: kind == Pattern),
+                $"Subscribes to {things}.").OnChannels(KeySpec.All, arePatterns: kind == Pattern),
             Row($"{prefix}UNSUBSCRIBE", -1, Subscribes, keys, listening.End, since, EachName,
-                $"Stops listening to {things}."));
+                $"Unsubscribes from {things}."));
     }
 }

@@ -198,7 +198,7 @@ internal sealed class FunctionCatalog
         }
         catch (ScriptException error)
         {
-            _logger.LogError("Library {Library} cannot be taken: {Reason}", name, error.Message);
+            _logger.LogError("Library {Library} cannot be loaded: {Reason}", name, error.Message);
             return null;
         }
     }

@@ -103,13 +103,13 @@ public sealed class ScriptingModule : IModule, IDisposable
                 "Runs a script in Lua.").Routed(CommandRouting.AllKeys),
             Row("EVALSHA", -3, Runs | MayReplicate, writes.WithUnnamed(KeyUse.None, _eval.OpensUnnamedKeysByDigest),
                 _eval.EvalDigest, "2.6.0", Depends,
-                "Runs a script that the node knows.").Routed(CommandRouting.AllKeys).Prepared(_elsewhere.BringOne),
+                "Runs a cached script.").Routed(CommandRouting.AllKeys).Prepared(_elsewhere.BringOne),
             Row("EVAL_RO", -3, Runs | ReadOnly, reads.WithUnnamed(KeyUse.None, _eval.OpensUnnamedKeys),
                 _eval.EvalReadOnly, "7.0.0", Depends,
-                "Runs a script in Lua that only reads."),
+                "Runs a read-only Lua script."),
             Row("EVALSHA_RO", -3, Runs | ReadOnly, reads.WithUnnamed(KeyUse.None, _eval.OpensUnnamedKeysByDigest),
                 _eval.EvalDigestReadOnly, "7.0.0", Depends,
-                "Runs a script that the node knows and that only reads.").Prepared(_elsewhere.BringOne),
+                "Runs a cached read-only script.").Prepared(_elsewhere.BringOne),
             Row("FCALL", -3, Runs | MayReplicate, writes.WithUnnamed(KeyUse.None, _calls.OpensUnnamedKeys),
                 _calls.Call, "7.0.0", "Depends on the function that is executed.",
                 "Runs a function.").Routed(CommandRouting.AllKeys).Prepared(_calls.Bring),
@@ -121,20 +121,20 @@ public sealed class ScriptingModule : IModule, IDisposable
     private void RegisterScripts(IModuleRegistry registry) => registry.AddCommands(
         "scripting",
         Row("SCRIPT|LOAD", 3, NoScript | Stale, _scripts.Load, "2.6.0", "O(N) where N is the length of the script.",
-            "Remembers a script for EVALSHA.", AllNodes, AllSucceed).Routed(CommandRouting.EveryNode),
+            "Caches a script for EVALSHA.", AllNodes, AllSucceed).Routed(CommandRouting.EveryNode),
         Row("SCRIPT|EXISTS", -3, NoScript, _scripts.Exists, "2.6.0",
             "O(N) where N is the number of scripts asked for.",
-            "Tells which scripts the node knows.", AllShards, "response_policy:agg_logical_and")
+            "Checks which scripts are cached.", AllShards, "response_policy:agg_logical_and")
             .Prepared(_elsewhere.BringAll),
         Row("SCRIPT|SHOW", 3, NoScript, _scripts.Show, "8.0.0", "O(1)",
             "Returns the text of a script.").Prepared(_elsewhere.BringAll),
         Row("SCRIPT|FLUSH", -2, NoScript, _scripts.Flush, "2.6.0", "O(N) where N is the number of scripts.",
-            "Forgets all scripts.", AllNodes, AllSucceed).Routed(CommandRouting.EveryNode),
+            "Empties the script cache.", AllNodes, AllSucceed).Routed(CommandRouting.EveryNode),
         Row("SCRIPT|KILL", 2, NoScript | AllowBusy, _scripts.Kill, "2.6.0", "O(1)",
             "Ends the scripts that have run for too long.", AllShards, OneSucceeds)
             .Routed(CommandRouting.EveryNode),
         Row("SCRIPT|DEBUG", 3, NoScript, ScriptCommands.Debug, "3.2.0", "O(1)",
-            "Says that scripts cannot be debugged step by step."),
+            "Accepts only NO: there is no script debugger."),
         Row("SCRIPT|HELP", 2, Loading | Stale, ScriptCommands.Help, "5.0.0", "O(1)",
             "Describes the subcommands."));
 
@@ -155,7 +155,7 @@ public sealed class ScriptingModule : IModule, IDisposable
         Row("FUNCTION|LIST", -2, NoScript, _functions.List, "7.0.0", "O(N) where N is the number of functions.",
             "Describes the libraries.", "nondeterministic_output_order"),
         Row("FUNCTION|STATS", 2, NoScript | AllowBusy, _functions.Statistics, "7.0.0", "O(1)",
-            "Tells which function runs, and how many there are.", "nondeterministic_output", AllShards,
+            "Returns the running function and the number of functions.", "nondeterministic_output", AllShards,
             "response_policy:special"),
         Row("FUNCTION|KILL", 2, NoScript | AllowBusy, _functions.Kill, "7.0.0", "O(1)",
             "Ends the functions that have run for too long.", AllShards, OneSucceeds)

@@ -41,25 +41,25 @@ public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
         registry.AddCommands(
             Group,
             Row("XACK", -4, Write | Fast, Changes, PendingCommands.Acknowledge, "5.0.0", EachId,
-                "Says that a consumer is done with entries."),
+                "Acknowledges pending entries."),
             Row("XACKDEL", -6, Write | Fast, KeySpec.One.Used(RW | Update | KeyUse.Delete),
                 DeleteCommands.AcknowledgeAndDelete, "8.2.0", EachId,
-                "Says that a consumer is done with entries, and removes them.").Routed(),
+                "Acknowledges pending entries and removes them.").Routed(),
             Row("XADD", -5, Write | DenyOom | Fast, Changes, (in call) => StreamEntries.Add(call, idempotency), "5.0.0",
                 "O(1) to add, O(N) to trim N entries.",
                 "Adds an entry to a stream; creates it when absent.", AnyOutput)
                 .Routed(CommandRouting.When(AddOptions.LooksFirst)),
             Row("XAUTOCLAIM", -6, Write | Fast, Deletes, ClaimCommands.ClaimIdle, "6.2.0",
                 "O(1) for a small COUNT.",
-                "Gives a consumer what is pending with others for too long.", AnyOutput).Routed(),
+                "Transfers entries that have been pending too long to a consumer.", AnyOutput).Routed(),
             Row("XCFGSET", -2, Write | Fast, Changes, (in call) => ProducerCommands.Configure(call, idempotency), "8.6.0",
                 "O(N) where N is the number of idempotent ids forgotten.",
                 "Sets how many idempotent ids a stream remembers, and for how long.").Routed(),
             Row("XCLAIM", -6, Write | Fast, Changes, ClaimCommands.Claim, "5.0.0",
                 "O(log N) for each id, where N is the number of pending entries.",
-                "Gives a consumer entries that are pending with others.", AnyOutput).Routed(),
+                "Transfers pending entries to a consumer.", AnyOutput).Routed(),
             Row("XDEL", -3, Write | Fast, Deletes, StreamEntries.Delete, "5.0.0", EachId,
-                "Removes entries and tells how many there were."),
+                "Removes entries and returns their number."),
             Row("XDELEX", -5, Write | Fast, Deletes, DeleteCommands.Delete, "8.2.0", EachId,
                 "Removes entries with regard to the groups that need them.").Routed(),
             Row("XIDMPRECORD", 5, Write | DenyOom | Fast, Changes, (in call) => ProducerCommands.Record(call, idempotency),
@@ -70,13 +70,13 @@ public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
                 "Gives pending entries back to their group, for any consumer to claim at once.").Routed(),
             Row("XPENDING", -3, ReadOnly, KeySpec.One, PendingCommands.Pending, "5.0.0",
                 "O(N) where N is the number of entries returned.",
-                "Tells which entries a group was given and has not acknowledged.", AnyOutput),
+                "Returns the entries delivered to a group and not yet acknowledged.", AnyOutput),
             Row("XRANGE", -4, ReadOnly, KeySpec.One, StreamRanges.Range, "5.0.0", Returned,
                 "Returns the entries between two ids."),
             Row("XREAD", -4, ReadOnly | Blocking | MovableKeys, Streams.Used(RO | Access), StreamReads.Read, "5.0.0",
-                Returned, "Returns the entries of streams behind ids; may wait for some."),
+                Returned, "Returns the entries of streams after given IDs; can block."),
             Row("XREADGROUP", -7, Write | Blocking | MovableKeys, Streams.Used(RO | Access), GroupReads.Read, "5.0.0",
-                Returned, "Gives a consumer of a group what is new to the group; may wait for some.")
+                Returned, "Reads entries as a consumer of a group; can block.")
                 .Routed(CommandRouting.When(ReadOptions.WantsNew)),
             Row("XREVRANGE", -4, ReadOnly, KeySpec.One, StreamRanges.ReverseRange, "5.0.0", Returned,
                 "Returns the entries between two ids, newest first."),
@@ -110,19 +110,19 @@ public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
             ("SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]",
                 "Set the current group ID and entries_read counter.")), "5.0.0", "O(1)", "Explains the subcommands."),
         Row("XGROUP|SETID", -5, Write, Second.Used(RW | Update), GroupCommands.SetId, "5.0.0", "O(1)",
-            "Sets what a consumer group has read up to.").Routed());
+            "Sets the last delivered ID of a consumer group.").Routed());
 
     private void RegisterInfo(IModuleRegistry registry) => registry.AddCommands(
         Group,
         Row("XINFO|CONSUMERS", 4, ReadOnly, Second, StreamInfo.Consumers, "5.0.0", "O(1) for each consumer.",
-            "Tells of the consumers of a group.", AnyOutput),
+            "Describes the consumers of a group.", AnyOutput),
         Row("XINFO|GROUPS", 3, ReadOnly, Second, StreamInfo.Groups, "5.0.0", "O(1) for each group.",
-            "Tells of the consumer groups of a stream."),
+            "Describes the consumer groups of a stream."),
         Row("XINFO|HELP", 2, Loading | Stale, KeySpec.None, HelpText.For("XINFO",
             ("CONSUMERS <key> <groupname>", "Show consumers of <groupname>."),
             ("GROUPS <key>", "Show the stream consumer groups."),
             ("STREAM <key> [FULL [COUNT <count>]", "Show information about the stream.")), "5.0.0", "O(1)",
             "Explains the subcommands."),
         Row("XINFO|STREAM", -3, ReadOnly, Second, (in call) => StreamInfo.Stream(call, idempotency), "5.0.0", "O(1)",
-            "Tells of a stream."));
+            "Describes a stream."));
 }

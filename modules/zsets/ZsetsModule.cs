@@ -55,19 +55,19 @@ public sealed class ZsetsModule : IModule
             Row("ZMSCORE", -3, ReadOnly | Fast, Reads, ZsetMembers.ScoreOfEach, "6.2.0",
                 "O(N) where N is the number of members named.", "Returns the score of each of many members."),
             Row("ZREM", -3, Write | Fast, Removes, ZsetMembers.Remove, "1.2.0", EachMember,
-                "Removes members of a sorted set; the key goes with the last.").Routed(),
+                "Removes members of a sorted set; deletes the key once empty.").Routed(),
             Row("ZSCORE", 3, ReadOnly | Fast, Reads, ZsetMembers.ScoreOf, "1.2.0", "O(1)",
                 "Returns the score of a member of a sorted set."),
             Row("ZRANDMEMBER", -2, ReadOnly, Reads, ZsetDraws.Draw, "6.2.0",
                 "O(N) where N is the number of members returned.",
                 "Returns members of a sorted set chosen at random.", AnyOutput),
             Row("ZSCAN", -3, ReadOnly, Reads, ZsetDraws.Scan, "2.8.0",
-                "O(1) for each call, O(N) for a walk over all members.",
-                "Walks over the members of a sorted set in steps.", AnyOutput),
+                "O(1) for each call, O(N) for iterating over all members.",
+                "Iterates incrementally over the members of a sorted set.", AnyOutput),
             Row("ZRANK", -3, ReadOnly | Fast, Reads, ZsetRanks.Rank, "2.0.0", Search,
-                "Tells how many members of a sorted set come before one."),
+                "Returns the rank of a member, counted from the lowest score."),
             Row("ZREVRANK", -3, ReadOnly | Fast, Reads, ZsetRanks.RankReversed, "2.0.0", Search,
-                "Tells how many members of a sorted set come behind one."));
+                "Returns the rank of a member, counted from the highest score."));
         AddRanges(registry);
         AddPops(registry);
         AddAlgebra(registry);
@@ -105,20 +105,20 @@ public sealed class ZsetsModule : IModule
     private static void AddPops(IModuleRegistry registry) => registry.AddCommands(
         Group,
         Row("ZPOPMAX", -2, Write | Fast, Takes, ZsetPops.PopHighest, "5.0.0", Taking,
-            "Takes the members with the highest scores out of a sorted set.").Routed(),
+            "Pops the highest-scoring members from a sorted set.").Routed(),
         Row("ZPOPMIN", -2, Write | Fast, Takes, ZsetPops.PopLowest, "5.0.0", Taking,
-            "Takes the members with the lowest scores out of a sorted set.").Routed(),
+            "Pops the lowest-scoring members from a sorted set.").Routed(),
         Row("BZPOPMAX", -3, Write | Blocking | Fast, TakesFirst, ZsetPops.WaitForHighest, "5.0.0", Search,
-            "Takes the member with the highest score out of the first sorted set there is, or waits for one.")
+            "Pops the highest-scoring member of the first non-empty sorted set, blocking while all are empty.")
             .Routed(CommandRouting.FirstWithSome),
         Row("BZPOPMIN", -3, Write | Blocking | Fast, TakesFirst, ZsetPops.WaitForLowest, "5.0.0", Search,
-            "Takes the member with the lowest score out of the first sorted set there is, or waits for one.")
+            "Pops the lowest-scoring member of the first non-empty sorted set, blocking while all are empty.")
             .Routed(CommandRouting.FirstWithSome),
         Row("ZMPOP", -4, Write | MovableKeys, ReadsMany.Used(RW | Access | Delete), ZsetPops.PopFromMany, "7.0.0", Taking,
-            "Takes members out of the first sorted set there is.").Routed(CommandRouting.FirstWithSome),
+            "Pops members from the first non-empty sorted set.").Routed(CommandRouting.FirstWithSome),
         Row("BZMPOP", -5, Write | Blocking | MovableKeys, KeySpec.Counted(2).Used(RW | Access | Delete),
             ZsetPops.WaitForMany, "7.0.0", Taking,
-            "Takes members out of the first sorted set there is, or waits for one.")
+            "Pops members from the first non-empty sorted set, blocking while all are empty.")
             .Routed(CommandRouting.FirstWithSome));
 
     private static void AddAlgebra(IModuleRegistry registry) => registry.AddCommands(

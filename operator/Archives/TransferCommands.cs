@@ -6,24 +6,24 @@ namespace Marekvs.Operator.Archives;
 internal sealed class TransferCommands(TimeProvider time)
 {
     private readonly Option<string> _name = Required<string>("--name", "The name of the backup.");
-    private readonly Option<string> _layout = Required<string>("--layout", "What original and copy must have in common.");
-    private readonly Option<int> _node = Required<int>("--node", "The number of the node.");
-    private readonly Option<string> _data = Required<string>("--data", "Its data directory.");
+    private readonly Option<string> _layout = Required<string>("--layout", "The cluster layout, which a restore must match.");
+    private readonly Option<int> _node = Required<int>("--node", "The node ID.");
+    private readonly Option<string> _data = Required<string>("--data", "The node's data directory.");
     private readonly Option<string> _store = Required<string>("--store", "A folder, or the URL of a bucket.");
-    private readonly Option<string> _s3Secret = new("--s3-secret") { Description = "A folder with the keys of the bucket." };
+    private readonly Option<string> _s3Secret = new("--s3-secret") { Description = "A folder with the S3 credentials." };
     private readonly Option<string> _region = new("--region") { Description = "The region of the bucket." };
     private readonly Option<string> _proxy = new("--proxy") { Description = "The URL of an HTTP proxy for the bucket." };
     private readonly Option<bool> _isVirtualHosted = new("--virtual-hosted-style") { Description = "Put the bucket in the host name." };
 
     public Command Backup()
     {
-        Option<string> host = Required<string>("--host", "Where the node is.");
-        Option<int> port = Required<int>("--port", "Its port for clients.");
-        Option<string> secret = Required<string>("--secret", "A folder with its password.");
-        Option<string> tls = new("--tls") { Description = "A folder with certificate, key and authorities." };
-        Option<int> keep = new("--keep") { Description = "This is the last node: complete the backup, and keep so many." };
-        Option<string> warningFile = new("--warning-file") { Description = "Receives a warning that does not fail the backup." };
-        var command = new Command("backup", "Stores the data of one node.") { host, port, secret, tls, keep, warningFile };
+        Option<string> host = Required<string>("--host", "The node's host name or address.");
+        Option<int> port = Required<int>("--port", "The node's client port.");
+        Option<string> secret = Required<string>("--secret", "A folder with the node's password.");
+        Option<string> tls = new("--tls") { Description = "A folder with the TLS certificate, key and CA." };
+        Option<int> keep = new("--keep") { Description = "For the last node: complete the backup, and retain this many." };
+        Option<string> warningFile = new("--warning-file") { Description = "File for a warning that does not fail the backup." };
+        var command = new Command("backup", "Backs up one node.") { host, port, secret, tls, keep, warningFile };
         return Transfer(command, async (given, backup, stopping) =>
         {
             bool isLast = given.GetValue(keep) > 0;
@@ -53,7 +53,7 @@ internal sealed class TransferCommands(TimeProvider time)
     }
 
     public Command Restore() => Transfer(
-        new("restore", "Fills the empty volume of one node."),
+        new("restore", "Restores one node into an empty volume."),
         (given, backup, stopping) => backup.RestoreAsync(given.GetValue(_node), given.GetRequiredValue(_data), stopping));
 
     /// <summary>Never succeeds, for then the node would start.</summary>

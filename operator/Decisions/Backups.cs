@@ -92,7 +92,7 @@ internal static class Backups
     {
         decimal capacity = (seen.Volumes.GetValueOrDefault(node)?.Status?.Capacity?["storage"] ?? seen.Spec.Storage.Size).ToDecimal();
         return seen.Node(node)!.Report!.Store.Bytes > capacity * StorePercentMax / 100
-            ? $"node {node} has no room for a copy, for its store takes over {StorePercentMax}% of its volume"
+            ? $"node {node} has no room for a backup: its store uses over {StorePercentMax}% of its volume"
             : Preconditions.OfStore(seen, seen.Spec.Backups!.To);
     }
 

@@ -57,9 +57,9 @@ internal static class Health
     {
         if (report.Cluster.Members.FirstOrDefault(member => member.Node > seen.Size && member.Connected == 1) is { } removed)
         {
-            return $"node {report.Node.Id} still counts on node {removed.Node}";
+            return $"node {report.Node.Id} still counts node {removed.Node} as a member";
         }
 
-        return report.Cluster.UnderreplicatedPartitions > 0 ? $"node {report.Node.Id} sees partitions that lack copies" : null;
+        return report.Cluster.UnderreplicatedPartitions > 0 ? $"node {report.Node.Id} reports under-replicated partitions" : null;
     }
 }

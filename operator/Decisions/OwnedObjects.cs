@@ -18,7 +18,7 @@ internal static class OwnedObjects
 
         if (seen.Set.GetController() is not null || seen.Set.GetAnnotation(Names.Size) is null)
         {
-            return new(Phase.Paused, $"The StatefulSet {seen.Set.Name()} belongs to somebody else");
+            return new(Phase.Paused, $"The StatefulSet {seen.Set.Name()} is not owned by this resource");
         }
 
         IKubernetesObject<V1ObjectMeta> orphan = ClusterObjects.Companions(seen.Cluster).Select(wanted => Find(seen, wanted))
@@ -50,7 +50,7 @@ internal static class OwnedObjects
     /// The patch that records the hash writes the template again; thus an edit between the two rounds does not survive.</remarks>
     public static Decision? UpdateTemplate(Observation seen)
     {
-        const string Updating = "Updating the template of pods";
+        const string Updating = "Updating the pod template";
         (V1PodTemplateSpec wanted, V1PodTemplateSpec stored) = (Template(seen), seen.Set!.Spec.Template);
         string hash = Revision.For(stored.Spec);
         return seen.Set.GetAnnotation(Names.StoredTemplate) switch
@@ -58,7 +58,7 @@ internal static class OwnedObjects
             _ when !Revision.IsSame(wanted.Metadata, stored.Metadata) => new(Phase.Rolling, Updating, new Step.SetTemplate(wanted)),
             null => new(Phase.Rolling, Updating, new Step.SetTemplate(wanted, hash)),
             string recorded when recorded == hash => null,
-            _ => new(Phase.Rolling, "Somebody else edited the pod template: reverting it to the spec", new Step.SetTemplate(wanted))
+            _ => new(Phase.Rolling, "The pod template was edited externally: reverting it to the spec", new Step.SetTemplate(wanted))
             {
                 IsWarning = true,
             },

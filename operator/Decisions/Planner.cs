@@ -37,7 +37,7 @@ internal static class Planner
         Backups.BeginScheduled(seen) ??
         OwnedObjects.UpdateBudget(seen) ??
         Volumes.AwaitExpansion(seen) ??
-        new Decision(Phase.Ready, "Every partition has its copies" + Backups.Remark(seen));
+        new Decision(Phase.Ready, "Every partition has all its replicas" + Backups.Remark(seen));
 
     private static Decision? Pause(Observation seen) =>
         Preconditions.Unmet(seen) is string why ? new(Phase.Paused, why) : null;
@@ -59,14 +59,14 @@ internal static class Planner
     /// <summary>Brings back nodes that somebody removed without a drain; their partitions could not heal without them.</summary>
     private static Decision? UndoForeignScaling(Observation seen) =>
         int.TryParse(seen.Set!.GetAnnotation(Names.Size), out int own) && own > seen.Size
-            ? new(Phase.ScalingUp, $"Somebody else scaled the StatefulSet down: back to {own} nodes", new Step.Scale(own))
+            ? new(Phase.ScalingUp, $"The StatefulSet was scaled down externally: back to {own} nodes", new Step.Scale(own))
             : null;
 
     /// <summary>Brings back the node that was just removed if some partition has no copy without it: its drain may have been
     /// confirmed during a cut that no round saw, or those who took over may be lost.</summary>
     private static Decision? Recall(Observation seen) =>
         Volumes.LastInUse(seen) is int last && last > seen.Size && seen.Nodes.Any(node => node.Report?.Cluster.EffectiveReplicasMin == 0)
-            ? new(Phase.ScalingUp, $"Bringing node {last} back: it may have the only copy of a partition", new Step.Scale(last))
+            ? new(Phase.ScalingUp, $"Bringing node {last} back: it may have the only replica of a partition", new Step.Scale(last))
             : null;
 
     /// <summary>Clears away a Job that has done its part or is no longer wanted, so later rules see the wanted one or none.</summary>
@@ -90,7 +90,8 @@ internal static class Planner
     {
         if (seen.Nodes.FirstOrDefault(node => node.IsDraining && !IsToGo(seen, node.Id)) is { } drained)
         {
-            return new(Phase.Rolling, $"Restarting node {drained.Id}, which was drained and is to stay", new Step.Restart(drained));
+            return new(Phase.Rolling,
+                $"Restarting node {drained.Id}, which was drained but is still needed", new Step.Restart(drained));
         }
 
         ObservedNode[] idle = [.. seen.Nodes.Where(node => node.IsIdle && !NodePod.IsHeld(node.Pod.Spec))];
@@ -108,7 +109,7 @@ internal static class Planner
     private static Decision? RestartIsolated(Observation seen) =>
         seen.Size > 1 && seen.Nodes.Where(node => !Revision.IsCurrent(node.Pod, seen.Set!)).ToArray() is [var outdated] &&
         outdated.Id == seen.Size && Health.IsApartFromTheLast(seen)
-            ? new(Phase.Rolling, $"Replacing node {outdated.Id}, which is outdated and cut off", new Step.Restart(outdated))
+            ? new(Phase.Rolling, $"Replacing node {outdated.Id}, which is outdated and disconnected", new Step.Restart(outdated))
             : null;
 
     private static Decision? FinishRemoval(Observation seen)

@@ -22,16 +22,16 @@ internal static class Preconditions
     private static string? OfSpec(MarekvsCluster cluster) => cluster.Spec switch
     {
         { Paused: true } => "spec.paused is set",
-        var spec when spec.Size < spec.Replicas => "spec.size is less than spec.replicas: each copy needs a node",
+        var spec when spec.Size < spec.Replicas => "spec.size is less than spec.replicas: each replica needs a node",
         var spec when spec.Autoscaling?.MaxSize < spec.Size => "spec.autoscaling.maxSize is less than spec.size",
         { Autoscaling: { MemoryPercent: null, DiskPercent: null, CommandsPerSecond: null } } =>
             "spec.autoscaling needs memoryPercent, diskPercent or commandsPerSecond",
         { Partial: false, Autoscaling: { MemoryPercent: not null } or { DiskPercent: not null } } =>
-            "Autoscaling by memory or disk needs spec.partial not to be false: with that every node keeps all data",
+            "Autoscaling by memory or disk needs sharding, but spec.partial is false",
         var spec when NodeVariables.Reserved(cluster).Find(own => spec.Settings.ContainsKey(own.Name)) is { } variable =>
             $"spec.settings may not have {variable.Name}: the operator sets it",
         { Backups: not null } spec when spec.Settings.ContainsKey("MAREKVS_BACKUP_DIR") =>
-            "spec.settings may not have MAREKVS_BACKUP_DIR beside spec.backups",
+            "spec.settings may not have MAREKVS_BACKUP_DIR together with spec.backups",
         _ => null,
     };
 

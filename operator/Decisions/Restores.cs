@@ -46,7 +46,7 @@ internal static class Restores
             null => new(Phase.Restoring, doing, new Step.Create(WantedJob(seen)!)),
             { HasSucceeded: true } => new(Phase.Restoring, doing, new Step.NoteRestore(restore with { Done = restore.Done + 1 })),
             { Failure: string why, Job: var job } =>
-                new(Phase.Paused, $"{doing} failed: {why}. Mend the spec, or delete the Job {job.Name()} to try again"),
+                new(Phase.Paused, $"{doing} failed: {why}. Fix the spec, or delete the Job {job.Name()} to try again"),
             { Obstacle: string why } => new(Phase.Restoring, $"{doing} has not begun: {why}"),
             _ => new(Phase.Restoring, doing),
         };

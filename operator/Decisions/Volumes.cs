@@ -39,7 +39,7 @@ internal static class Volumes
     public static Decision? Retire(Observation seen) =>
         LastInUse(seen) is int last && last > seen.Size
             ? new Decision(
-                Phase.ScalingDown, $"Every partition has its copies without node {last}; {seen.Volumes[last].Name()} is kept",
+                Phase.ScalingDown, $"Every partition has all its replicas without node {last}; {seen.Volumes[last].Name()} is kept",
                 new Step.Mark(seen.Volumes[last], seen.Now))
             : null;
 
@@ -51,7 +51,7 @@ internal static class Volumes
         return seen.Volumes.Where(volume => volume.Key <= through && (seen.Now - RetiredAt(volume.Value))?.TotalHours >= hours)
             .Select(volume => new Decision(
                 Phase.Paused,
-                $"{volume.Value.Name()} was retired over {hours} hours ago and could bring deleted data back: delete it to go on"))
+                $"{volume.Value.Name()} was retired over {hours} hours ago and could bring deleted data back: delete it to continue"))
             .FirstOrDefault();
     }
 

@@ -60,7 +60,7 @@ internal sealed class BackgroundRounds(ILogger logger, params Func<Task>[] steps
             if (e.Message != _failures[step])
             {
                 _failures[step] = e.Message;
-                logger.LogError(e, "Background work failed; it is tried again.");
+                logger.LogError(e, "Background work failed and will be retried.");
             }
         }
     }

@@ -546,7 +546,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             }
             catch (Exception e) when (e is StorageException or IOException)
             {
-                _logger.LogError(e, "The last checkpoint failed; the journal has everything.");
+                _logger.LogError(e, "The last checkpoint failed; all changes are still in the journal.");
             }
             catch (OperationCanceledException)
             {

@@ -62,7 +62,7 @@ internal sealed class Recovery(
         catch (RecordFormatException e)
         {
             throw new JournalException(
-                $"Journal entry {JournalEntry.Sequence(entry)} checks but does not decode ({e.Message}). It was written by another " +
+                $"Journal entry {JournalEntry.Sequence(entry)} is intact but does not decode ({e.Message}). It was written by another " +
                 "version of the program or with other modules; start with those.", e);
         }
 

@@ -31,10 +31,10 @@ internal static class RocksDbSettings
 
     public static IReadOnlyList<ProviderSetting> Declared { get; } =
     [
-        new("blockCache", SettingKind.Bytes, "64mb", "Memory for blocks, indexes and filters read from disk."),
-        new("writeBuffer", SettingKind.Bytes, "32mb", "Bytes collected before a file is written; up to 3 exist at once."),
+        new("blockCache", SettingKind.Bytes, "64mb", "Size of the cache for blocks, indexes and filters read from disk."),
+        new("writeBuffer", SettingKind.Bytes, "32mb", "Size of one write buffer (memtable); up to 3 exist at once."),
         new("compression", SettingKind.Text, "lz4", "How blocks on disk are compressed: none, lz4 or zstd."),
-        new("compactionThreads", SettingKind.Number, "1", "Threads that merge files in the background, at least 1."),
+        new("compactionThreads", SettingKind.Number, "1", "Background compaction threads, at least 1."),
     ];
 
     public static string Build(ProviderSettings settings) => Join(

@@ -198,7 +198,7 @@ internal sealed class RocksDbStore : IStore
         if (BackgroundErrors() != "0")
         {
             // Once it has run out of room it merges only files that fit twice, however little would be left of them.
-            throw new StorageException($"rocksdb in {_path} found no room to merge its files") { HoldsUnwritten = true };
+            throw new StorageException($"rocksdb in {_path} has no disk space for compaction") { HoldsUnwritten = true };
         }
     }
 

@@ -91,7 +91,7 @@ public sealed class BackupTests : ModelTest
 
         Nodes.Distort = report => report with { Store = new(5L << 30) };
         World.Time.Advance(Backups.RetryAfter);
-        await AssertStaysAsync("node 1 has no room for a copy");
+        await AssertStaysAsync("node 1 has no room for a backup");
         Assert.AreEqual("", History);
     }
 

@@ -46,7 +46,7 @@ public sealed class ExternalChangeTests : ModelTest
     {
         RecreateLeavingOrphans();
         Edit(set => set.Metadata.Annotations = null);
-        await AssertStaysAsync("belongs to somebody else");
+        await AssertStaysAsync("is not owned by this resource");
         Assert.AreEqual("", Owners.Single());
     }
 
@@ -59,7 +59,7 @@ public sealed class ExternalChangeTests : ModelTest
 
         Assert.AreEqual("marekvs:0.1.0", Set.Spec.Template.Spec.Containers[0].Image);
         Assert.AreEqual("start 2, stop 2, start 2", History);
-        Assert.Contains("Somebody else edited the pod template", World.Log.ToString());
+        Assert.Contains("The pod template was edited externally", World.Log.ToString());
     }
 
     [TestMethod]
@@ -73,7 +73,7 @@ public sealed class ExternalChangeTests : ModelTest
             }
         };
         await World.SettleAsync(spec => spec with { Version = "0.2.0" });
-        Assert.DoesNotContain("Somebody else", World.Log.ToString());
+        Assert.DoesNotContain("externally", World.Log.ToString());
     }
 
     [TestMethod]

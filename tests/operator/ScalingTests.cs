@@ -16,7 +16,8 @@ public sealed class ScalingTests : ModelTest
 
         Assert.AreEqual("start 5, start 6, remove 6, remove 5", History);
         Assert.Contains(
-            "lack copies; Adding node 6; ", string.Join("; ", World.Store.All<Corev1Event>().Select(told => told.Message)));
+            "under-replicated partitions; Adding node 6; ",
+            string.Join("; ", World.Store.All<Corev1Event>().Select(told => told.Message)));
         ClusterStatus status = World.Cluster.Status!;
         Assert.AreEqual((4, 4, "True"), (status.Size, status.ReadyNodes, status.Conditions.Single().Status));
         Assert.DoesNotContain("failed", World.Log.ToString());
@@ -71,7 +72,7 @@ public sealed class ScalingTests : ModelTest
             ("Cluster", report => report with { Cluster = null! }),
             ("sees node 1 as joining", report => Seeing(report, new(1, "joining", 1))),
             ("node 1 is far behind", report => Seeing(report, new(1, "active", 1, Health.LagBytesMax + 1))),
-            ("still counts on node 5", report => Seeing(report, new(5, "leaving", 1))),
+            ("still counts node 5", report => Seeing(report, new(5, "leaving", 1))),
         ];
         World.Ask(spec => spec with { Size = 3 });
         foreach ((string said, Func<NodeReport, NodeReport> distort) in troubles)
@@ -126,7 +127,7 @@ public sealed class ScalingTests : ModelTest
             ("less than spec.replicas", World.Usual with { Size = 2 }),
             ("less than spec.size", World.Usual with { Autoscaling = new(2, CommandsPerSecond: 1) }),
             ("needs memoryPercent", World.Usual with { Autoscaling = new(5) }),
-            ("needs spec.partial", World.Usual with { Partial = false, Autoscaling = new(5, DiskPercent: 70) }),
+            ("needs sharding", World.Usual with { Partial = false, Autoscaling = new(5, DiskPercent: 70) }),
             ("may not have MAREKVS_DATA_DIR", World.Usual with { Settings = new() { ["MAREKVS_DATA_DIR"] = "/tmp" } }),
             ("The Secret other does not exist", World.Usual with { SecretName = "other" }),
             ("The Secret empty has no password", World.Usual with { SecretName = "empty" }),

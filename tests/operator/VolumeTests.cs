@@ -61,7 +61,7 @@ public sealed class VolumeTests : ModelTest
         ClusterSpec smaller = World.Cluster.Spec with { Size = 3 };
         World.Store.Remove<MarekvsCluster>(World.Name);
         World.Store.Add(new MarekvsCluster { Metadata = new() { Name = World.Name }, Spec = smaller });
-        await AssertStaysAsync("belongs to somebody else");
+        await AssertStaysAsync("is not owned by this resource");
 
         World.Store.Remove<V1StatefulSet>(World.Name);
         Array.ForEach(World.Store.All<V1Pod>(), pod => World.Store.Remove<V1Pod>(pod.Name()));

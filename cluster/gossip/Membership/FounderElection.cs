@@ -32,7 +32,7 @@ internal sealed class FounderElection(ClusterIdentity identity, MemberMap map, S
     {
         string rule = identity.Current.Stage switch
         {
-            AffiliationStage.Bootstrapping => "it has never received the cluster's data, and no node that has it is in reach",
+            AffiliationStage.Bootstrapping => "it has never received the cluster's data, and no node that has it is reachable",
             _ when Leader is { } leader => $"node {leader.Number} will found the cluster unless an existing one answers",
             AffiliationStage.Restored => "it started from a backup and has not reached its cluster. To take the whole cluster " +
                 "back to the backup, set MAREKVS_CLUSTER_RESTORE",

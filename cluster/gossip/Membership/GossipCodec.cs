@@ -55,7 +55,7 @@ internal static class GossipCodec
     {
         var reader = new RecordReader(body);
         byte flag = reader.ReadByte();
-        Check(flag <= 1, "the digest is whole or not");
+        Check(flag <= 1, "invalid digest flag");
         var digest = new DigestLine[ReadCount(ref reader, Limits.Partitions)];
         for (int i = 0; i < digest.Length; i++)
         {
@@ -69,7 +69,7 @@ internal static class GossipCodec
             deltas[i] = ReadDelta(ref reader);
         }
 
-        Check(reader.Remaining == 0, "nothing follows");
+        Check(reader.Remaining == 0, "trailing bytes");
         return new GossipBody(flag == 1, digest, deltas);
     }
 

@@ -14,10 +14,10 @@ internal sealed class GossipTally(ILogger logger)
         (DatagramRefusal.Foreign, "foreign", "of another protocol or version"),
         (DatagramRefusal.OtherCluster, "other_cluster", "of a cluster with another name"),
         (DatagramRefusal.OtherId, "other_id", "of a cluster with another ID"),
-        (DatagramRefusal.Unproven, "unproven", "from somebody who does not know the cluster's secret"),
-        (DatagramRefusal.Replayed, "replayed", "seen before"),
-        (DatagramRefusal.Unbound, "unbound", "that may have been recorded earlier"),
-        (DatagramRefusal.Malformed, "malformed", "that do not decode"),
+        (DatagramRefusal.Unproven, "unproven", "without the correct cluster secret"),
+        (DatagramRefusal.Replayed, "replayed", "that were replayed"),
+        (DatagramRefusal.Unbound, "unbound", "that may be replays"),
+        (DatagramRefusal.Malformed, "malformed", "that are malformed"),
     ];
 
     private readonly long[] _refused = new long[Enum.GetValues<DatagramRefusal>().Length];

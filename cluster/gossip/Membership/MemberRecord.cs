@@ -173,7 +173,7 @@ internal sealed class MemberRecord(ushort number, ulong generation)
         int bytes = kept.Sum(key => BytesOf(_entries[key])) + delta.Entries.Sum(e => BytesOf(e.Value));
         if (bytes > MapBytesMax)
         {
-            throw new RecordFormatException("a node tells more of itself than fits into a datagram");
+            throw new RecordFormatException("a member record exceeds the datagram size");
         }
 
         if (delta.After == 0)

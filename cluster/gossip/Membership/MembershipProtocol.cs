@@ -180,7 +180,7 @@ internal sealed class MembershipProtocol
         ExcuseStandstill(now, hasUnread);
         if (_claims.Tick(now))
         {
-            _logger.LogWarning("The other node with the number {Number} is silent; this one serves again", Self.Number);
+            _logger.LogWarning("The other node with ID {Number} is no longer responding; this node serves again", Self.Number);
             BeginLife(_foreignGeneration);
         }
 
@@ -516,7 +516,7 @@ internal sealed class MembershipProtocol
         if (_claims.Claimed(from, age, now))
         {
             _logger.LogError(
-                "Another live node, at {Address}, has the number {Number}; {Who}", from, Self.Number,
+                "Another live node, at {Address}, has node ID {Number}; {Who}", from, Self.Number,
                 _claims.GivesWay ? "it is older, so this one stops serving" : "it is younger and must not serve");
         }
     }

@@ -29,7 +29,7 @@ internal readonly record struct HoldingMessage(uint Version, Holding Holding)
         var message = new HoldingMessage(reader.ReadUInt32(), new Holding(
             PartitionSet.Read(ref reader), PartitionSet.Read(ref reader), PartitionSet.Read(ref reader),
             PartitionSet.Read(ref reader)));
-        return reader.Remaining == 0 ? message : throw new RecordFormatException("bytes follow what a node holds");
+        return reader.Remaining == 0 ? message : throw new RecordFormatException("trailing bytes after a partition list");
     }
 }
 

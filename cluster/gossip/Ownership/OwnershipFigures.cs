@@ -37,19 +37,20 @@ internal static class OwnershipFigures
         int owned = view.Owners.Width == 0 ? 0 : PartitionSet.Where(p => view.Owners.Owns(p, self)).Count;
         Holding holding = keeper.Holding;
         int missing = keeper.IsPartial ? keeper.Wanted.Members.Count(p => !holding.Held.Contains(p)) : 0;
-        yield return new("partitions_owned", "Partitions this node is an owner of.", owned);
-        yield return new("partitions_held", "Partitions of which this node has a complete copy.", holding.Held.Count);
-        yield return new("partitions_kept", "Partitions of which this node has a copy, complete or left over.", holding.Kept.Count);
-        yield return new("partitions_missing", "Partitions this node shall keep and has not got yet.", missing);
-        yield return new("partitions_out_of_reach", "Partitions that only nodes may have which cannot be reached.",
+        yield return new("partitions_owned", "Partitions that this node owns.", owned);
+        yield return new("partitions_held", "Partitions with a complete replica on this node.", holding.Held.Count);
+        yield return new("partitions_kept",
+            "Partitions with a replica on this node, complete or left over from a migration.", holding.Kept.Count);
+        yield return new("partitions_missing", "Partitions assigned to this node that it has not received yet.", missing);
+        yield return new("partitions_out_of_reach", "Partitions with no reachable replica.",
             keeper.OutOfReach);
-        yield return new("partitions_detached", "Held partitions with an applied vector of their own.",
+        yield return new("partitions_detached", "Local partitions that track replication with their own version vector.",
             holding.Held.Count - holding.Attached.Count);
-        yield return new("partitions_taken_over_total", "Partitions brought in since the start.", keeper.TakenOver);
-        yield return new("partitions_dropped_total", "Partitions handed over since the start.", keeper.Dropped);
+        yield return new("partitions_taken_over_total", "Partitions migrated to this node since startup.", keeper.TakenOver);
+        yield return new("partitions_dropped_total", "Partitions migrated away since startup.", keeper.Dropped);
         yield return new("partitions_dropping", "Partitions whose keys are being removed from this node.", keeper.Dropping);
-        yield return new("bootstrap_percent", "How much of what this node shall keep is here.", percentHere);
+        yield return new("bootstrap_percent", "Percentage of its assigned partitions that this node has received.", percentHere);
         yield return new("worst_staleness_seconds",
-            "Time since the partition that is farthest behind had everything.", stalenessSeconds);
+            "Time since the most stale partition was last up to date.", stalenessSeconds);
     }
 }

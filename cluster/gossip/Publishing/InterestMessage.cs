@@ -62,7 +62,7 @@ internal sealed record InterestMessage(
         var reader = new RecordReader(message);
         var kind = (MessageKind)reader.ReadByte();
         byte form = reader.ReadByte();
-        Check(form == 0 || (form == 1 && kind == MessageKind.Interest), "channels are told in an unknown form");
+        Check(form == 0 || (form == 1 && kind == MessageKind.Interest), "unknown subscription encoding");
         ulong[] hashes = form == 0 ? ReadWords(ref reader, ReadCount(ref reader, HashesMax)) : [];
         InterestFilter? filter = form == 0 ? null : ReadFilter(ref reader);
         var prefixes = new byte[ReadCount(ref reader, PrefixesMax)][];
@@ -73,14 +73,14 @@ internal sealed record InterestMessage(
             prefixes[i] = reader.ReadBytes(length).ToArray();
         }
 
-        Check(reader.Remaining == 0, "nothing follows an interest");
+        Check(reader.Remaining == 0, "trailing bytes after a subscription list");
         return new InterestMessage(hashes, filter, prefixes);
     }
 
     private static InterestFilter ReadFilter(ref RecordReader reader)
     {
         byte log = reader.ReadByte();
-        Check(log is >= InterestFilter.BitsLogMin and <= InterestFilter.BitsLogMax, "a filter of another size");
+        Check(log is >= InterestFilter.BitsLogMin and <= InterestFilter.BitsLogMax, "wrong filter size");
         return InterestFilter.Of(ReadWords(ref reader, (1 << log) / 64));
     }
 
@@ -99,7 +99,7 @@ internal sealed record InterestMessage(
     private static int ReadCount(ref RecordReader reader, int most)
     {
         UInt128 count = reader.ReadVarint();
-        Check(count <= (UInt128)most, "more than may be listed");
+        Check(count <= (UInt128)most, "too many subscriptions listed");
         return (int)count;
     }
 

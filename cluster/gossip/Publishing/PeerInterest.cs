@@ -46,7 +46,7 @@ internal sealed class PeerInterest
         _prefixes.AddRange(more.Prefixes);
         if (_hashes.Count > InterestMessage.HashesMax || _prefixes.Count > InterestMessage.PrefixesMax)
         {
-            throw new RecordFormatException("a peer lists more than may be listed");
+            throw new RecordFormatException("too many subscriptions listed");
         }
     }
 

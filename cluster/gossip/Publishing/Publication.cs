@@ -43,10 +43,10 @@ internal sealed class Publication(
     /// <summary>What INFO and the metrics show.</summary>
     public IEnumerable<ClusterFigure> Figures =>
     [
-        new("publish_interest", "Channels and patterns this node asks others to send messages of.", _own.Count),
-        new("publish_sent_total", "Messages sent to other nodes, each time a node.", _sent),
-        new("publish_received_total", "Messages that clients of other nodes have published.", _received),
-        new("publish_dropped_total", "Messages that other nodes were not sent because too much waited.",
+        new("publish_interest", "Channels and patterns that this node subscribes to on other nodes.", _own.Count),
+        new("publish_sent_total", "Pub/sub messages forwarded, counted once per destination node.", _sent),
+        new("publish_received_total", "Pub/sub messages received from other nodes.", _received),
+        new("publish_dropped_total", "Pub/sub messages for other nodes dropped because the queue was full.",
             _lost + _outbound.Dropped),
     ];
 

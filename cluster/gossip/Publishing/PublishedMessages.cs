@@ -60,7 +60,7 @@ internal static class PublishedMessages
         kind = (SubscriptionKind)reader.ReadByte();
         if (kind is not (SubscriptionKind.Channel or SubscriptionKind.Shard))
         {
-            throw new RecordFormatException("messages are published on channels");
+            throw new RecordFormatException("invalid channel kind in a published message");
         }
 
         channel = reader.ReadBytes(reader.ReadLength());

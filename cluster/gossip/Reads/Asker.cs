@@ -91,7 +91,7 @@ internal sealed class Asker(
     {
         if (_underWay.Count > 2 * options.FetchesMax)
         {
-            throw new RecordFormatException("questions without end, and no answer is taken");
+            throw new RecordFormatException("too many outstanding remote reads");
         }
 
         Begin(kind);

@@ -60,7 +60,7 @@ internal sealed class FenceKeeper(
         if (_others.Count >= options.FencesMax &&
             _others.Count(other => other.Claim.Node == claim.Node && other.LiftedAt is null) >= options.FencesMax)
         {
-            throw new RecordFormatException("fences without end, and none is lifted");
+            throw new RecordFormatException("too many outstanding distributed locks");
         }
 
         _number = Math.Max(_number, claim.Number);

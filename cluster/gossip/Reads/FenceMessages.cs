@@ -53,7 +53,7 @@ internal sealed record FenceClaim(ushort Node, long Number, bool IsExclusive, us
             isValid &= claim.Partitions[i - 1] < claim.Partitions[i];
         }
 
-        return isValid ? claim : throw new RecordFormatException("a fence that cannot be");
+        return isValid ? claim : throw new RecordFormatException("invalid distributed lock request");
     }
 }
 

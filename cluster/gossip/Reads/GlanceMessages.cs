@@ -117,7 +117,7 @@ internal static class GlanceMessages
             int length = keys.ReadBytes(keys.ReadLength()).Length;
             if (count == KeysMax || length > Limits.GlancedBytesMax)
             {
-                throw new RecordFormatException("a glance at more than may be");
+                throw new RecordFormatException("a remote read exceeds the limit");
             }
 
             names[count++] = (keys.Position - length)..keys.Position;

@@ -178,7 +178,7 @@ internal sealed class LeaseHolder
         KeyFetch fetch = question.Fetch;
         if (!NameIn(chunk).SequenceEqual(fetch.Key.Name))
         {
-            throw new RecordFormatException("another key comes than was asked for");
+            throw new RecordFormatException("a remote read returned the wrong key");
         }
 
         if (!IsBelieved(fetch.Key.Partition, fetched.Applied))

@@ -55,7 +55,7 @@ internal readonly record struct FetchMessage(uint Id, FetchScope Scope, ulong Ha
         ushort partition = PartitionCodec.Partition(ref reader);
         byte[] name = reader.ReadRest().ToArray();
         return scope > FetchScope.Partition || (scope != FetchScope.Partition && KeyAddress.PartitionOf(name) != partition)
-            ? throw new RecordFormatException("a fetch of what cannot be")
+            ? throw new RecordFormatException("invalid remote read request")
             : new FetchMessage(id, scope, hash, new KeyName(partition, name));
     }
 }

@@ -205,19 +205,19 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public IReadOnlyList<ClusterFigure> ReadFigures() =>
     [
-        new("copied_keys", "Keys of partitions not held here that are copied, or known to be nowhere.", Table.Count),
+        new("copied_keys", "Cached remote keys, including those cached as missing.", Table.Count),
         new("leases_given", "Leases that other nodes have on keys and partitions held here.", Giver.Leases),
-        new("glances_total", "Keys that owners were asked about for one command, without a lease.", Glancer.Asked),
-        new("fetches_waiting", "Keys that calls wait for.", Holder.Waiting),
-        new("fetches_total", "Questions to owners, for keys and for whether copies are still good.", Holder.Asked),
-        new("fetches_served_total", "Keys that other nodes asked for.", Giver.Fetches),
-        new("fetches_alone_total", "Keys that calls needed and for which no owner could be reached.", Holder.AnsweredAlone),
-        new("copies_told_total", "Changes of copied keys that owners told of.", Holder.Told),
-        new("fences_total", "Calls for which all nodes were asked not to write in their partitions.", Fences.Raised),
-        new("fences_waiting", "Calls that wait for a fence to stand, or for one of another node to be lifted.", Fences.Waiting),
-        new("fences_lapsed_total", "Calls that were refused since that took too long.", Fences.Lapsed),
-        new("surveys_total", "Times that holders were asked to list or count keys for a call.", _surveyor.Begun),
-        new("key_events_dropped_total", "Events of keys that other nodes were not told because too much waited.", Teller.Dropped),
+        new("glances_total", "Keys read remotely for one command, without caching.", Glancer.Asked),
+        new("fetches_waiting", "Remote keys that commands are waiting for.", Holder.Waiting),
+        new("fetches_total", "Requests to owners to fetch or revalidate cached remote keys.", Holder.Asked),
+        new("fetches_served_total", "Keys fetched by other nodes.", Giver.Fetches),
+        new("fetches_alone_total", "Remote reads for which no owner was reachable.", Holder.AnsweredAlone),
+        new("copies_told_total", "Change notifications received for cached remote keys.", Holder.Told),
+        new("fences_total", "Commands that requested a distributed lock.", Fences.Raised),
+        new("fences_waiting", "Commands waiting to acquire a distributed lock, or for another node to release one.", Fences.Waiting),
+        new("fences_lapsed_total", "Commands refused because a distributed lock timed out.", Fences.Lapsed),
+        new("surveys_total", "Scatter-gather queries to list or count keys.", _surveyor.Begun),
+        new("key_events_dropped_total", "Key events for other nodes dropped because the queue was full.", Teller.Dropped),
     ];
 
     /// <summary>Only such a peer says what it holds.</summary>

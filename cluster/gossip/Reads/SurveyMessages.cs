@@ -34,7 +34,7 @@ internal sealed record SurveyMessage(uint Id, KeyQuery Query, IReadOnlyList<(ush
             reader.ReadBytes(reader.ReadLength()).ToArray());
         return query is { From: < KeyQuery.End, Limit: >= 0 }
             ? new SurveyMessage(id, query, JournalPositions.Read(ref reader))
-            : throw new RecordFormatException("a survey that cannot be");
+            : throw new RecordFormatException("invalid scatter-gather query");
     }
 }
 
@@ -89,6 +89,6 @@ internal sealed record SurveyedMessage(uint Id, SurveyState State, KeyListing? L
 
         return state == SurveyState.Listed && listing is { Count: >= 0, Next: <= KeyQuery.End }
             ? new SurveyedMessage(id, state, listing)
-            : throw new RecordFormatException("a listing that cannot be");
+            : throw new RecordFormatException("invalid scatter-gather result");
     }
 }

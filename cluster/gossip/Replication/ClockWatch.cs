@@ -82,7 +82,7 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
         long held = ReadTime(ref reader);
         if (theirs == 0 || reader.Remaining > 0)
         {
-            throw new RecordFormatException("a clock that shows no time");
+            throw new RecordFormatException("invalid clock reading");
         }
 
         Glance own = Look(now);
@@ -115,7 +115,7 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
     private static long ReadTime(ref RecordReader reader) =>
         reader.ReadInt64() is >= 0 and var time && time <= Stamp.Latest.UnixMilliseconds
             ? time
-            : throw new RecordFormatException("a clock that shows no time");
+            : throw new RecordFormatException("invalid clock reading");
 
     /// <summary>Reads this node's clock, and when that was. The process may stand still in between.</summary>
     private Glance Look(long now)

@@ -496,7 +496,7 @@ internal sealed class Replicator(
     {
         if (status.Origin.Node != session.Node)
         {
-            throw new RecordFormatException("a status comes that is another node's");
+            throw new RecordFormatException("received the status of the wrong node");
         }
 
         if (status.Applied.Newest > replica.LatestAcceptable)

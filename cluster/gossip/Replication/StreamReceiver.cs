@@ -62,7 +62,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     {
         if (begin.Origin.Node != node || begin.Cursor.Incarnation != begin.Origin.Incarnation)
         {
-            throw new RecordFormatException("a stream begins that is another node's");
+            throw new RecordFormatException("received the replication stream of the wrong node");
         }
 
         // Without a hole a stream begins where this node is or before, or what comes between would be skipped.
@@ -88,7 +88,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     {
         if (origin.Node != node)
         {
-            throw new RecordFormatException("a batch comes that is another node's");
+            throw new RecordFormatException("received a batch of the wrong node");
         }
 
         ApplyOutcome outcome = version == _begun

@@ -101,7 +101,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
 
         if (call.Reply is not null || reply.Length > options.ReplyBytesMax || first.Length > reply.Length)
         {
-            throw new RecordFormatException("a reply comes that cannot be");
+            throw new RecordFormatException("invalid reply to a forwarded command");
         }
 
         if (!reply.HasRun)

@@ -114,7 +114,7 @@ internal sealed class RoutedRuns(
     {
         if (!_peers[node].Runs.TryGetValue(id, out RoutedRun? run) || run.Reply is not { } reply || from >= reply.Length)
         {
-            throw new RecordFormatException("more of a reply is asked for than there is");
+            throw new RecordFormatException("a request reads past the end of a reply");
         }
 
         ReadOnlySpan<byte> part = reply.AsSpan((int)from, Math.Min(options.PartBytes, reply.Length - (int)from));

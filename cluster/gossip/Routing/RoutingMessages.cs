@@ -54,7 +54,7 @@ internal static class RequestMessage
         long waited = reader.ReadInt64();
         if (flags > (Resp3 | Transaction | NeverWaits | RaisesFence) || waited < 0)
         {
-            throw new RecordFormatException("no command is asked for so");
+            throw new RecordFormatException("invalid forwarded command");
         }
 
         return new RoutedCommand(reader.ReadRest().ToArray())
@@ -152,6 +152,6 @@ internal static class SignalMessage
     {
         id = reader.ReadUInt64();
         var how = (CallStop)reader.ReadByte();
-        return how <= CallStop.Unblock ? how : throw new RecordFormatException("no call is stopped so");
+        return how <= CallStop.Unblock ? how : throw new RecordFormatException("invalid cancellation of a forwarded command");
     }
 }

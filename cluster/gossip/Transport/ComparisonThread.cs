@@ -44,7 +44,7 @@ internal sealed class ComparisonThread : IDisposable
             read.RunSynchronously(TaskScheduler.Default);
             if (read.Exception?.InnerException is { } failure)
             {
-                complaints.Tell("A pass over a partition waits: this node's data could not be read", failure.Message);
+                complaints.Tell("A partition scan is delayed: this node's data could not be read", failure.Message);
             }
 
             wake();

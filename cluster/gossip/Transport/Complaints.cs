@@ -11,7 +11,7 @@ namespace Marekvs.Cluster.Gossip.Transport;
 internal sealed class Complaints(TimeProvider time, ILogger logger)
 {
     private const int SubjectsMax = 256;
-    private const string Others = "Many others";
+    private const string Others = "Other warnings";
 
     private static readonly TimeSpan LogEvery = TimeSpan.FromSeconds(30);
 
@@ -50,7 +50,7 @@ internal sealed class Complaints(TimeProvider time, ILogger logger)
         }
         else
         {
-            logger.LogWarning("{About}: {What} ({Count} times since this was last told)", about, what, count);
+            logger.LogWarning("{About}: {What} ({Count} times since last logged)", about, what, count);
         }
     }
 

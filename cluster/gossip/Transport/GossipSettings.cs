@@ -24,11 +24,11 @@ internal sealed record GossipSettings
     /// <summary>What <c>modules.json</c> and the environment may say.</summary>
     public static IReadOnlyList<ProviderSetting> Declared { get; } =
     [
-        new("name", SettingKind.Text, "marekvs", "The cluster's name; nodes of another name are refused.")
+        new("name", SettingKind.Text, "marekvs", "Cluster name. Nodes with a different name are refused.")
         {
             Form = new("a name of 1 to 64 letters, digits, dots, dashes or underscores", IsName),
         },
-        new("seeds", SettingKind.Text, "", "Nodes to ask for the others first: names or addresses, a port when it is not 7946.")
+        new("seeds", SettingKind.Text, "", "Seed nodes for discovering the cluster, as host or host:port; the default port is 7946.")
         {
             Variable = "MAREKVS_SEEDS",
             Form = new(
@@ -45,63 +45,64 @@ internal sealed record GossipSettings
             Form = new("at most 64 letters, digits, dots, dashes or underscores", text => text.Length == 0 || IsName(text)),
         },
         new("restoreMissing", SettingKind.Text, "unavailable",
-            "What partitions become that no restored backup had: unavailable, or empty to give them up.")
+            "State of partitions that are in none of the restored backups: unavailable, or empty to accept their loss.")
         {
             Form = new("unavailable or empty", text => text is "unavailable" or "empty"),
         },
-        new("gossip", SettingKind.Text, "127.0.0.1:7946", "Where datagrams of other nodes arrive (UDP).")
+        new("gossip", SettingKind.Text, "127.0.0.1:7946", "Listen address for gossip (UDP).")
         {
             Variable = "MAREKVS_GOSSIP_ADDR",
             Form = ListenForm,
         },
-        new("mesh", SettingKind.Text, "127.0.0.1:7373", "Where other nodes connect to exchange data (TCP).")
+        new("mesh", SettingKind.Text, "127.0.0.1:7373", "Listen address for data traffic between nodes (TCP).")
         {
             Variable = "MAREKVS_MESH_ADDR",
             Form = ListenForm,
         },
-        new("advertise", SettingKind.Text, Auto, "The name or address under which clients and nodes reach this node.")
+        new("advertise", SettingKind.Text, Auto, "Host name or address advertised to clients and other nodes.")
         {
             Variable = "MAREKVS_ADVERTISE",
             Form = new("a name or an address without a port", text => PeerAddress.IsHost(text) && text != "*"),
         },
-        new("replicas", SettingKind.Number, "3", "Copies of every partition, on as many nodes.")
+        new("replicas", SettingKind.Number, "3", "Number of replicas of each partition, each on a different node.")
         {
             Variable = "MAREKVS_REPLICAS",
             Form = new("a whole number from 1 to 16", text => IsBetween(text, 1, 16)),
         },
         new("partial", SettingKind.Text, Auto,
-            "Whether a node keeps only the partitions it owns: true, false, or auto for once there are more nodes than copies.")
+            "Sharding: true (store only owned partitions), false (fully replicated), or auto (shard once nodes outnumber replicas).")
         {
             Variable = "MAREKVS_PARTIAL",
             Form = new("auto, true or false", text => ReadKeeping(text) is not null),
         },
         new("outOfReach", SettingKind.Text, "refuse",
-            "What partial nodes do about a key for which no owner answers: refuse, or answer from what is here.")
+            "What a sharded node does when no owner of a key is reachable: refuse the command, or answer from local data.")
         {
             Variable = "MAREKVS_OUT_OF_REACH",
             Form = new("refuse or answer", text => text is "refuse" or "answer"),
         },
-        new("dropSeconds", SettingKind.Number, "60", "How long a partition stays at least after it has gone to other owners.")
+        new("dropSeconds", SettingKind.Number, "60", "Minimum time that a node keeps a partition after migrating it to other owners.")
         {
             Variable = "MAREKVS_DROP_SECONDS",
             Form = new("a whole number from 1 to 86400", text => IsBetween(text, 1, 86_400)),
         },
-        new("bulkMiBPerSecond", SettingKind.Number, "64", "What is sent at most for repair and bootstrap; 0 for no bound.")
+        new("bulkMiBPerSecond", SettingKind.Number, "64",
+            "Bandwidth limit for sending anti-entropy repair and bootstrap data; 0: unlimited.")
         {
             Variable = "MAREKVS_BULK_MIB_PER_SECOND",
             Form = new("a whole number from 0 to 65536", text => IsBetween(text, 0, 65_536)),
         },
-        new("secret", SettingKind.Text, "", "What every node must know; datagrams are authenticated with it.")
+        new("secret", SettingKind.Text, "", "Shared secret with which nodes authenticate each other.")
         {
             IsSecret = true,
         },
-        new("zone", SettingKind.Text, "", "What fails together with this node, such as a rack; copies spread over zones.")
+        new("zone", SettingKind.Text, "", "Failure domain of this node, such as a rack. Replicas are spread across zones.")
         {
             Variable = "MAREKVS_ZONE",
             Form = new("at most 64 bytes", text => text.Length <= 64 && text.All(char.IsAscii)),
         },
         new("compression", SettingKind.Text, "auto",
-            "How repair and bootstrap travel between nodes: zstd, none, or auto, which on Linux is zstd only while the link does not keep up.")
+            "Compression of repair and bootstrap traffic: zstd, none, or auto (on Linux, zstd only while the link is saturated).")
         {
             Form = new("auto, zstd or none", text => text is "auto" or "zstd" or "none"),
         },
@@ -109,7 +110,7 @@ internal sealed record GossipSettings
         {
             Form = new("a whole number from 50 to 10000", text => IsBetween(text, 50, 10_000)),
         },
-        new("downMs", SettingKind.Number, "5000", "About how long a node is silent before it is taken for down.")
+        new("downMs", SettingKind.Number, "5000", "Approximate time without a heartbeat before a node is marked down.")
         {
             Form = new("a whole number from 500 to 600000", text => IsBetween(text, 500, 600_000)),
         },
@@ -118,7 +119,7 @@ internal sealed record GossipSettings
         {
             Form = new("a whole number from 0 to 3600000", text => IsBetween(text, 0, 3_600_000)),
         },
-        new("forgetHours", SettingKind.Number, "72", "How long a node that is down is remembered.")
+        new("forgetHours", SettingKind.Number, "72", "How long a down node stays in the member list.")
         {
             Form = new("a whole number from 1 to 8760", text => IsBetween(text, 1, 8760)),
         },

@@ -38,7 +38,7 @@ internal sealed class MemoryFile(string directory, ILogger logger)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            logger.LogWarning("What was remembered of other nodes cannot be read: {Reason}", e.Message);
+            logger.LogWarning("Cannot read the saved member list: {Reason}", e.Message);
             return PeerMemory.Empty;
         }
     }
@@ -61,7 +61,7 @@ internal sealed class MemoryFile(string directory, ILogger logger)
         {
             if (!_hasFailed)
             {
-                logger.LogWarning("What is known of other nodes cannot be written down: {Reason}", e.Message);
+                logger.LogWarning("Cannot save the member list: {Reason}", e.Message);
             }
 
             _hasFailed = true;

@@ -90,8 +90,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             outbox)
         {
             WentOver = () => context.Logger.LogInformation(
-                "The cluster has more nodes than copies ({Replicas}): from now on this node keeps only what it owns, " +
-                "and its backups have that part", settings.Replicas),
+                "Switching to sharding: the cluster has more nodes than replicas ({Replicas}). From now on this node " +
+                "and its backups hold only the partitions it owns", settings.Replicas),
         };
         _complaints = new Complaints(context.Time, context.Logger);
         _comparisons = new ComparisonThread(_complaints, Wake);
@@ -218,12 +218,12 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     string? IMeshSink.WhyNot(MeshHello hello) => _members?.View.Find(hello.Node) switch
     {
-        null => "it is not known here yet",
-        _ when _members!.IsRefusing => "this node does not take part in the cluster now",
+        null => "it is not a known member yet",
+        _ when _members!.IsRefusing => "this node is not participating in the cluster now",
         { IsCompatible: false } => "one of the two uses record kinds that not all nodes know: run the same modules on all",
         { RecordFingerprint: ulong kinds } when kinds != hello.Fingerprint =>
-            "it uses other record kinds than gossip tells of",
-        { JournalIdentity: Guid journal } when journal != hello.Journal => "its journal is not the one gossip tells of",
+            "its record kinds differ from those announced by gossip",
+        { JournalIdentity: Guid journal } when journal != hello.Journal => "its journal differs from the one announced by gossip",
         _ => null,
     };
 
@@ -329,7 +329,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 _mesh.Drop(node);
             }
 
-            _complaints.Tell("Replication reconnects", "this node ran out of memory");
+            _complaints.Tell("Replication is reconnecting", "this node ran out of memory");
         }
 
         while (!_end.IsCancellationRequested)
@@ -348,7 +348,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             catch (StorageException e)
             {
                 _context.Replica.Journal.Throttle(long.MaxValue);
-                _complaints.Tell("Replication waits: the storage provider failed", e.Message);
+                _complaints.Tell("Replication is paused: the storage provider failed", e.Message);
             }
         }
     }
@@ -408,7 +408,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         Interlocked.Add(ref _inboxBytes, -MeshFrames.WeightOf(message));
         if (_conversations.Receive(node, message, Now) is string mistake)
         {
-            _complaints.Tell($"Node {node} sent what cannot be", mistake);
+            _complaints.Tell($"Node {node} sent an invalid message", mistake);
             _mesh.Drop(node);
         }
     }
@@ -534,7 +534,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         {
             _complaints.Tell(
                 "The restore is incomplete",
-                $"{missing} of {Limits.Partitions} partitions are on no node in reach, and their keys are unavailable. Restore the " +
+                $"{missing} of {Limits.Partitions} partitions are on no reachable node, and their keys are unavailable. Restore the " +
                 "backups of the other nodes, or start those nodes empty and give the keys up with MAREKVS_CLUSTER_RESTORE_MISSING=empty");
         }
     }
@@ -553,19 +553,21 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             return;
         }
 
-        _context.Logger.LogInformation("Joining: {Percent} % of {Partitions} partitions are here", (int)PercentHere(), _keeper.Wanted.Count);
+        _context.Logger.LogInformation(
+            "Joining: {Percent} % of {Partitions} partitions received", (int)PercentHere(), _keeper.Wanted.Count);
         foreach (PeerHoldings peer in _keeper.IsCatchingUp ? _keeper.Peers : [])
         {
             if (peer.Uncompared(_keeper.Holding.Held).Count() is > 0 and int open)
             {
-                _context.Logger.LogInformation("Joining: {Partitions} partitions are still to be compared with node {Node}", open, peer.Node);
+                _context.Logger.LogInformation(
+                    "Joining: {Partitions} partitions still need anti-entropy repair with node {Node}", open, peer.Node);
             }
         }
 
         foreach (ClusterMember member in CatchUp.Awaited(_view!, _replicator.Sessions))
         {
             _context.Logger.LogWarning(
-                "Joining: node {Node} lives, and there is no connection with it; neither finds the other at {Host}:{Port}",
+                "Joining: node {Node} is up, but there is no mesh connection to it at {Host}:{Port}",
                 member.Origin.Node, member.Host, member.MeshPort);
         }
     }
@@ -590,19 +592,19 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         List<ClusterFigure> figures =
         [
             new("mesh_refused_total", "Connections refused by this node or by the other one.", _mesh.Refused),
-            new("mesh_displaced_total", "Connections that went before they were introduced, since too many came.",
+            new("mesh_displaced_total", "Connections dropped before the handshake because too many were pending.",
                 _mesh.Displaced),
             new("mesh_sent_bytes_total", "Bytes sent to other nodes.", _mesh.Traffic.Sum(lane => lane.Sent)),
             new("mesh_bulk_plain_bytes_total", "Bytes of repair and bootstrap for other nodes, before compression.",
                 _mesh.Traffic[(int)Lane.Bulk].Plain),
             new("mesh_bulk_sent_bytes_total", "Bytes of repair and bootstrap sent to other nodes, compressed.",
                 _mesh.Traffic[(int)Lane.Bulk].Sent),
-            new("replication_refused_total", "Messages of peers that did not decode or said what cannot be.",
+            new("replication_refused_total", "Malformed or invalid messages from peers.",
                 _conversations.Refused),
-            new("replication_inbox_bytes", "Bytes of peers that wait to be taken in.", Interlocked.Read(ref _inboxBytes)),
-            new("throttled_seconds_total", "Time in which writes had to wait for a peer that was far behind.",
+            new("replication_inbox_bytes", "Bytes received from peers and not yet applied.", Interlocked.Read(ref _inboxBytes)),
+            new("throttled_seconds_total", "Time that writes were delayed by backpressure from a lagging peer.",
                 _replicator.ThrottledMilliseconds / 1000.0),
-            new("partitions_loaded_total", "Partitions that a bulk load has brought whole.", _replicator.Load.Loaded),
+            new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),
             .. _reads.ReadFigures(),
             .. _publication.Figures,
             .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, PercentHere(), WorstStaleness()),
@@ -620,19 +622,19 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 Peer = session.Node,
             });
             figures.Add(new ClusterFigure(
-                "peer_lag_bytes", "Journal of this node that a peer has not acknowledged.",
+                "peer_lag_bytes", "Journal bytes of this node that a peer has not acknowledged.",
                 session.Sender.IsStreaming ? Math.Max(0, session.Sender.Lag) : 0)
             {
                 Peer = session.Node,
             });
             figures.Add(new ClusterFigure(
-                "peer_put_off_total", "Batches of a peer that could not be taken in when they came.",
+                "peer_put_off_total", "Batches from a peer that could not be applied on arrival.",
                 session.Receiver.PutOff)
             {
                 Peer = session.Node,
             });
             figures.Add(new ClusterFigure(
-                "peer_staleness_seconds", "Time since a connected peer last said how far it is.",
+                "peer_staleness_seconds", "Time since a connected peer last reported its progress.",
                 (now - session.HeardAt) / 1000.0)
             {
                 Peer = session.Node,

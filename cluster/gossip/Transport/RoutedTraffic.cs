@@ -34,19 +34,21 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
 
     public IEnumerable<ClusterFigure> Figures =>
     [
-        new("members_in_step", "Active members, this node included, that are connected and have caught up with it and it with them.",
+        new("members_in_step", "Active members, including this node, that are connected and caught up in both directions.",
             Protocol.MembersInStep),
-        new("routed_calls_total", "Commands of clients that other nodes were asked to run.", Protocol.Calls.Sent),
-        new("routed_calls_not_run_total", "Commands that those did not run.", Protocol.Calls.NotRun),
-        new("routed_calls_in_doubt_total", "Commands whose node was lost before it answered.", Protocol.Calls.InDoubt),
-        new("routed_calls_early_total", "Answers that were given before what they tell of was here.", Protocol.Calls.Early),
-        new("routed_calls_local_total", "Commands that ran here for want of a soft owner.", Interlocked.Read(ref _local)),
-        new("routed_calls", "Commands under way at other nodes.", Protocol.Calls.Count),
-        new("routed_runs_total", "Commands of other nodes' clients that ran here.", Protocol.Runs.Started),
-        new("routed_runs_refused_total", "Commands of other nodes' clients that were not run here.", Protocol.Runs.Refused),
-        new("routed_runs_early_total", "Such commands that ran before their client's own writes were here.",
+        new("routed_calls_total", "Commands forwarded to a coordinator.", Protocol.Calls.Sent),
+        new("routed_calls_not_run_total", "Forwarded commands that the coordinator did not run.", Protocol.Calls.NotRun),
+        new("routed_calls_in_doubt_total", "Forwarded commands whose coordinator was lost before it replied.", Protocol.Calls.InDoubt),
+        new("routed_calls_early_total",
+            "Forwarded commands answered before their writes were replicated to this node.", Protocol.Calls.Early),
+        new("routed_calls_local_total",
+            "Commands that ran locally because no coordinator was available.", Interlocked.Read(ref _local)),
+        new("routed_calls", "Forwarded commands in flight.", Protocol.Calls.Count),
+        new("routed_runs_total", "Commands run on behalf of other nodes.", Protocol.Runs.Started),
+        new("routed_runs_refused_total", "Commands from other nodes that this node refused.", Protocol.Runs.Refused),
+        new("routed_runs_early_total", "Commands from other nodes that ran before their client's earlier writes had arrived.",
             Protocol.Runs.Early),
-        new("routed_runs", "Commands of other nodes' clients under way here.", Protocol.Runs.Count),
+        new("routed_runs", "Commands running on behalf of other nodes.", Protocol.Runs.Count),
     ];
 
     public ushort SoftOwnerOf(ushort partition, ushort except) => Volatile.Read(ref _owners).Of(partition, except);

@@ -1,5 +1,5 @@
 {{- if lt (int .Values.size) (int .Values.replicas) }}
-{{- fail "size is less than replicas: each copy needs a node" }}
+{{- fail "size is less than replicas: each replica needs a node" }}
 {{- end }}
 {{- range include "marekvs.env" . | fromYamlArray }}
 {{- if hasKey $.Values.settings .name }}

@@ -21,7 +21,7 @@ internal static class BindAddresses
             {
                 if (!word.StartsWith('-'))
                 {
-                    return $"names \"{word}\", which is no address: {e.Message}";
+                    return $"names \"{word}\", which is not an address: {e.Message}";
                 }
             }
         }

@@ -37,7 +37,7 @@ internal static class ConfLines
         {
             if (!Utf8.IsValid(args[i]) || args[i].Contains((byte)0))
             {
-                return "has bytes that are no UTF-8 text; save it as UTF-8";
+                return "has invalid UTF-8; save it as UTF-8";
             }
 
             words.Add(Encoding.UTF8.GetString(args[i]));

@@ -69,7 +69,7 @@ internal sealed class ConfReader
     {
         if (text.Contains((byte)0))
         {
-            throw new IOException($"{file} is no text.");
+            throw new IOException($"{file} is not a text file.");
         }
 
         foreach ((int index, string line) in ConfLines.Of(text).Index())

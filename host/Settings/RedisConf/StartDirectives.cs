@@ -60,7 +60,8 @@ internal sealed class StartDirectives(SettingsReader reader)
                 AddLine(directive, SettingTable.RenamedCommands, directive.Text);
                 return true;
             case ["sentinel"]:
-                reader.Report($"{directive.Source} is for a Sentinel; a node is its own on {SettingTable.SentinelPort.Name}");
+                reader.Report(
+                    $"{directive.Source} is for a Sentinel; use the built-in one by setting {SettingTable.SentinelPort.Name}");
                 return true;
             case [("storage" or "cluster") and string kind, "settings", string name]:
                 reader.TakeGiven(kind, new GivenSetting(directive.Source, name, directive.Text));
@@ -117,7 +118,7 @@ internal sealed class StartDirectives(SettingsReader reader)
         string[] words = [directive.Values[0], .. directive.Values.Skip(1).Where(rule => rule.Length > 0).Select(WithoutBlanks)];
         if (words.Any(word => HasBlanks(word is ['(', .., ')'] ? word.Replace(' ', '_') : word)))
         {
-            reader.Report($"{directive.Source} has a blank within its name or a rule");
+            reader.Report($"{directive.Source} has a space within its name or a rule");
             return;
         }
 

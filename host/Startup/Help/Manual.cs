@@ -32,7 +32,8 @@ internal static class Manual
             AppendOptions(page.Append($".SS {program.Name} {tool.Name}\n{Escape(tool.Description)}\n"), tool);
         }
 
-        page.Append(".SH SETTINGS\nEach is an option, an environment variable, and a place in modules.json; the first given counts.\n");
+        page.Append(
+            ".SH SETTINGS\nIn order of precedence, each can be an option, an environment variable, or a key in modules.json.\n");
         foreach (Setting setting in SettingTable.All)
         {
             string standard = setting.Default.Length == 0 ? "" : $" Default: {setting.Default}.";

@@ -48,7 +48,7 @@ internal sealed class KnownOrigins
         {
             if (!_known.Contains(origin) && _known.Count >= Limits.OriginsMax)
             {
-                throw new RecordFormatException($"{origin} is one life of a node too many: {Limits.OriginsMax} are known");
+                throw new RecordFormatException($"{origin} exceeds the limit of {Limits.OriginsMax} node incarnations");
             }
 
             _known.Add(origin);

@@ -77,7 +77,7 @@ internal sealed class ChangeFeed(
         ReplicationBacklog backlog = _backlog!;
         if (!context.Presence.HasAll)
         {
-            backlog.End("this node no longer keeps all data");
+            backlog.End("this node has switched to sharding");
         }
 
         if (backlog.Ending is not null)
@@ -95,7 +95,7 @@ internal sealed class ChangeFeed(
 #pragma warning disable CA1031 // Modules are foreign code, and the change must be concluded whatever they throw.
         catch (Exception e)
         {
-            backlog.End($"a change cannot be told: {e.Message}");
+            backlog.End($"a change cannot be replicated: {e.Message}");
         }
 #pragma warning restore CA1031
     }

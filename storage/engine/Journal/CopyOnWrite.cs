@@ -31,7 +31,7 @@ internal static partial class CopyOnWrite
 
         logger.LogWarning(
             "Journal: {Directory} is on {Format}, which reserves no space: should the disk get full, the process may " +
-            "end instead of refusing writes. Keep room on it, or put the data directory on ext4 or XFS.",
+            "crash instead of refusing writes. Keep space free, or put the data directory on ext4 or XFS.",
             directory, format);
     }
 

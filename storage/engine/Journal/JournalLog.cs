@@ -529,7 +529,7 @@ internal sealed class JournalLog : IDisposable
         _logger.LogCritical(
             cause,
             "The journal could not be synced: what was written since position {Synced} may be lost. No more writes are " +
-            "taken until the disk keeps them again.",
+            "accepted until the disk recovers.",
             Synced);
         _failed.TrySetResult();
     }

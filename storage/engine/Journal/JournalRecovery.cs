@@ -25,7 +25,7 @@ internal static class JournalRecovery
                 // The file that was being prepared when the process died may have no header yet, and it is the last.
                 if (path == paths[^1] && paths.Length > 1 && !HasHeader(path))
                 {
-                    logger.LogInformation("Journal: {Path} was never begun; removed.", path);
+                    logger.LogInformation("Journal: removed the uninitialised segment {Path}.", path);
                     File.Delete(path);
                     continue;
                 }
@@ -110,7 +110,7 @@ internal static class JournalRecovery
 
             if (repair && at < synced)
             {
-                logger.LogWarning("Journal: cut at {Path} offset {Offset} on request.", segment.Path, at - segment.First);
+                logger.LogWarning("Journal: truncated at {Path} offset {Offset} on request.", segment.Path, at - segment.First);
                 File.Copy(segment.Path, segment.Path + ".damaged", overwrite: true);
             }
 
@@ -169,7 +169,7 @@ internal static class JournalRecovery
             segments[i].Dispose();
             segments.RemoveAt(i);
             File.Move(path, path + ".damaged", overwrite: true);
-            logger.LogWarning("Journal: {Path} lies beyond the cut; set aside as {Path}.damaged.", path, path);
+            logger.LogWarning("Journal: {Path} follows the truncation point; set aside as {Path}.damaged.", path, path);
         }
     }
 }

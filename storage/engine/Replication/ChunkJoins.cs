@@ -32,7 +32,7 @@ internal sealed class ChunkJoins(
     /// <summary>See <see cref="IPartitionStore.Join"/>.</summary>
     public ApplyOutcome Join(ushort partition, in KeyChunk chunk, VersionVector theirs)
     {
-        RecordFormat.Require(KeyspaceData.PartitionOf(chunk.Name) == partition, "a key is in a partition that is not its own");
+        RecordFormat.Require(KeyspaceData.PartitionOf(chunk.Name) == partition, "a key is in the wrong partition");
         if (Stamp.Max(theirs.Newest, Check(chunk)) > context.LatestAcceptable)
         {
             return ApplyOutcome.TooEarly;
@@ -72,7 +72,7 @@ internal sealed class ChunkJoins(
     {
         RecordFormat.Require(
             clear.IsOfEverything || KeyspaceData.PartitionOf(clear.Name) == clear.Partition,
-            "a key is in a partition that is not its own");
+            "a key is in the wrong partition");
         if (Stamp.Max(clear.Vector.Newest, clear.Stamp) > context.LatestAcceptable)
         {
             return ApplyOutcome.TooEarly;

@@ -278,7 +278,7 @@ internal sealed class DigestScrub(
             return;
         }
 
-        Tell(entry.Partition, "of a collection in it");
+        Tell(entry.Partition, "(one collection)");
         data.Partitions.Toggle(entry.Partition, (ulong)entry.DigestSeed, elements.DigestSum ^ sum);
         elements.DigestSum = sum;
         shard.MarkDirty(entry);
@@ -303,7 +303,7 @@ internal sealed class DigestScrub(
                 return true;
             }
 
-            Tell(partition, "as a whole");
+            Tell(partition, "(whole partition)");
             for (int bucket = 0; bucket < digest.Length; bucket++)
             {
                 if (digest[bucket] != sums[bucket])
@@ -341,8 +341,8 @@ internal sealed class DigestScrub(
         if (_logged++ < LoggedMax)
         {
             logger.LogError(
-                "The digest of partition {Partition} {What} was not that of its records, and is put right. A disk or memory may " +
-                "be at fault; other nodes repair what differs from them.",
+                "The digest of partition {Partition} {What} did not match its records and was rebuilt. The disk or memory may " +
+                "be faulty; anti-entropy repair restores what differs from other nodes.",
                 partition, what);
         }
     }

@@ -47,7 +47,7 @@ internal sealed class EntryApplier(
         {
             if (origin.Node == 0 || origin.Node == context.Origin.Node || at.Journal == Guid.Empty || at.Position < 0)
             {
-                throw new RecordFormatException("no stream can begin so");
+                throw new RecordFormatException("invalid start of a replication stream");
             }
 
             context.Origins.Admit(origin);
@@ -121,7 +121,7 @@ internal sealed class EntryApplier(
 
                 if (entry.Origin.Node != origin.Node)
                 {
-                    throw new RecordFormatException("a node sends what another wrote");
+                    throw new RecordFormatException("a node sent another node's write");
                 }
 
                 ulong mask = Check(entry, out Stamp newest);
@@ -243,7 +243,8 @@ internal sealed class EntryApplier(
         if (entry.Stamp > _deferred)
         {
             _deferred = entry.Stamp;
-            logger.LogWarning("Replication from node {Node} waits: no memory for a write of {Bytes} bytes", entry.Origin.Node, entry.Length);
+            logger.LogWarning(
+                "Replication from node {Node} is paused: no memory for a write of {Bytes} bytes", entry.Origin.Node, entry.Length);
         }
 
         return false;
@@ -267,7 +268,7 @@ internal sealed class EntryApplier(
             {
                 if (records.Tag != JournalEntry.ClearTag)
                 {
-                    throw new RecordFormatException("only a clear is over all partitions");
+                    throw new RecordFormatException("only a flush may span all partitions");
                 }
 
                 newest = Stamp.Max(newest, RecordCheck.ClearEverything(context.Origins, records.Delta));
@@ -278,7 +279,7 @@ internal sealed class EntryApplier(
 
             if (KeyspaceData.PartitionOf(records.Name) != records.Partition)
             {
-                throw new RecordFormatException("a record is in a partition that is not its key's");
+                throw new RecordFormatException("a record is in the wrong partition");
             }
 
             newest = Stamp.Max(

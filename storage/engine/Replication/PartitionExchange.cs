@@ -65,7 +65,7 @@ internal sealed class PartitionExchange(
             PendingClear? clear = RemovalChunks.ClearIn(partition: 0, KeyChunk.Read(chunk));
             return clear is { IsOfEverything: true }
                 ? _joins.Join(clear)
-                : throw new RecordFormatException("a delete of everything is none");
+                : throw new RecordFormatException("invalid flush record");
         }
     }
 

@@ -35,7 +35,7 @@ internal static class RecordCheck
         {
             RecordFormat.Require(
                 !dot.HasPatches || (kind is { Merge: null, Test: null } && kind == types.Single?.Kind),
-                "a record is patched that cannot be");
+                "a patch for a record that cannot be patched");
             if (dot.HasPayload)
             {
                 Payload(kind, element, dot.Payload.Span);
@@ -108,9 +108,9 @@ internal static class RecordCheck
         }
 
         RecordKind kind = KindOf(types, suffix[0]);
-        RecordFormat.Require(suffix.Length >= ElementSuffix.LeastLength(kind), "an element's place is cut short");
+        RecordFormat.Require(suffix.Length >= ElementSuffix.LeastLength(kind), "an element's position is truncated");
         ElementSuffix.Write(scratch, kind, ElementSuffix.NameIn(kind, suffix));
-        RecordFormat.Require(scratch.Written.SequenceEqual(suffix), "an element lies in a place that is not its own");
+        RecordFormat.Require(scratch.Written.SequenceEqual(suffix), "an element is at the wrong position");
     }
 
     /// <summary>The name of the element a checked suffix is about.</summary>
@@ -124,7 +124,7 @@ internal static class RecordCheck
     private static void Payload(RecordKind? kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
     {
         RecordFormat.Require(
-            kind?.Test?.Invoke(element, payload) != false, "a record holds what its module could not have written");
+            kind?.Test?.Invoke(element, payload) != false, "a record is invalid for its module");
         if (kind?.Merge is { } merge && !payload.IsEmpty)
         {
             // Merging is how a payload is read.

@@ -66,7 +66,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         }
 
         bool isOfEverything = only.Suffix is [_, 1];
-        RecordFormat.Require(isOfEverything ? chunk.Name.IsEmpty : only.Suffix is [_, 0], "a delete is of no key");
+        RecordFormat.Require(isOfEverything ? chunk.Name.IsEmpty : only.Suffix is [_, 0], "a delete names no valid key");
         var reader = new RecordReader(only.Record);
         var stamp = new Stamp(reader.ReadUInt64());
         ClearVector vector = ClearVector.Read(reader.ReadRest());

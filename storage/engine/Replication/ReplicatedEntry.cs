@@ -112,7 +112,7 @@ internal readonly ref struct ReplicatedEntry
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(entries);
         if (length < HeaderBytes || length > entries.Length)
         {
-            throw new RecordFormatException("an entry is longer than what came");
+            throw new RecordFormatException("an entry is longer than its message");
         }
 
         var entry = new ReplicatedEntry(entries[..(int)length]);

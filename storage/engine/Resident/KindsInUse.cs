@@ -125,7 +125,7 @@ internal sealed class KindsInUse : IRecordKinds
             string[] words = line.Split(' ', 2);
             if (!byte.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out byte tag))
             {
-                _logger.LogWarning("{Path} is damaged and will be written anew", path);
+                _logger.LogWarning("{Path} is damaged and will be rewritten", path);
                 _used.Clear();
                 return false;
             }
@@ -180,7 +180,7 @@ internal sealed class KindsInUse : IRecordKinds
         {
             if (!_hasFailed)
             {
-                _logger.LogWarning("It cannot be written down which record kinds are in use: {Reason}", e.Message);
+                _logger.LogWarning("Cannot save the list of record kinds in use: {Reason}", e.Message);
             }
 
             _hasFailed = true;

@@ -32,7 +32,7 @@ public sealed class MessageFuzzTests
 
             // A reply is read on only where one lies, and nothing runs here.
             Assert.AreEqual(
-                kind == MessageKind.RoutedMore ? "more of a reply is asked for than there is" : null, mistake, $"{kind}");
+                kind == MessageKind.RoutedMore ? "a request reads past the end of a reply" : null, mistake, $"{kind}");
         }
     }
 

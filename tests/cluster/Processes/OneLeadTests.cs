@@ -131,7 +131,7 @@ public sealed class OneLeadTests
         OnAllNodes(cluster, 2, (client, _) => Assert.AreEqual(
             "OK", client.Call("EVAL", "for i = 1, 20 do redis.call('LPOP', 'jobs:' .. i) end return 'OK'", "0").Text));
 
-        Assert.IsFalse(cluster.Nodes.Exists(node => node.Log.Contains("one node at a time runs", StringComparison.Ordinal)));
+        Assert.IsFalse(cluster.Nodes.Exists(node => node.Log.Contains("run on one global coordinator", StringComparison.Ordinal)));
     }
 
     private static async Task FillAsync(ProcessCluster cluster)

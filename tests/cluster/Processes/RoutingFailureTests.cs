@@ -120,7 +120,8 @@ public sealed class RoutingFailureTests
         Assert.AreEqual(1, client.Read().Integer);
     }
 
-    private static int HandoffTimeouts(ProcessCluster cluster) => cluster.Nodes.Sum(node => node.Log.AsSpan().Count("counts as cut off"));
+    private static int HandoffTimeouts(ProcessCluster cluster) =>
+        cluster.Nodes.Sum(node => node.Log.AsSpan().Count("Assuming a network partition"));
 
     private static string KeyLedBy(NodeProcess node)
     {

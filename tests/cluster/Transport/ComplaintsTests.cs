@@ -24,7 +24,7 @@ public sealed class ComplaintsTests : ILogger
         CollectionAssert.AreEqual((string[])["Node 2: nonsense"], _lines);
         _time.Advance(TimeSpan.FromSeconds(31));
         _complaints.Tell("Node 2", "rubbish");
-        Assert.AreEqual("Node 2: rubbish (100 times since this was last told)", _lines[^1]);
+        Assert.AreEqual("Node 2: rubbish (100 times since last logged)", _lines[^1]);
     }
 
     [TestMethod]
@@ -50,7 +50,7 @@ public sealed class ComplaintsTests : ILogger
         }
 
         Assert.IsLessThan(300, _lines.Count);
-        Assert.AreEqual("Many others: nonsense", _lines[^1]);
+        Assert.AreEqual("Other warnings: nonsense", _lines[^1]);
 
         _time.Advance(TimeSpan.FromSeconds(31));
         _complaints.Tell("Node 2", "nonsense");

@@ -43,9 +43,9 @@ internal sealed class CommandReport
             """
             # Commands
 
-            The core commands up to Redis 8.10 and Valkey 9.1, with their state on a node of this version. DEBUG and what only
-            their servers send to each other are left out. "Since" is a version of Valkey where Redis lacks the command.
-            `./dev.sh docs` writes this file from what a running node says of itself and from
+            The core commands up to Redis 8.10 and Valkey 9.1, and whether this version supports them. DEBUG and internal
+            server-to-server commands are not listed. "Since" is the Redis version, or the Valkey version where Redis lacks the command.
+            `./dev.sh docs` generates this file from a running node's `COMMAND LIST` and from
             `tests/compat/differences.tsv`; a test fails when it is not up to date.
 
             | Group | Works | Differs | Not yet |

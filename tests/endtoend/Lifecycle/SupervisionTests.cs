@@ -28,7 +28,7 @@ public sealed class SupervisionTests
         {
             using RespClient client = RespClient.Connect(new IPEndPoint(IPAddress.Loopback, port));
             Assert.AreEqual("OK", client.Call("SET", "k", "v").Text);
-            Assert.Contains("Without meaning here: hz", File.ReadAllText(data.Combine("node.log")));
+            Assert.Contains("do not apply to Marekvs: hz", File.ReadAllText(data.Combine("node.log")));
 
             NodeExit second = await NodeProcess.RunToExitAsync(settings);
             Assert.AreEqual(1, second.ExitCode);

@@ -128,14 +128,14 @@ public sealed class ImportTests : IDisposable
         byte[] sound = With("k", "v");
         (byte[] File, string Message)[] cases =
         [
-            ([], "no RDB file"),
+            ([], "not an RDB file"),
             (HandMadeRdb.File("VALKEY081"), "version 81"),
             (sound[..^12], "ends too early"),
             ([.. sound[..^1], (byte)~sound[^1]], "checksum"),
             ([.. sound, .. "*1\r\n"u8], "4 bytes follow"),
             ([.. sound, .. "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$13\r\n0123456789abc\r\n"u8], "40 bytes follow"),
-            (HandMadeRdb.File("VALKEY080", (byte)23, "k"), "23 is no known type"),
-            (HandMadeRdb.File("REDIS0009", Text, "k", int.MaxValue), "longer than any"),
+            (HandMadeRdb.File("VALKEY080", (byte)23, "k"), "unknown value type 23"),
+            (HandMadeRdb.File("REDIS0009", Text, "k", int.MaxValue), "exceeds the maximum length"),
             (HandMadeRdb.File("REDIS0009", SelectDatabase, 99, Text, "k", "v"), "database 99"),
         ];
         foreach ((byte[] file, string message) in cases)
@@ -199,7 +199,7 @@ public sealed class ImportTests : IDisposable
     [TestMethod]
     public void Check_File_SaysWhatIsInItAndWhatDiffers() => Assert.AreEqual(
         $"""
-        standard input: RDB version 15 of Redis 8.10.0, {Newest.Length} bytes, checksum right
+        standard input: RDB version 15 of Redis 8.10.0, {Newest.Length} bytes, checksum OK
           keys         6, 2 with a time to live
           string       1
           zset         1
@@ -210,7 +210,7 @@ public sealed class ImportTests : IDisposable
           expired      1 keys by now
           skipped      auxiliary data of the module ReJSON-RL (1)
           left out     keys of the module type ReJSON-RL (1)
-          left out     what modules have attached to keys (1)
+          left out     key metadata of modules (1)
 
         """,
         Run(4, Newest, ["check", "-"]));

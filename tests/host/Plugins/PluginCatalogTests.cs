@@ -82,8 +82,8 @@ public sealed class PluginCatalogTests
 
     [TestMethod]
     [DataRow("exportless", "exportless/Marekvs.TestPlugin.Exportless.dll exports nothing; add [assembly:")]
-    [DataRow("hoarder", "hoarder/Marekvs.Abstractions.dll is a private copy of what the host shares")]
-    [DataRow("thrower", "Marekvs.TestPlugin.Thrower.ThrowerModule cannot be made: the planets do not align")]
+    [DataRow("hoarder", "hoarder/Marekvs.Abstractions.dll duplicates an assembly of the host")]
+    [DataRow("thrower", "Marekvs.TestPlugin.Thrower.ThrowerModule cannot be instantiated: the planets do not align")]
     [DataRow("misfit", "NotAModule implements none of IModule, IStorageProvider, IClusterProvider")]
     [DataRow("misfit", "HiddenModule must be a public class that is not abstract")]
     public async Task Load_BrokenPlugin_NamesFileAndReason(string plugin, string expected)
@@ -102,7 +102,7 @@ public sealed class PluginCatalogTests
 
         string all = string.Join('\n', _mistakes);
         Assert.Contains("Exportless.dll", all);
-        Assert.Contains("private copy", all);
+        Assert.Contains("duplicates an assembly", all);
         Assert.Contains("planets", all);
         Assert.Contains("unknown module \"absent\"", all);
         Assert.HasCount(4, _mistakes);

@@ -55,7 +55,7 @@ public sealed class SavedFormTests : IDisposable
 
         SettingsReader.Read(FilePath, new Dictionary<string, string>(), mistakes);
 
-        Assert.AreEqual($"{FilePath} has bytes in line 2 that are no UTF-8; save it as UTF-8", mistakes.Single());
+        Assert.AreEqual($"{FilePath} has invalid UTF-8 in line 2; save it as UTF-8", mistakes.Single());
     }
 
     [TestMethod]
@@ -78,7 +78,7 @@ public sealed class SavedFormTests : IDisposable
         // What the runtime makes of such bytes in the environment.
         SettingsReader.Read(FilePath, new Dictionary<string, string> { ["MAREKVS_REQUIREPASS"] = "gehe\uFFFDm" }, mistakes);
 
-        Assert.AreEqual("MAREKVS_REQUIREPASS has bytes that are no UTF-8", mistakes.Single());
+        Assert.AreEqual("MAREKVS_REQUIREPASS has invalid UTF-8", mistakes.Single());
     }
 
     [TestMethod]

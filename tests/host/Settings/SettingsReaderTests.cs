@@ -111,10 +111,10 @@ public sealed class SettingsReaderTests : IDisposable
                 "modules.json: node.shard is unknown; did you mean \"node.shards\"?",
                 "modules.json: listen must be an object { ... }",
                 "modules.json: journal.sync is \"sometimes\", which is not one of interval, always, no",
-                "modules.json: storage.settings.a must be a text, a number, true, false or a list of texts",
+                "modules.json: storage.settings.a must be a string, a number, true, false or a list of strings",
                 "MAREKVS_HTTP_ADDR is \"9121\", which is not an address such as 127.0.0.1:6379, [::1]:6379, " +
                     "localhost:6379 or *:6379",
-                "MAREKVS_MEMORY_MAX is \"200%\", which is not a size such as 2gb, or a share of the machine such as " +
+                "MAREKVS_MEMORY_MAX is \"200%\", which is not a size such as 2gb, or a percentage of RAM such as " +
                     "25%",
                 "journal.segment must be from 1mb to 1gb",
             },

@@ -37,7 +37,7 @@ internal sealed class World(ApiServer server, Kubernetes api, IKubelet kubelet, 
     /// <summary>What the operator says of the newest spec.</summary>
     public string Message => Cluster is { Status: { } status } cluster && status.ObservedGeneration == cluster.Generation() ? status.Message : "";
 
-    public bool IsReady => Message == "Every partition has its copies";
+    public bool IsReady => Message == "Every partition has all its replicas";
 
     public static async Task<World> CreateAsync(IKubelet kubelet, ClusterSpec spec)
     {

@@ -73,7 +73,7 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
             if (_parts.Count > 0 &&
                 (bytes.Length == 0 || ((long)_parts.Count * MeshFrames.FrameBytesMax) + bytes.Length > MeshFrames.MessageBytesMax))
             {
-                throw new RecordFormatException("a message without an end");
+                throw new RecordFormatException("a message exceeds the size limit");
             }
 
             _parts.Add(bytes);
@@ -142,13 +142,13 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
     {
         if (_decompressor is null || frame.Length < LengthBytes)
         {
-            throw new RecordFormatException("a frame is compressed that must not be");
+            throw new RecordFormatException("unexpected compressed frame");
         }
 
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(frame);
         if (length > MeshFrames.FrameBytesMax)
         {
-            throw new RecordFormatException($"a frame that becomes {length} bytes");
+            throw new RecordFormatException($"a frame that decompresses to {length} bytes");
         }
 
         byte[] plain = GC.AllocateUninitializedArray<byte>((int)length);
@@ -157,7 +157,7 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
             // There is room for what was announced; a frame that holds more fails.
             return _decompressor.Unwrap(frame.AsSpan(LengthBytes), plain) == plain.Length
                 ? plain
-                : throw new RecordFormatException("a frame that is shorter than it says");
+                : throw new RecordFormatException("a frame shorter than its declared length");
         }
         catch (ZstdException e)
         {

@@ -88,7 +88,7 @@ internal sealed class MeshHandshake(SecretProof proof)
     {
         MeshFrame frame = await MeshFrames.ReadAsync(stream, FrameBytesMax, cancellation);
         return frame.IsCompressed || frame.GoesOn
-            ? throw new RecordFormatException("a greeting is one plain frame")
+            ? throw new RecordFormatException("the handshake is not a single plain frame")
             : frame.Bytes;
     }
 
@@ -96,7 +96,7 @@ internal sealed class MeshHandshake(SecretProof proof)
         ? throw new RecordFormatException("an empty answer")
         : frame[0] == Accepted
             ? frame[1..]
-            : throw new MeshRefusedException("it says: " + Encoding.UTF8.GetString(frame.AsSpan(1)));
+            : throw new MeshRefusedException("the peer reports: " + Encoding.UTF8.GetString(frame.AsSpan(1)));
 
     /// <summary>Says yes with something more, or no with a reason and ends.</summary>
     private static async Task SayAsync(Stream stream, string? reason, byte[] more, CancellationToken cancellation)

@@ -102,8 +102,8 @@ internal sealed record MeshHello(
     public string? MismatchWith(MeshHello other) =>
         other.Cluster != Cluster ? $"its cluster is \"{other.Cluster}\", this node's \"{Cluster}\""
         : other.IdHash != IdHash ? "its cluster ID is not this node's"
-        : other.Node == Node ? $"it has this node's own number, {Node}"
-        : other.Lane != Lane ? "it means another lane"
+        : other.Node == Node ? $"it has the same node ID as this node, {Node}"
+        : other.Lane != Lane ? "connection type mismatch"
         : null;
 
     private static ulong HashOf(ClusterId id) => XxHash3.HashToUInt64(Encoding.ASCII.GetBytes(id.ToString()));

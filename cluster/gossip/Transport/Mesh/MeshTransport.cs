@@ -250,7 +250,7 @@ internal sealed class MeshTransport : IAsyncDisposable
             catch (SocketException e)
             {
                 // As when there are no more files; whoever wants to connect waits.
-                _complaints.Tell("The mesh accepts no connection", e.Message);
+                _complaints.Tell("Cannot accept connections on the mesh port", e.Message);
                 await Task.Delay(AcceptAgainAfter, _time);
             }
             catch (OutOfMemoryException)
@@ -270,7 +270,7 @@ internal sealed class MeshTransport : IAsyncDisposable
         using var within = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
         if (!_introductions.Add(within))
         {
-            _complaints.Tell("Too many connect to the mesh", "those that have been silent longest are dropped");
+            _complaints.Tell("Too many pending connections on the mesh port", "dropping those idle the longest");
         }
 
         // The work of a connection never holds up the one that accepts.
@@ -300,7 +300,7 @@ internal sealed class MeshTransport : IAsyncDisposable
     }
 
     private string? WhyNot(MeshHello hello) =>
-        hello.Lane >= Lanes ? "there is no such lane" : _sink.WhyNot(hello);
+        hello.Lane >= Lanes ? "unknown connection type" : _sink.WhyNot(hello);
 
     private async Task DialAsync(ushort node, byte lane, Dialer dialer)
     {
@@ -372,7 +372,7 @@ internal sealed class MeshTransport : IAsyncDisposable
         }
         catch (Exception e) when (tls is not null && e is IOException or AuthenticationException)
         {
-            string reason = $"TLS failed here or there: {e.GetBaseException().Message}";
+            string reason = $"TLS handshake failed: {e.GetBaseException().Message}";
             if (tls.IsRequired)
             {
                 throw new MeshRefusedException(reason);
@@ -384,7 +384,7 @@ internal sealed class MeshTransport : IAsyncDisposable
                 throw;
             }
 
-            _complaints.Tell($"Node {node} is called in the clear", reason);
+            _complaints.Tell($"Connecting to node {node} without TLS", reason);
             await CallAsync(node, lane, dialer, tls, encrypts: false);
         }
     }
