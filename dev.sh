@@ -12,13 +12,14 @@ usage: ./dev.sh COMMAND [ARGUMENT...]
   test quick       run what needs no other process and no network
   run              build and start a node; what follows goes to the node
   cluster [N]      build and start N nodes (3) on loopback that find each other; Ctrl-C stops them
+  demo             start three nodes, write on both sides of an outage, and show the merged result
   format           check the format of the code, as the build server does
   compat [UNIT]    run units of Redis's own test suite, all or those named; tests/compat/README.md says more
   sim [SEED [KEY]] simulate whole clusters: many seeds, those from FIRST-LAST, or one with its trace, and that of a key
   soak MINUTES     five real nodes under load and faults, with a checker (as root); without MINUTES it says more
-  docs             write the pages of docs/ that a node tells: its commands and its settings
+  docs             regenerate docs/commands.md and docs/settings.md
   pack             make packages, archives and the image; lists what there is
-  bench            compare speed with redis-server, measure a cluster (bench cluster) and more; lists what there is
+  bench            run a benchmark, such as "bench sustained" or "bench cluster"; without a name, list them
 TEXT
 }
 
@@ -115,6 +116,7 @@ case "$command" in
       dotnet run -c Release --project tests/simulation -- --filter "FullyQualifiedName~ManySeeds"
     fi
     ;;
+  demo) dotnet run -c Release --project tests/cluster -- demo ;;
   soak) dotnet run -c Release --project tests/cluster -- soak "$@" ;;
   docs) dotnet run -c Release --project tests/compat -- docs ;;
   pack) packaging/pack.sh "$@" ;;

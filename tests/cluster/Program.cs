@@ -1,10 +1,11 @@
+using Marekvs.Cluster.Tests.Manual;
 using Marekvs.Cluster.Tests.Soak;
 using Marekvs.Testing.Processes;
 using Microsoft.Testing.Platform.Builder;
 
 namespace Marekvs.Cluster.Tests;
 
-/// <summary>The tests of this folder, or with <c>soak</c> its long run.</summary>
+/// <summary>The tests of this folder, or the tools <c>soak</c> and <c>demo</c>.</summary>
 internal static class Program
 {
     private static async Task<int> Main(string[] args)
@@ -13,6 +14,12 @@ internal static class Program
         {
             NodeRuntime.CompileQuickly();
             return await SoakTool.RunAsync(rest);
+        }
+
+        if (args is ["demo"])
+        {
+            await MergeDemo.RunAsync(Console.Out);
+            return 0;
         }
 
         ITestApplicationBuilder builder = await TestApplication.CreateBuilderAsync(args);
