@@ -219,6 +219,9 @@ internal sealed class SimulatedNode : IDisposable
     /// <summary>Until the next start only checkpoints sync the journal.</summary>
     public void StallSyncs() => _syncAt = long.MaxValue;
 
+    /// <summary>Until the next start, neither background expiry nor checkpoints run.</summary>
+    public void StallBackgroundWork() => _tickAt = long.MaxValue;
+
     /// <summary>The disk is replaced by an empty one; the node is down.</summary>
     public void Wipe()
     {

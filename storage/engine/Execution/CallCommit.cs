@@ -99,7 +99,7 @@ internal sealed class CallCommit(
 
         foreach (KeyEntry entry in call.Expired)
         {
-            expiry.TryReap(call, data.ShardOf(entry.Partition), entry, call.Moment.Passed);
+            expiry.TryReap(call, entry, call.Moment.Passed);
         }
 
         if (call.Flushes.IsOfAll)

@@ -79,6 +79,22 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         }
     }
 
+    /// <summary>Concludes the removal of an expired key, and notifies clients.</summary>
+    /// <param name="effects">The removal.</param>
+    /// <param name="entry">The key.</param>
+    /// <param name="ofCall">Collects the notifications of the running call; null to send them at once.</param>
+    public void ConcludeExpiry(CallEffects effects, KeyEntry entry, CallNotices? ofCall = null)
+    {
+        Conclude(effects, ChangeCause.Expiry);
+        data.ShardOf(entry.Partition).Expired++;
+        CallNotices notices = ofCall ?? new CallNotices(notifications);
+        notices.AddExpired(entry);
+        if (ofCall is null)
+        {
+            notices.Tell(by: null, hasFlushed: false);
+        }
+    }
+
     /// <summary>Tells those who keep copies of keys that any of them may be gone.</summary>
     /// <param name="effects">Empty.</param>
     public void TellPurge(CallEffects effects)

@@ -16,7 +16,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
     /// <summary>Removes a key, or elements of it, when their time is up. The lock of its shard is held, and the call
     /// has no effects.</summary>
     /// <returns>False when elements have to be read from the store first.</returns>
-    public bool TryReap(EngineCall call, Shard shard, KeyEntry entry, long now)
+    public bool TryReap(EngineCall call, KeyEntry entry, long now)
     {
         if (entry.IsDropped || !entry.HasContent)
         {
@@ -38,9 +38,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
         context.Clock.Observe(Stamp.FromUnixMilliseconds(entry.Deadline));
         context.NoteReaped(entry.Partition);
         call.Effects.Vanish(entry);
-        changes.Conclude(call.Effects, ChangeCause.Expiry);
-        shard.Expired++;
-        call.Notices.AddExpired(entry);
+        changes.ConcludeExpiry(call.Effects, entry, call.Notices);
         return true;
     }
 

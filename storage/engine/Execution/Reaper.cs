@@ -129,7 +129,7 @@ internal sealed class Reaper(
     /// <summary>Removes what is due of a key, or notes it for the end of the round.</summary>
     private bool TryReap(EngineCall call, Shard shard, KeyEntry entry, long now)
     {
-        bool isComplete = expiry.TryReap(call, shard, entry, now);
+        bool isComplete = expiry.TryReap(call, entry, now);
         if (!isComplete)
         {
             _incomplete.Add((shard, entry));

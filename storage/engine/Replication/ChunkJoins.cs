@@ -226,6 +226,7 @@ internal sealed class ChunkJoins(
 
             context.Clock.Observe(_newest);
             entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
+            bool wasExpired = entry is { HasContent: true, Deadline: not Cell.NoDeadline } && entry.IsExpired(context.Times.Read().Passed);
             foreach ((byte[] suffix, RecordState state) in _changes)
             {
                 if (entry.Elements?.Knows(suffix) == false)
@@ -237,7 +238,15 @@ internal sealed class ChunkJoins(
             }
 
             _joins.ConcludeLate(entry);
-            commit.Conclude(_joins.Effects, ChangeCause.Peer);
+            if (wasExpired && !entry.HasContent)
+            {
+                // The peer removed the expired key before this node did.
+                commit.ConcludeExpiry(_joins.Effects, entry);
+            }
+            else
+            {
+                commit.Conclude(_joins.Effects, ChangeCause.Peer);
+            }
         }
         catch (OutOfMemoryException e)
         {

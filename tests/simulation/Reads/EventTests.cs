@@ -39,6 +39,21 @@ public sealed class EventTests
     }
 
     [TestMethod]
+    public void ExpiredKey_ThatAntiEntropyRemovesFirst_IsStillReportedAsExpired()
+    {
+        using var cluster = new MovingCluster(MovingOptions.Hasty(), replicas: 2);
+        SimulatedNode slow = cluster.Form(2)[0];
+        string[] keys = [.. cluster.Keys("k").Take(2)];
+        cluster.Run(slow, "SET", keys[0], "v");
+        cluster.Run(slow, "SADD", keys[1], "a", "b");
+        Array.ForEach(keys, key => cluster.Run(slow, "EXPIRE", key, "2"));
+        (slow.Keyspace.EnabledEvents, slow.Keyspace.NotifiesRemote) = (All, true);
+        slow.StallBackgroundWork();
+        cluster.Run(15_000);
+        Assert.AreEqual(string.Join(' ', keys.Select(key => (key, "expired")).Order()), string.Join(' ', slow.Notifications.Order()));
+    }
+
+    [TestMethod]
     public void Tracking_HearsOfAKey_OfWhichNoCopyIsLeft()
     {
         using var story = new Story(copiesStay: 1000);
