@@ -23,7 +23,6 @@ internal sealed class MembershipProtocol
     private const int SettleRounds = 4;
     private const int AloneRounds = 6;
     private const long TombstonesKept = 60_000;
-    private const long WaitLoggedEvery = 30_000;
     private const ulong GenerationMax = 1UL << 61;
 
     /// <summary>The low bits of a generation differ between processes, so no two begin the same life.</summary>
@@ -40,10 +39,7 @@ internal sealed class MembershipProtocol
     private readonly Contacts _contacts;
     private readonly ViewBuilder _views;
     private readonly NumberClaims _claims;
-    private readonly ClusterIdentity _identity;
-    private readonly SeedAnswers _seeds;
-    private readonly FounderElection _election;
-    private readonly ClusterConflicts _conflicts;
+    private readonly Admission _admission;
     private readonly RecordWriter _writer = new(DatagramSeal.DatagramBytesMax);
     private readonly OwnGenerations _ownGenerations = new();
     private readonly HashSet<PeerAddress> _awaited;
@@ -54,7 +50,6 @@ internal sealed class MembershipProtocol
     private long _listened;
     private long? _listenedInVain;
     private long _retractedAt;
-    private long _waitLogAt;
     private bool _tellsState;
     private bool _hasRead;
 
@@ -67,24 +62,21 @@ internal sealed class MembershipProtocol
     public MembershipProtocol(
         MembershipOptions options, ClusterIdentity identity, DatagramSeal seal, Random random, ILogger logger, long now)
     {
-        (_options, _identity, _seal, _random, _logger) = (options, identity, seal, random, logger);
+        (_options, _seal, _random, _logger) = (options, seal, random, logger);
         (_startedAt, _lastTick) = (now, now);
         ulong generation = GenerationAfter(Math.Max(options.Memory.Generation, (ulong)now << NonceBits));
         _ownGenerations.Add(generation);
         _map = new MemberMap(new MemberRecord(options.Number, generation) { Heartbeat = 1 });
         _liveness = new Liveness(options.Interval, options.DownAfter);
+        _awaited = [.. options.Memory.Peers];
 
         // A labelled restore may be a copy beside the cluster whose addresses the backup has.
         IReadOnlyList<PeerAddress> remembered = identity.RequiredTimeline is null ? options.Memory.Peers : [];
-        _awaited = [.. options.Memory.Peers];
         _unmet = [.. (options.Memory.Members ?? options.Writers).Where(node => node != options.Number)];
         _contacts = new Contacts(options.Seeds, remembered, random);
         _views = new ViewBuilder(options.ClusterName, options.Replicas);
         _claims = new NumberClaims(options.Number, new ProcessAge((ulong)now, options.Nonce));
-        _seeds = new SeedAnswers(options.Seeds, options.Resolve);
-        _election = new FounderElection(identity, _map, _seeds);
-        _conflicts = new ClusterConflicts(identity, _map, logger);
-        _waitLogAt = now + (long)(2 * AloneRounds * options.Interval.TotalMilliseconds);
+        _admission = new Admission(options, identity, _map, logger, now);
         Tally = new GossipTally(logger);
         PublishCandidacy(now);
         View = _views.Build(_map, _liveness, _unmet, now);
@@ -99,7 +91,7 @@ internal sealed class MembershipProtocol
     public MemberRecord Self => _map.Self;
 
     /// <summary>Why this node must not serve, or null.</summary>
-    public string? Refusal => _claims.Refusal ?? _conflicts.RefusalAt(_lastTick);
+    public string? Refusal => _claims.Refusal ?? _admission.RefusalAt(_lastTick);
 
     /// <summary>What to write down for the next life.</summary>
     public PeerMemory Memory => new(
@@ -113,8 +105,8 @@ internal sealed class MembershipProtocol
         ],
     };
 
-    /// <summary>Whether this node may exchange data: it is an established member, or has the cluster's ID and knows one.</summary>
-    public bool IsAdmitted => _identity.Current is { Stage: AffiliationStage.Member } || (_identity.Current.IsDecided && _map.HasEstablishedPeer);
+    /// <summary>See <see cref="Admission.IsAdmitted"/>.</summary>
+    public bool IsAdmitted => _admission.IsAdmitted;
 
     private int Room => _seal.BodyBytesMax - GossipCodec.FrameBytes;
 
@@ -198,7 +190,13 @@ internal sealed class MembershipProtocol
         Self.Heartbeat++;
         CheckLiveness(now);
         Forget(now);
-        Affiliate(now);
+        PublishCandidacy(now);
+        if (_admission.TryFound(HasListened(now), now))
+        {
+            PublishCandidacy(now);
+            _tellsState = true;
+        }
+
         if (Self.HasTombstones && now - _retractedAt > TombstonesKept)
         {
             Self.Collect();
@@ -233,7 +231,7 @@ internal sealed class MembershipProtocol
         }
         else if (refusal == DatagramRefusal.Own && !IsAdmitted)
         {
-            _seeds.NoteOwn(from);
+            _admission.NoteOwn(from);
         }
 
         if (refusal != DatagramRefusal.None)
@@ -258,37 +256,13 @@ internal sealed class MembershipProtocol
         return hasNobodyToAsk || _listened + Math.Min(now - _lastTick, interval) >= Math.Max(AloneRounds * interval, patience);
     }
 
-    /// <summary>Founds the cluster when that falls to this node, and else logs what it waits for.</summary>
-    private void Affiliate(long now)
-    {
-        if (!_identity.Current.IsDecided && Self.Address is PeerAddress address)
-        {
-            _seeds.NoteAdvertised(address);
-        }
-
-        PublishCandidacy(now);
-        bool isLabelledRestore = _identity is { Current.Stage: AffiliationStage.Restored, RequiredTimeline: not null };
-        if (isLabelledRestore || (!_identity.Current.IsDecided && _election.IsWon && HasListened(now) && !_conflicts.IsRecent(now)))
-        {
-            _identity.Found(_options.Nonce);
-            PublishCandidacy(now);
-            _tellsState = true;
-        }
-
-        if (!IsAdmitted && now >= _waitLogAt)
-        {
-            _waitLogAt = now + WaitLoggedEvery;
-            _logger.LogWarning("This node does not serve yet: {Reason}", _election.DescribeWait());
-        }
-    }
-
     private void PublishCandidacy(long now)
     {
-        if (_identity.Current.Stage == AffiliationStage.Member)
+        if (_admission.FindCandidacy() is not Candidacy candidacy)
         {
             Retract(MemberKey.Candidacy, now);
         }
-        else if (Self.Set(MemberKey.Candidacy, [(byte)_election.Own]) && Self.Candidacy > Candidacy.None && _listenedInVain is not null)
+        else if (Self.Set(MemberKey.Candidacy, [(byte)candidacy]) && candidacy > Candidacy.None && _listenedInVain is not null)
         {
             // Other candidates need a few rounds to learn of this one.
             _listenedInVain = _listened;
@@ -340,10 +314,9 @@ internal sealed class MembershipProtocol
 
     private DatagramRefusal ReadBody(PeerAddress from, GossipKind kind, GossipBody body, long now, List<OutgoingDatagram> outbox)
     {
-        Affiliation theirs = body.Affiliation ?? Affiliation.Legacy(_options.ClusterName);
-        if (!_identity.Accepts(theirs))
+        (bool wasAdmitted, int known) = (IsAdmitted, _map.Records.Count);
+        if (!_admission.TryAccept(from, body, remembersPeers: _unmet.Count > 0, now))
         {
-            _conflicts.Note(from, theirs.Id, isMissedThere: _unmet.Count == 0 && body.ListsPeer(Self.Number), now);
             if (kind == GossipKind.Syn)
             {
                 // Only the ID, so that the other side logs the conflict too.
@@ -353,16 +326,11 @@ internal sealed class MembershipProtocol
             return DatagramRefusal.OtherId;
         }
 
-        (bool wasAdmitted, int known) = (IsAdmitted, _map.Records.Count);
-        _identity.AdoptFrom(theirs);
         Reconcile(from, kind, body, now, outbox);
-        if (!wasAdmitted)
+        if (!wasAdmitted && (_map.Records.Count > known || body.Digest.Any(line => _map.Find(line.Number) is null)))
         {
-            _seeds.NoteAnswer(from);
-
             // Rounds spent among other empty nodes say nothing about the members that this sender knows.
-            bool isNews = _map.Records.Count > known || !body.Digest.All(line => _map.Find(line.Number) is not null);
-            _listenedInVain = isNews ? _listened : _listenedInVain;
+            _listenedInVain = _listened;
         }
 
         return DatagramRefusal.None;
@@ -594,11 +562,7 @@ internal sealed class MembershipProtocol
             }
         }
 
-        // A first seed that has lost its disk founds a new cluster unless it hears of this one within a few rounds.
-        IEnumerable<PeerAddress> urgent = IsAdmitted
-            ? _options.Seeds.Take(1).Where(first => !live.Contains(first) && _options.Resolve(first).Count == 1)
-            : _seeds.Silent;
-        HashSet<PeerAddress> chosen = _contacts.Choose(live, down, [.. urgent]);
+        HashSet<PeerAddress> chosen = _contacts.Choose(live, down, [.. _admission.UrgentContacts(live)]);
         if (Self.Address is PeerAddress own)
         {
             chosen.Remove(own);
@@ -641,7 +605,7 @@ internal sealed class MembershipProtocol
         List<OutgoingDatagram> outbox)
     {
         _writer.Clear();
-        GossipCodec.Write(_writer, isWhole, [GossipCodec.LineOf(Self.Number, _identity.Current), .. digest], deltas);
+        GossipCodec.Write(_writer, isWhole, [GossipCodec.LineOf(Self.Number, _admission.Own), .. digest], deltas);
         Send(kind, to, _writer.Written, outbox);
     }
 

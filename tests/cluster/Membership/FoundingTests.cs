@@ -1,6 +1,7 @@
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 using static Marekvs.Cluster.Tests.Membership.SimulatedCluster;
 
 namespace Marekvs.Cluster.Tests.Membership;
@@ -21,7 +22,7 @@ public sealed class FoundingTests
     [DataRow("one name and a founder")]
     public void EmptyNodes_StartedInAnyOrder_AgreeOnOneId(string layout)
     {
-        for (int seed = 0; seed < 100; seed++)
+        for (int seed = 0; seed < TestSize.Of(50, 1000); seed++)
         {
             var random = new Random(seed);
             var cluster = new SimulatedCluster(seed) { Loss = 0.05 };

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Membership;
 
@@ -338,7 +339,7 @@ public sealed class MembershipTests
     [TestMethod]
     public void Chaos_OfCrashesCutsAndLoss_EndsInOneView()
     {
-        for (int seed = 0; seed < 60; seed++)
+        for (int seed = 0; seed < TestSize.Of(10, 60); seed++)
         {
             RunChaos(seed);
         }
