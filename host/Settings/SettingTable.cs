@@ -23,7 +23,7 @@ internal static class SettingTable
 
     public static readonly Setting<int> NodeId = new(
         "node.id", "MAREKVS_NODE_ID", "1", Number(1, 65535),
-        "Node ID. It must be unique in the cluster and never reused for another node.");
+        "Node ID. It must be unique in the cluster; only the replacement of a lost node reuses one.");
 
     public static readonly Setting<string> DataDirectory = new(
         "node.data", "MAREKVS_DATA_DIR", "data", Text,

@@ -30,7 +30,7 @@ internal static partial class CopyOnWrite
         }
 
         logger.LogWarning(
-            "Journal: {Directory} is on {Format}, which reserves no space: should the disk get full, the process may " +
+            "Journal: {Directory} is on {Format}, which reserves no space: if the disk fills up, the process may " +
             "crash instead of refusing writes. Keep space free, or put the data directory on ext4 or XFS.",
             directory, format);
     }
