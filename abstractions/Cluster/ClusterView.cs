@@ -21,6 +21,10 @@ public sealed record ClusterView(
     /// <summary>The member with a number, or null.</summary>
     /// <param name="node">Its number.</param>
     public ClusterMember? Find(ushort node) => Members.FirstOrDefault(m => m.Origin.Node == node);
+
+    /// <summary>Whether a node is known to run in another region than this one. Commands do not wait for such nodes.</summary>
+    /// <param name="node">Its number.</param>
+    public bool IsInOtherRegion(ushort node) => Find(node) is { } member && member.Region != Self.Region;
 }
 
 /// <summary>One member.</summary>
@@ -49,6 +53,9 @@ public sealed record ClusterMember(Origin Origin, bool IsSelf, MemberState State
 
     /// <summary>What fails together, such as a rack; empty when nothing is said.</summary>
     public string Zone { get; init; } = "";
+
+    /// <summary>The region it runs in; empty for the default region.</summary>
+    public string Region { get; init; } = "";
 
     /// <summary>Its journal.</summary>
     public Guid JournalIdentity { get; init; }

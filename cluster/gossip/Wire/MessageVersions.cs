@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 7;
+    public const byte Own = 8;
 
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
