@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Abstractions.Cluster;
@@ -5,8 +6,8 @@ namespace Marekvs.Abstractions.Cluster;
 /// <summary>The members as one node sees them, and who keeps which partition; a value that never changes.</summary>
 /// <param name="Number">Grows with every view of this node.</param>
 /// <param name="Members">All known nodes, in the order of their numbers.</param>
-/// <param name="Replicas">Copies there should be of every partition.</param>
-/// <param name="Owners">The members that shall keep each partition: active ones only.</param>
+/// <param name="Replicas">Replicas of every partition in each region.</param>
+/// <param name="Owners">The members of this node's region that shall keep each partition: active ones only.</param>
 /// <param name="Sources">The members that may still have it as well: leaving ones are asked too.</param>
 public sealed record ClusterView(
     long Number, IReadOnlyList<ClusterMember> Members, int Replicas, OwnerTable Owners, OwnerTable Sources)
@@ -17,6 +18,27 @@ public sealed record ClusterView(
 
     /// <summary>This node.</summary>
     public ClusterMember Self => Members.First(m => m.IsSelf);
+
+    /// <summary>The owners in each region other than this node's.</summary>
+    public IReadOnlyDictionary<string, OwnerTable> OwnersElsewhere { get; init; } = ReadOnlyDictionary<string, OwnerTable>.Empty;
+
+    /// <summary>The regions of the members that have not left, in ordinal order.</summary>
+    public IEnumerable<string> Regions =>
+        Members.Where(m => m.State != MemberState.Left).Select(m => m.Region).Distinct().Order(StringComparer.Ordinal);
+
+    /// <summary>The members of this node's region, including itself.</summary>
+    public IEnumerable<ClusterMember> RegionMembers
+    {
+        get
+        {
+            string region = Self.Region;
+            return Members.Where(m => m.Region == region);
+        }
+    }
+
+    /// <summary>The owners in a region; empty if none of its nodes serves.</summary>
+    /// <param name="region">Its name.</param>
+    public OwnerTable OwnersIn(string region) => region == Self.Region ? Owners : OwnersElsewhere.GetValueOrDefault(region, OwnerTable.Empty);
 
     /// <summary>The member with a number, or null.</summary>
     /// <param name="node">Its number.</param>

@@ -95,6 +95,9 @@ public sealed record ClusterFigure(string Name, string Meaning, double Value)
 
     /// <summary>The number of the peer it is about; null when it is about the node.</summary>
     public ushort? Peer { get; init; }
+
+    /// <summary>The region it is about; null when it is about the node or a peer.</summary>
+    public string? Region { get; init; }
 }
 
 /// <summary>A connection between this node and another.</summary>

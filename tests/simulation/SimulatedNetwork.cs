@@ -13,6 +13,7 @@ internal sealed class SimulatedNetwork(Random random)
     private readonly Dictionary<ushort, int> _slow = [];
     private readonly HashSet<(ushort, ushort)> _torn = [];
     private readonly List<Packet> _held = [];
+    private readonly List<(SimulatedNode Node, int Life, Action<long> Happen)> _whileHung = [];
     private long _number;
 
     /// <summary>Chances of a message, in percent.</summary>
@@ -21,7 +22,7 @@ internal sealed class SimulatedNetwork(Random random)
     public int Duplication { get; set; }
 
     /// <summary>How long a connection is silent before it counts as broken, on average.</summary>
-    public int Silence { get; init; } = 500;
+    public int Silence { get; set; } = 500;
 
     public int DelayMax { get; set; } = 5;
 
@@ -30,6 +31,11 @@ internal sealed class SimulatedNetwork(Random random)
 
     /// <summary>Whether a message of a kind was put aside.</summary>
     public bool HasHeld(byte kind) => _held.Exists(packet => packet.Bytes[0] == kind);
+
+    /// <summary>The fixed one-way delay from a node to another, in milliseconds; with 0 it is random, up to <see cref="DelayMax"/>.</summary>
+    public Func<ushort, ushort, int> Latency { get; set; } = static (_, _) => 0;
+
+    public TrafficCounts Traffic { get; } = new();
 
     public long Bytes { get; private set; }
 
@@ -60,11 +66,14 @@ internal sealed class SimulatedNetwork(Random random)
 
     /// <summary>Whether two nodes hear each other.</summary>
     public bool Joins(SimulatedNode a, SimulatedNode b) =>
-        a.IsUp && b.IsUp && !IsCut(a.Number, b.Number) && !IsCut(b.Number, a.Number);
+        a.IsUp && b.IsUp && !a.IsHung && !b.IsHung && !IsCut(a.Number, b.Number) && !IsCut(b.Number, a.Number);
 
     /// <summary>Makes and breaks connections.</summary>
     public void Update(IReadOnlyList<SimulatedNode> nodes, long now)
     {
+        _whileHung.FindAll(queued => queued.Node is { IsUp: true, IsHung: false } && queued.Node.Life == queued.Life)
+            .ForEach(queued => queued.Happen(now));
+        _whileHung.RemoveAll(queued => !queued.Node.IsHung);
         for (int a = 0; a < nodes.Count; a++)
         {
             for (int b = 0; b < nodes.Count; b++)
@@ -80,7 +89,7 @@ internal sealed class SimulatedNetwork(Random random)
     /// <summary>Takes what a node has to send.</summary>
     public void Collect(SimulatedNode from, long now)
     {
-        while (from.Conversations.Outbox.TryDequeue(out Outgoing outgoing))
+        while (!from.IsHung && from.Conversations.TryTake(out Outgoing outgoing))
         {
             (ushort, ushort) pair = Pair(from.Number, outgoing.Node);
             if (!_connections.TryGetValue(pair, out Connection connection))
@@ -97,6 +106,7 @@ internal sealed class SimulatedNetwork(Random random)
 
             Bytes += outgoing.Bytes.Length;
             Messages++;
+            Traffic.Add(from.Number, outgoing);
             if (random.Next(100) < Loss)
             {
                 continue;
@@ -113,7 +123,8 @@ internal sealed class SimulatedNetwork(Random random)
             {
                 // What one connection carries arrives in order, or not at all.
                 (long, ushort, Lane) lane = (connection.Number, from.Number, outgoing.Lane);
-                long at = now + random.Next(1, DelayMax + 1) + _slow.GetValueOrDefault(from.Number);
+                int delay = Latency(from.Number, outgoing.Node) is > 0 and int latency ? latency : random.Next(1, DelayMax + 1);
+                long at = now + delay + _slow.GetValueOrDefault(from.Number);
                 at = Math.Max(at, _arrivals.GetValueOrDefault(lane));
                 _arrivals[lane] = at;
                 _packets.Enqueue(
@@ -132,11 +143,7 @@ internal sealed class SimulatedNetwork(Random random)
             if (to.IsUp && _connections.TryGetValue(Pair(packet.From, packet.To), out Connection connection) &&
                 connection.Number == packet.Connection)
             {
-                string? refused = to.Conversations.Receive(packet.From, packet.Bytes, now);
-                if (refused is not null)
-                {
-                    throw new InvalidOperationException($"{to} refused a message of {packet.From}: {refused}");
-                }
+                Notify(to, now, at => Receive(to, packet, at));
             }
         }
     }
@@ -183,21 +190,35 @@ internal sealed class SimulatedNetwork(Random random)
         else if (works && a.Knows(b) && b.Knows(a) && random.Next(100) < 20)
         {
             _connections[pair] = new Connection(++_number, a.Life, b.Life, now + Silence);
-            a.Conversations.Connect(b.Number, now);
-            b.Conversations.Connect(a.Number, now);
+            byte version = Math.Min(a.Version, b.Version);
+            a.Conversations.Connect(b.Number, now, version);
+            b.Conversations.Connect(a.Number, now, version);
         }
     }
 
-    private static void Disconnect(SimulatedNode a, SimulatedNode b)
+    private static void Receive(SimulatedNode to, Packet packet, long now)
     {
-        if (a.IsUp)
+        if (to.Conversations.Receive(packet.From, packet.Bytes, now) is { } refused)
         {
-            a.Conversations.Disconnect(b.Number);
+            throw new InvalidOperationException($"{to} refused a message of {packet.From}: {refused}");
         }
+    }
 
-        if (b.IsUp)
+    private void Disconnect(SimulatedNode a, SimulatedNode b)
+    {
+        Notify(a, now: 0, _ => a.Conversations.Disconnect(b.Number));
+        Notify(b, now: 0, _ => b.Conversations.Disconnect(a.Number));
+    }
+
+    private void Notify(SimulatedNode node, long now, Action<long> happen)
+    {
+        if (node.IsHung)
         {
-            b.Conversations.Disconnect(a.Number);
+            _whileHung.Add((node, node.Life, happen));
+        }
+        else if (node.IsUp)
+        {
+            happen(now);
         }
     }
 

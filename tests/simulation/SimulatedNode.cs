@@ -53,6 +53,15 @@ internal sealed class SimulatedNode : IDisposable
     /// <summary>How much its clock gains, in thousandths.</summary>
     public int Drift { get; init; }
 
+    /// <summary>Its region; change it only while the node is down.</summary>
+    public string Region { get; set; } = "";
+
+    /// <summary>The highest protocol version on its connections.</summary>
+    public byte Version { get; set; } = MessageVersions.Own;
+
+    /// <summary>Whether the process is suspended: it gets no ticks, and network events queue up.</summary>
+    public bool IsHung { get; set; }
+
     public bool IsUp => _keyspace is not null;
 
     /// <summary>Whether clients are sent here: not before a node that is new, or lost something, has what the others that it
@@ -146,7 +155,7 @@ internal sealed class SimulatedNode : IDisposable
             : null;
         cluster.Leases = Keeper.IsPartial ? Reads?.Table : null;
         Clients = new RoutedClients(this, Replicator, outbox);
-        var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox);
+        var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox) { RoundTrips = Replicator.RoundTrips };
         IPeerProtocol[] protocols = [Keeper, Replicator, Clients.Protocol, clocks];
         Conversations = new Conversations(outbox, Reads is null ? protocols : [.. protocols, Reads]);
         _catchUp = new CatchUp(_keyspace, Keeper);
@@ -179,6 +188,11 @@ internal sealed class SimulatedNode : IDisposable
 
     public void Tick(long now)
     {
+        if (IsHung)
+        {
+            return;
+        }
+
         if (now >= _syncAt && _options.SyncMilliseconds is { } interval)
         {
             _syncAt = now + interval;
@@ -360,7 +374,7 @@ internal sealed class SimulatedNode : IDisposable
     {
         _lacksPast &= !(IsUp && _catchUp.IsDone);
         _keyspace?.DisposeAsync().AsTask().GetAwaiter().GetResult();
-        _keyspace = null;
+        (_keyspace, IsHung) = (null, false);
     }
 
     private TemporaryDirectory CopyJournal(long synced)

@@ -38,6 +38,9 @@ internal enum MemberKey : ushort
     /// <summary>One byte of <see cref="Membership.Candidacy"/>, until the node has founded the cluster or received its data.</summary>
     Candidacy = 11,
 
+    /// <summary>A <see cref="RegionClaim"/>; absent only in versions without regions.</summary>
+    Region = 12,
+
     /// <summary>From here on keys are free for what else nodes tell each other.</summary>
     FirstFree = 256,
 }

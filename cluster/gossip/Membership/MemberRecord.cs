@@ -44,6 +44,9 @@ internal sealed class MemberRecord(ushort number, ulong generation)
 
     public string Zone => Text(MemberKey.Zone);
 
+    /// <summary>Null for a version without regions.</summary>
+    public RegionClaim? Region => RegionClaim.Parse(Read(MemberKey.Region));
+
     public ushort GossipPort => Port(0);
 
     public ushort MeshPort => Port(1);

@@ -11,7 +11,10 @@ internal sealed record MembershipOptions
     /// <summary>Part of the identity of every member.</summary>
     public required string ClusterName { get; init; }
 
-    /// <summary>Copies of every partition.</summary>
+    /// <summary>The configured region; empty for none.</summary>
+    public string Region { get; init; } = "";
+
+    /// <summary>Replicas of every partition in each region.</summary>
     public int Replicas { get; init; } = 3;
 
     public TimeSpan Interval { get; init; } = TimeSpan.FromMilliseconds(500);

@@ -37,6 +37,7 @@ internal sealed class MembershipProtocol
     private readonly MemberMap _map;
     private readonly Liveness _liveness;
     private readonly Contacts _contacts;
+    private readonly RegionAgreement _regions;
     private readonly ViewBuilder _views;
     private readonly NumberClaims _claims;
     private readonly Admission _admission;
@@ -74,7 +75,8 @@ internal sealed class MembershipProtocol
         IReadOnlyList<PeerAddress> remembered = identity.RequiredTimeline is null ? options.Memory.Peers : [];
         _unmet = [.. (options.Memory.Members ?? options.Writers).Where(node => node != options.Number)];
         _contacts = new Contacts(options.Seeds, remembered, random);
-        _views = new ViewBuilder(options.ClusterName, options.Replicas);
+        _regions = new RegionAgreement(options, _map, _unmet, logger);
+        _views = new ViewBuilder(options.ClusterName, options.Replicas, _regions);
         _claims = new NumberClaims(options.Number, new ProcessAge((ulong)now, options.Nonce));
         _admission = new Admission(options, identity, _map, logger, now);
         Tally = new GossipTally(logger);
@@ -99,6 +101,7 @@ internal sealed class MembershipProtocol
         [.. _map.Records.Where(r => r != Self && r.State != MemberState.Left).Select(r => r.Address)
             .OfType<PeerAddress>()])
     {
+        Region = _regions.Committed,
         Members =
         [
             .. _map.Records.Where(r => r != Self).Select(r => r.Number).Union(_unmet).Order(),
@@ -190,6 +193,7 @@ internal sealed class MembershipProtocol
         Self.Heartbeat++;
         CheckLiveness(now);
         Forget(now);
+        _regions.Tick();
         PublishCandidacy(now);
         if (_admission.TryFound(HasListened(now), now))
         {

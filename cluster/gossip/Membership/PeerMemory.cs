@@ -11,7 +11,7 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// <remarks>A node that starts while it is cut off sees nobody. If it took itself for alone it would forget counter
 /// resets, flushes and acknowledgements that others have yet to hear of, so it waits for the members that it has
 /// written down. A node that never had peers has none written down, and forgets at once. A text file, one thing a
-/// line: <c>generation N</c>, <c>peer HOST:PORT</c> and <c>members N N N</c>. Nothing in it is needed, so what does
+/// line: <c>generation N</c>, <c>peer HOST:PORT</c>, <c>region NAME</c> and <c>members N N N</c>. Nothing in it is needed, so what does
 /// not read is passed over.</remarks>
 /// <param name="Generation">The last generation used.</param>
 /// <param name="Peers">Where other nodes were.</param>
@@ -25,11 +25,15 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
     /// wrote them down.</summary>
     public IReadOnlyList<ushort>? Members { get; init; }
 
+    /// <summary>See <see cref="RegionAgreement.Committed"/>.</summary>
+    public string Region { get; init; } = "";
+
     public static PeerMemory Parse(string text)
     {
         ulong generation = 0;
         List<PeerAddress> peers = [];
         ushort[]? members = null;
+        string region = "";
         foreach (string line in text.Split('\n', StringSplitOptions.TrimEntries))
         {
             string[] words = line.Split(' ');
@@ -44,18 +48,23 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
             {
                 peers.Add(peer);
             }
+            else if (words is ["region", string name])
+            {
+                region = name;
+            }
             else if (words[0] == "members")
             {
                 members = [.. words.Skip(1).Select(NumberOrZero).Where(node => node != 0)];
             }
         }
 
-        return new PeerMemory(generation, peers) { Members = members };
+        return new PeerMemory(generation, peers) { Members = members, Region = region };
     }
 
     public string Format() => string.Concat(
         Peers.Take(PeersMax).Select(p => $"peer {p}\n")
             .Prepend(string.Create(CultureInfo.InvariantCulture, $"generation {Generation}\n"))
+            .Concat(Region.Length == 0 ? [] : [$"region {Region}\n"])
             .Concat(Members is null ? [] : [$"members {string.Join(' ', Members)}\n"]));
 
     private static ushort NumberOrZero(string text) =>

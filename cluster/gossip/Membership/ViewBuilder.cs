@@ -9,72 +9,52 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// </summary>
 /// <param name="clusterName">Part of the members' identities.</param>
 /// <param name="replicas">Copies of every partition.</param>
-internal sealed class ViewBuilder(string clusterName, int replicas)
+/// <param name="regions">Decides the region of each member.</param>
+internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreement regions)
 {
     private readonly Dictionary<ushort, string> _ids = [];
-    private PlacementNode[] _active = [];
-    private PlacementNode[] _holding = [];
-    private OwnerTable _owners = OwnerTable.Empty;
-    private OwnerTable _sources = OwnerTable.Empty;
-    private bool _gathers;
+    private List<Placed> _placed = [];
+    private HashSet<string> _scattered = [];
     private ClusterView? _view;
 
     /// <summary>The view now; the same number as before when nothing but the times changed.</summary>
     public ClusterView Build(MemberMap map, Liveness liveness, IReadOnlyCollection<ushort> unmet, long now)
     {
-        ClusterMember[] members = [.. map.Records.Select(r => Describe(r, map, liveness, now))];
+        ClusterMember[] members = [.. map.Records.Zip(regions.Resolve(), (record, region) => Describe(record, region, map, liveness, now))];
 
-        // All nodes have to place alike: one of an earlier version among them decides for all.
-        bool gathers = map.Records.Zip(members).All(
-            m => m.Second.State is MemberState.Joining or MemberState.Left || m.First.Gathers);
-        if (_view is not null && gathers == _gathers && unmet.SequenceEqual(_view.Unmet) &&
+        // All nodes have to place alike: one that cannot use blocks of coordinators decides for its region.
+        HashSet<string> scattered =
+        [
+            .. members.Where((m, i) => m.State is not (MemberState.Joining or MemberState.Left) && !map.Records[i].Gathers).Select(m => m.Region),
+        ];
+        if (_view is not null && scattered.SetEquals(_scattered) && unmet.SequenceEqual(_view.Unmet) &&
             members.Select(Timeless).SequenceEqual(_view.Members.Select(Timeless)))
         {
             return _view = _view with { Members = members };
         }
 
-        if (gathers != _gathers)
-        {
-            (_gathers, _active, _holding) = (gathers, [], []);
-        }
-
-        Place(members.Where(m => m.IsCompatible).ToArray());
-        return _view = new ClusterView((_view?.Number ?? 0) + 1, members, replicas, _owners, _sources)
-        {
-            Unmet = [.. unmet],
-        };
+        (List<Placed> previous, _placed, _scattered) = (_placed, [], scattered);
+        ClusterView view = RegionPlacement.ViewOf(
+            (_view?.Number ?? 0) + 1, members, replicas, (region, nodes) => Place(nodes, !scattered.Contains(region), previous));
+        return _view = view with { Unmet = [.. unmet] };
     }
 
     private static ClusterMember Timeless(ClusterMember member) => member with { HeardAt = 0 };
 
-    private static PlacementNode[] Nodes(ClusterMember[] members, params MemberState[] states) =>
-        [.. members.Where(m => states.Contains(m.State)).Select(m => new PlacementNode(m.Origin.Node, m.Zone))];
-
-    private void Place(ClusterMember[] compatible)
+    private OwnerTable Place(PlacementNode[] nodes, bool gathers, List<Placed> previous)
     {
-        PlacementNode[] holding = Nodes(compatible, MemberState.Active, MemberState.Leaving);
-        PlacementNode[] active = Nodes(compatible, MemberState.Active);
-
-        // When the last ones leave, nobody else can take over.
-        active = active.Length == 0 ? holding : active;
-        if (!holding.SequenceEqual(_holding))
+        Placed? placed = _placed.Concat(previous).FirstOrDefault(known => known.Gathers == gathers && known.Nodes.SequenceEqual(nodes));
+        if (placed is null)
         {
-            (_holding, _sources) = (holding, Owners(holding));
+            OwnerTable owners = Rendezvous.Place(nodes, replicas);
+            placed = new Placed(nodes, gathers, gathers ? LeadBlocks.Gather(owners, nodes) : owners);
         }
 
-        if (!active.SequenceEqual(_active))
-        {
-            (_active, _owners) = (active, Owners(active));
-        }
+        _placed.Add(placed);
+        return placed.Owners;
     }
 
-    private OwnerTable Owners(PlacementNode[] nodes)
-    {
-        OwnerTable owners = Rendezvous.Place(nodes, replicas);
-        return _gathers ? LeadBlocks.Gather(owners, nodes) : owners;
-    }
-
-    private ClusterMember Describe(MemberRecord record, MemberMap map, Liveness liveness, long now)
+    private ClusterMember Describe(MemberRecord record, string region, MemberMap map, Liveness liveness, long now)
     {
         bool isSelf = record == map.Self;
         bool isGone = !isSelf && record.State != MemberState.Left && !liveness.IsAlive(record.Number);
@@ -87,6 +67,7 @@ internal sealed class ViewBuilder(string clusterName, int replicas)
             MeshPort = record.MeshPort,
             GossipPort = record.GossipPort,
             Zone = record.Zone,
+            Region = region,
             JournalIdentity = record.Journal,
             RecordFingerprint = record.Fingerprint,
             IsCompatible = KindAgreement.IsCompatible(map, record),
@@ -106,4 +87,6 @@ internal sealed class ViewBuilder(string clusterName, int replicas)
 
         return id;
     }
+
+    private sealed record Placed(PlacementNode[] Nodes, bool Gathers, OwnerTable Owners);
 }

@@ -23,7 +23,7 @@ internal static class OwnershipPlan
 
         PlacementNode[] nodes =
         [
-            .. view.Members
+            .. view.RegionMembers
                 .Where(m => m.State is MemberState.Active or MemberState.Joining && m.IsCompatible)
                 .Select(m => new PlacementNode(m.Origin.Node, m.Zone)),
         ];
@@ -35,15 +35,15 @@ internal static class OwnershipPlan
     /// a newcomer replaces.</summary>
     public static bool IsLarge(ClusterView view)
     {
-        ClusterMember[] members = [.. view.Members.Where(m => m.State != MemberState.Left)];
+        ClusterMember[] members = [.. view.RegionMembers.Where(m => m.State != MemberState.Left)];
         return Array.Exists(members, m => m.Keeps == Keeping.Part) ||
             (members.Count(m => m.State is MemberState.Active or MemberState.Joining) > view.Replicas &&
                 view.Unmet.Count == 0 && Array.TrueForAll(members, m => m.Keeps != Keeping.All));
     }
 
     /// <summary>Whether owners will change again when a member is back or has joined, and nobody waits to leave.</summary>
-    public static bool IsPassing(ClusterView view) => view.Members.All(m => m.State != MemberState.Leaving) &&
-        (view.Unmet.Count > 0 || view.Members.Any(m => m.State is MemberState.Down or MemberState.Joining));
+    public static bool IsPassing(ClusterView view) => view.RegionMembers.All(m => m.State != MemberState.Leaving) &&
+        (view.Unmet.Count > 0 || view.RegionMembers.Any(m => m.State is MemberState.Down or MemberState.Joining));
 
     /// <summary>The other members that shall keep a partition.</summary>
     public static IEnumerable<ushort> OtherOwners(ClusterView view, ushort partition)

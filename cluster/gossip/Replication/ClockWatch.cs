@@ -40,6 +40,9 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
     private long _tellAt;
     private long _behind;
 
+    /// <summary>Receives the round-trip time of each echo.</summary>
+    public RoundTripTimes RoundTrips { get; init; } = new();
+
     /// <summary>Why this node must not write, or null; any thread may read it.</summary>
     public string? Refusal => Volatile.Read(ref _refusal);
 
@@ -71,7 +74,11 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
         Tell(node, Look(now));
     }
 
-    public void Disconnect(ushort node) => _peers.Remove(node);
+    public void Disconnect(ushort node)
+    {
+        _peers.Remove(node);
+        RoundTrips.Forget(node);
+    }
 
     public void Receive(ushort node, ReadOnlySpan<byte> message, long now)
     {
@@ -88,7 +95,11 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
         Glance own = Look(now);
         bool isAnswer = echo > 0;
         _peers[node] = new Reading(theirs, own.At, isAnswer ? Math.Max(0, own.Clock - echo - held) : Reading.Unknown);
-        if (!isAnswer)
+        if (isAnswer)
+        {
+            RoundTrips.Add(node, _peers[node].Uncertain);
+        }
+        else
         {
             Tell(node, own);
         }

@@ -22,6 +22,9 @@ internal interface IStreamProgress
     /// <summary>Whether a node that is not connected is about to be; see <see cref="ExpectedPeers"/>.</summary>
     bool IsExpected(ushort node);
 
+    /// <summary>The smoothed round-trip time to a peer in milliseconds; 0 while it is unknown.</summary>
+    long RoundTripTo(ushort node) => 0;
+
     /// <summary>Tells a peer with the next message how far this node's journal is.</summary>
     void Hurry(ushort node);
 

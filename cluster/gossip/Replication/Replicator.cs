@@ -59,6 +59,9 @@ internal sealed class Replicator(
     /// <summary>For how long writes of clients had to wait for peers, since the start.</summary>
     public long ThrottledMilliseconds { get; private set; }
 
+    /// <summary>Measured by <see cref="ClockWatch"/>.</summary>
+    public RoundTripTimes RoundTrips { get; } = new();
+
     public IEnumerable<PeerSession> Sessions => _ordered;
 
     /// <summary>Whether a peer is to be told as soon as what it sent is on disk.</summary>
@@ -250,6 +253,8 @@ internal sealed class Replicator(
     bool IStreamProgress.IsHeldUp(ushort node) => _sessions.GetValueOrDefault(node)?.Receiver.Obstacle is not null || Load.PausesStreams;
 
     bool IStreamProgress.IsExpected(ushort node) => _expected.Contains(node);
+
+    long IStreamProgress.RoundTripTo(ushort node) => RoundTrips.To(node);
 
     void IStreamProgress.Hurry(ushort node) => _sessions[node].Sender.Hurry();
 

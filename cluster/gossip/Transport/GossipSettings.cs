@@ -15,6 +15,9 @@ internal sealed record GossipSettings
     /// <summary>The port of the mesh unless one is given.</summary>
     public const ushort MeshPort = 7373;
 
+    /// <summary>The label of the region without a name in metrics.</summary>
+    public const string UnnamedRegion = "default";
+
     private const string Auto = "auto";
 
     private static readonly SettingForm ListenForm = new(
@@ -64,7 +67,7 @@ internal sealed record GossipSettings
             Variable = "MAREKVS_ADVERTISE",
             Form = new("a name or an address without a port", text => PeerAddress.IsHost(text) && text != "*"),
         },
-        new("replicas", SettingKind.Number, "3", "Number of replicas of each partition, each on a different node.")
+        new("replicas", SettingKind.Number, "3", "Number of replicas of each partition per region, each on a different node.")
         {
             Variable = "MAREKVS_REPLICAS",
             Form = new("a whole number from 1 to 16", text => IsBetween(text, 1, 16)),
@@ -95,6 +98,13 @@ internal sealed record GossipSettings
         new("secret", SettingKind.Text, "", "Shared secret with which nodes authenticate each other.")
         {
             IsSecret = true,
+        },
+        new("region", SettingKind.Text, "", "Region of this node. Each region stores all data, and commands do not wait for other regions.")
+        {
+            Variable = "MAREKVS_REGION",
+            Form = new(
+                $"at most 64 letters, digits, dots, dashes or underscores, other than \"{UnnamedRegion}\"",
+                text => text.Length == 0 || (IsName(text) && text != UnnamedRegion)),
         },
         new("zone", SettingKind.Text, "", "Failure domain of this node, such as a rack. Replicas are spread across zones.")
         {
@@ -154,6 +164,8 @@ internal sealed record GossipSettings
     /// <summary>Empty: none.</summary>
     public required string Secret { get; init; }
 
+    public required string Region { get; init; }
+
     public required string Zone { get; init; }
 
     /// <summary>Whether repair and bootstrap may be compressed.</summary>
@@ -194,6 +206,7 @@ internal sealed record GossipSettings
             DropAfter = TimeSpan.FromSeconds(settings.Number("dropSeconds")),
             BulkBytesPerSecond = settings.Number("bulkMiBPerSecond") * 1024 * 1024,
             Secret = settings.Text("secret"),
+            Region = settings.Text("region"),
             Zone = settings.Text("zone"),
             Compresses = settings.Text("compression") != "none",
             CompressesOnDemand = settings.Text("compression") == "auto",

@@ -151,6 +151,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
     {
         Number = _context.Replica.Origin.Node,
         ClusterName = _settings.ClusterName,
+        Region = _settings.Region,
         Replicas = _settings.Replicas,
         Interval = _settings.Interval,
         DownAfter = _settings.DownAfter,

@@ -46,7 +46,7 @@ internal sealed class MemoryFile(string directory, ILogger logger)
     /// <summary>Writes when something changed.</summary>
     public void Write(PeerMemory memory)
     {
-        if (memory.Generation == _written.Generation && memory.Peers.SequenceEqual(_written.Peers) &&
+        if (memory.Generation == _written.Generation && memory.Region == _written.Region && memory.Peers.SequenceEqual(_written.Peers) &&
             _written.Members is { } members && memory.Members!.SequenceEqual(members))
         {
             return;

@@ -109,7 +109,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
         _reads.Teller.Backlog = Backlog;
         _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
-        _clocks = new ClockWatch(ReadClock, outbox, () => Now);
+        _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks);
         _catchUp = new CatchUp(context.Replica, _keeper);

@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Ownership;
@@ -46,8 +47,8 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
 
     public IEnumerable<SimulatedNode> Active => _members.Where(m => m.Node.IsUp && m.State == MemberState.Active).Select(m => m.Node);
 
-    /// <summary>Who owns what once all have heard who is active.</summary>
-    public OwnerTable Owners => Placements.Of([.. Active.Select(node => node.Number)], replicas);
+    /// <summary>Who owns what in the first node's region, once all have heard who is active.</summary>
+    public OwnerTable Owners => OwnersIn(Nodes[0].Region);
 
     /// <summary>Whether some node is on its way in or out, or down.</summary>
     public bool IsOnTheMove => _members.Exists(m => !m.IsGone && (m.State != MemberState.Active || !m.Node.IsUp));
@@ -72,8 +73,11 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         Enumerable.Range(0, int.MaxValue).Select(i => $"{prefix}.{i}").Where(key => Partitions.Contains(PartitionOf(key)));
 
     /// <summary>A key that has these owners, in this order.</summary>
-    public string KeyOf(params SimulatedNode[] owners) =>
-        Keys("key").Take(1000).First(key => Owners.Of(PartitionOf(key)).SequenceEqual([.. owners.Select(node => node.Number)]));
+    public string KeyOf(params SimulatedNode[] owners) => Keys("key").Take(1000)
+        .First(key => OwnersIn(owners[0].Region).Of(PartitionOf(key)).SequenceEqual([.. owners.Select(node => node.Number)]));
+
+    public OwnerTable OwnersIn(string region) =>
+        Placements.Of([.. Active.Where(node => node.Region == region).Select(node => node.Number)], replicas);
 
     public MovingMember Of(SimulatedNode node) => _members[node.Number - 1];
 
@@ -85,9 +89,34 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         return first;
     }
 
-    public SimulatedNode Add(Keeping? keeps = null)
+    /// <summary>Starts the nodes of some regions, and waits until they serve.</summary>
+    public SimulatedNode[][] FormRegions(params (string Name, int Nodes)[] regions)
     {
-        var node = new SimulatedNode((ushort)(Nodes.Count + 1), options, _random, Now) { Keeps = keeps };
+        SimulatedNode[][] added = [.. regions.Select(region => Enumerable.Range(0, region.Nodes).Select(_ => Add(region: region.Name)).ToArray())];
+        Await(() => !IsOnTheMove, DescribeMoves);
+        return added;
+    }
+
+    /// <summary>Sets the one-way delay of all links, in milliseconds. A message takes at least one step.</summary>
+    public void SetLatency(int withinRegion, int betweenRegions) =>
+        Network.Latency = (from, to) => Math.Max(1, _byNumber[from].Region == _byNumber[to].Region ? withinRegion : betweenRegions);
+
+    /// <summary>Suspends a node, as SIGSTOP does.</summary>
+    public void Hang(SimulatedNode node)
+    {
+        Trace($"{node} hangs");
+        node.IsHung = true;
+    }
+
+    public void Resume(SimulatedNode node)
+    {
+        Trace($"{node} resumes");
+        node.IsHung = false;
+    }
+
+    public SimulatedNode Add(Keeping? keeps = null, string region = "", byte version = MessageVersions.Own)
+    {
+        var node = new SimulatedNode((ushort)(Nodes.Count + 1), options, _random, Now) { Keeps = keeps, Region = region, Version = version };
         Nodes.Add(node);
         _byNumber.Add(node.Number, node);
         _members.Add(new MovingMember(node, replicas, DownAfter));
@@ -157,11 +186,12 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         node.Keyspace.CheckpointAsync().GetAwaiter().GetResult();
     }
 
-    /// <summary>No link is cut and no node slow any more.</summary>
+    /// <summary>No link is cut and no node slow or hung any more.</summary>
     public void Heal()
     {
         Trace("heal");
         Network.HealAll();
+        Nodes.FindAll(node => node.IsHung).ForEach(Resume);
         _members.ForEach(member => member.TurnMilliseconds = 1);
     }
 
@@ -248,9 +278,9 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
 
     private string? FindMisplaced(bool withCopies)
     {
-        OwnerTable table = Owners;
         foreach (SimulatedNode node in Active)
         {
+            (OwnerTable table, OwnerTable reference) = (OwnersIn(node.Region), OwnersIn(Active.First().Region));
             Holding holding = node.Keeper.Holding;
             PartitionSet owned = Partitions.Filter(partition => table.Owns(partition, node.Number));
             if ((node.Keeper.IsPartial || owned.Count < Partitions.Count) &&
@@ -270,7 +300,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
 
             foreach (ushort partition in Partitions.Members)
             {
-                IPartitionStore first = _byNumber[table.Of(partition)[0]].Replica.Partitions;
+                IPartitionStore first = _byNumber[reference.Of(partition)[0]].Replica.Partitions;
                 if (owned.Contains(partition) && node.Replica.Partitions.RootOf(partition) != first.RootOf(partition))
                 {
                     return $"the owners of {partition} differ";
@@ -288,7 +318,7 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
 
     private void Gossip()
     {
-        List<MovingMember> up = _members.FindAll(member => member.Node.IsUp);
+        List<MovingMember> up = _members.FindAll(member => member.Node is { IsUp: true, IsHung: false });
         up.ForEach(GoOn);
         up.RemoveAll(member => !member.Node.IsUp);
         foreach (MovingMember member in up)

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Identity;
+using Marekvs.Cluster.Gossip.Placement;
 using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Transport;
 
@@ -49,7 +50,7 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         _remembered = [.. _remembered.Union(_heard.Keys)];
         _heard.Clear();
         (State, _startedAt) = (MemberState.Joining, now);
-        _heard[node.Number] = new News(State, Keeping.All, IsEstablished, now);
+        _heard[node.Number] = new News(State, Keeping.All, node.Region, IsEstablished, now);
         View = ViewAt(now, number: 1);
         node.Start(View, now);
         Beat(now);
@@ -78,7 +79,7 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
         }
     }
 
-    public void Beat(long now) => _heard[node.Number] = new News(State, node.Keeper.Keeps, IsEstablished, now);
+    public void Beat(long now) => _heard[node.Number] = new News(State, node.Keeper.Keeps, node.Region, IsEstablished, now);
 
     /// <summary>Hears what another knows of everybody.</summary>
     public void Learn(MovingMember other)
@@ -95,7 +96,8 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     /// <summary>Lets the node follow what was heard.</summary>
     public void Look(long now)
     {
-        if (!_heard.Values.Select(news => (StateOf(news, now), news.Keeps)).SequenceEqual(View.Members.Select(m => (m.State, m.Keeps))))
+        if (!_heard.Values.Select(news => (StateOf(news, now), news.Keeps, news.Region))
+            .SequenceEqual(View.Members.Select(m => (m.State, m.Keeps, m.Region))))
         {
             View = ViewAt(now, View.Number + 1);
             node.Follow(View, now);
@@ -113,18 +115,15 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     {
         ClusterMember[] members =
         [
-            .. _heard.Select(of =>
-                new ClusterMember(new Origin(of.Key, 1), of.Key == node.Number, StateOf(of.Value, now)) { Keeps = of.Value.Keeps }),
+            .. _heard.Select(of => new ClusterMember(new Origin(of.Key, 1), of.Key == node.Number, StateOf(of.Value, now))
+            {
+                Keeps = of.Value.Keeps,
+                Region = of.Value.Region,
+            }),
         ];
-        ushort[] nodes(params MemberState[] states) => [.. members.Where(m => states.Contains(m.State)).Select(m => m.Origin.Node)];
-        ushort[] holding = nodes(MemberState.Active, MemberState.Leaving);
-        ushort[] active = nodes(MemberState.Active);
-        return new ClusterView(
-            number, members, replicas, Placements.Of(active.Length == 0 ? holding : active, replicas), Placements.Of(holding, replicas))
-        {
-            Unmet = [.. _remembered.Except(_heard.Keys)],
-        };
+        ClusterView view = RegionPlacement.ViewOf(number, members, replicas, (_, nodes) => Placements.Of([.. nodes.Select(n => n.Number)], replicas));
+        return view with { Unmet = [.. _remembered.Except(_heard.Keys)] };
     }
 
-    private readonly record struct News(MemberState State, Keeping Keeps, bool IsEstablished, long At);
+    private readonly record struct News(MemberState State, Keeping Keeps, string Region, bool IsEstablished, long At);
 }
