@@ -89,6 +89,15 @@ public static class Limits
     /// an origin is never forgotten, so this bounds every vector. A node number has about 7,500 lives.</summary>
     public const int OriginsMax = 16 * 1024;
 
+    /// <summary>Threads that apply peers' writes. Each works for one peer at a time, and may be waiting for the disk.</summary>
+    public const int ApplyThreadsMax = 16;
+
+    /// <summary>The largest message whose writes the replication thread applies itself, if their keys are in memory.</summary>
+    public const int InlineApplyBytesMax = 16 * 1024;
+
+    /// <summary>Bytes of one peer's batches that are handed to an apply thread in advance.</summary>
+    public const int ApplyQueueBytesMax = 1024 * 1024;
+
     /// <summary>Origins in one vector: all that are known, and the node's own, which nobody refuses it.</summary>
     public const int VectorEntriesMax = 2 * OriginsMax;
 

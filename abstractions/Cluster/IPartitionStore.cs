@@ -105,6 +105,30 @@ public interface IPartitionStore
     /// <exception cref="RecordFormatException">It does not decode.</exception>
     ApplyOutcome Join(ushort partition, ReadOnlySpan<byte> chunk, VersionVector theirs);
 
+    /// <summary>Joins chunks of one partition so that clients see them at one moment. Several threads may call it at once.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="chunks">At least one chunk, each preceded by its length.</param>
+    /// <param name="theirs">The peer's applied vector, taken before.</param>
+    /// <param name="isWanted">Asked with the partition locked; false results in <see cref="ApplyOutcome.OutOfPlace"/>.</param>
+    /// <param name="mayWait">Whether the thread may read the store and wait for locks.</param>
+    /// <returns>Null if it would have to wait and may not; nothing is joined then.</returns>
+    /// <exception cref="RecordFormatException">They do not decode.</exception>
+    ApplyOutcome? JoinTogether(ushort partition, ReadOnlySpan<byte> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait)
+    {
+        ArgumentNullException.ThrowIfNull(isWanted);
+        ApplyOutcome outcome = isWanted() ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
+        for (var reader = new RecordReader(chunks); outcome == ApplyOutcome.Applied && reader.Remaining > 0;)
+        {
+            outcome = Join(partition, reader.ReadBytes(reader.ReadLength()), theirs);
+        }
+
+        return outcome;
+    }
+
+    /// <summary>Loads the tombstones of partitions, so that <see cref="Read"/> needs no disk until the result is disposed.</summary>
+    /// <param name="partitions">The partitions.</param>
+    IDisposable? LoadRemovals(IEnumerable<ushort> partitions) => null;
+
     /// <summary>Raises the applied vectors of partitions whose live records are those of a peer, or have been joined with
     /// all of them.</summary>
     /// <param name="partitions">The partitions.</param>

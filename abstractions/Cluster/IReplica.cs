@@ -63,6 +63,25 @@ public interface IReplica
     /// <param name="isComplete">Whether all that was ever written under the number given up is here.</param>
     void TakeIncarnation(ushort incarnation, bool isComplete);
 
+    /// <summary>Like <see cref="TakeIncarnation"/>, but does not wait for the disk. Nothing may be sent to peers while
+    /// <see cref="IsSavingIncarnation"/> is true.</summary>
+    /// <param name="incarnation">The incarnation.</param>
+    /// <param name="isComplete">Whether all that was ever written under the number given up is here.</param>
+    void StartIncarnation(ushort incarnation, bool isComplete) => TakeIncarnation(incarnation, isComplete);
+
+    /// <summary>Whether the checkpoint that records a new incarnation is still running.</summary>
+    bool IsSavingIncarnation => false;
+
+    /// <summary>Keeps other threads from applying peers' writes until this thread calls <see cref="ResumeApplies"/>. Pauses may nest.
+    /// </summary>
+    /// <returns>False if that would wait for the disk; nothing is paused then.</returns>
+    bool TryPauseApplies() => true;
+
+    /// <summary>Ends a pause that <see cref="TryPauseApplies"/> began.</summary>
+    void ResumeApplies()
+    {
+    }
+
     /// <summary>The digest bucket sums of a partition.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="buckets">Receives 256 sums.</param>

@@ -35,6 +35,13 @@ public interface IStreamTarget
     /// <exception cref="RecordFormatException">They do not decode, or this node's modules do not know them. Nothing
     /// of the entry at fault was taken in.</exception>
     ApplyOutcome Apply(Origin origin, JournalRange range, ReadOnlySpan<byte> entries);
+
+    /// <summary>Like <see cref="Apply"/>, but leaves it to the caller on which thread the entries are applied.</summary>
+    /// <param name="origin">The origin the node writes under.</param>
+    /// <param name="range">Where they stand in its journal.</param>
+    /// <param name="entries">The entries; they must not change until the result is disposed.</param>
+    IPendingBatch Receive(Origin origin, JournalRange range, ReadOnlyMemory<byte> entries) =>
+        new BlockingBatch(() => Apply(origin, range, entries.Span));
 }
 
 /// <summary>What a stream brings of a journal.</summary>

@@ -28,10 +28,10 @@ namespace Marekvs.Storage.Engine;
 /// <param name="rounds">The checkpoints.</param>
 /// <param name="exchange">Joins what cannot be loaded.</param>
 /// <param name="isJournalFollowed">Whether a backup or a Redis relies on hearing of every change.</param>
-/// <param name="peerLock">Who holds it takes nothing in from peers.</param>
+/// <param name="applyLock">Excludes peers' writes.</param>
 internal sealed class BulkLoader(
     KeyspaceData data, CausalContext context, IStore store, JournalLog journal, KeyReader keys, Tombstones tombstones,
-    CheckpointRounds rounds, PartitionExchange exchange, Func<bool> isJournalFollowed, Lock peerLock) : IBulkLoader
+    CheckpointRounds rounds, PartitionExchange exchange, Func<bool> isJournalFollowed, ApplyLock applyLock) : IBulkLoader
 {
     private readonly WriteBatch _batch = new();
     private readonly HashSet<ulong> _known = [];
@@ -83,8 +83,9 @@ internal sealed class BulkLoader(
             return [.. partitions.SelectMany(ChunksOf, static (of, chunk) => new LeftChunk(of, chunk))];
         }
 
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
+            applyLock.BeginScan();
             data.Loads.Begin();
             try
             {
@@ -102,6 +103,7 @@ internal sealed class BulkLoader(
             {
                 _batch.Clear();
                 data.Loads.End();
+                applyLock.EndScan();
             }
         }
     }

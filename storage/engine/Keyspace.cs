@@ -44,7 +44,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly ReplicationState _remembered;
     private readonly TombstoneSweeper _sweeper;
     private readonly JournalReader _journalReader;
-    private readonly EntryApplier _applier;
+    private readonly StreamTarget _streams;
     private readonly PartitionExchange _exchange;
     private readonly CopyStamps _copyStamps;
     private readonly BulkLoader _loader;
@@ -58,6 +58,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly EvictionRounds _eviction;
     private readonly Task _whenFailed;
 
+    private Task _incarnationSaved = Task.CompletedTask;
     private bool _disposed;
 
     /// <summary>Puts the parts together; nothing runs, and nothing is read yet.</summary>
@@ -127,29 +128,31 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
 
         // Peers.
-        var peerLock = new Lock();
-        var watches = new PartitionWatches(peerLock);
+        ApplyLock applyLock = ApplyLock;
+        var watches = new PartitionWatches();
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
         _journalReader = new JournalReader(
             _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0);
         var overtaken = new OvertakenStreams(_context.Applied);
-        _applier = new EntryApplier(
-            _data, _context, locks, journal, _reader, _tombstones, _changes, cursors, watches, overtaken, _waits.Memory, peerLock, logger);
-        var chunks = new ChunkReader(_data, _reader, store);
+        var appliers = new Pool<EntryApplier>(() => new EntryApplier(
+            _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, logger));
+        _streams = new StreamTarget(_context, journal, new BatchServices(
+            _context, applyLock, cursors, overtaken, appliers, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together));
+        var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, peerLock);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock);
         _copies = new KeyCopies(
-            _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, peerLock);
+            _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, applyLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
         _holdings = new PartitionHoldings(
-            _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, peerLock);
+            _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, applyLock);
         _incarnations = new Incarnations(_context, locks, journal, _remembered.Starts, _copyStamps);
         _scrub = new DigestScrub(
             _data, times, _reader, options.ScrubRecordsPerSecond, options.ScrubInterval, logger);
 
         // The store.
-        _state = new NodeState(_data, _context, journal, _remembered, hashSeed, peerLock);
+        _state = new NodeState(_data, _context, journal, _remembered, hashSeed, applyLock);
         var pace = new CheckpointPace(
             options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes,
             options.RunsInline);
@@ -163,7 +166,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
         _loader = new BulkLoader(
             _data, _context, store, journal, _reader.Keys, _tombstones, _rounds, _exchange,
-            () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, peerLock);
+            () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner));
         _upkeep = new Upkeep(
@@ -203,7 +206,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public IJournalSource Journal => _journalReader;
 
     /// <inheritdoc/>
-    public IStreamTarget Streams => _applier;
+    public IStreamTarget Streams => _streams;
 
     /// <inheritdoc/>
     IPartitionStore IReplica.Partitions => _exchange;
@@ -211,6 +214,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     IBulkLoader? IReplica.Loader => _store.CanLoad ? _loader : null;
 
     bool IReplica.AwaitsStore => _waits.Memory.HoldsPeers;
+
+    bool IReplica.IsSavingIncarnation => !_incarnationSaved.IsCompleted;
+
+    internal ApplyLock ApplyLock { get; } = new();
 
     /// <inheritdoc/>
     public IKeyCopies Copies => _copies;
@@ -507,19 +514,20 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public void TakeIncarnation(ushort incarnation, bool isComplete)
-    {
-        if (_context.Faults.HasFlag(ReplicationFault.KeepIncarnation))
-        {
-            return;
-        }
+    public void TakeIncarnation(ushort incarnation, bool isComplete) => TakeIncarnationAsync(incarnation, isComplete).GetAwaiter().GetResult();
 
-        if (_incarnations.TryTake(incarnation, isComplete))
-        {
-            // Nobody may learn of the new number before it is certain that it is never taken again.
-            CheckpointAsync().GetAwaiter().GetResult();
-        }
-    }
+    void IReplica.StartIncarnation(ushort incarnation, bool isComplete) =>
+        _incarnationSaved = Task.WhenAll(_incarnationSaved, TakeIncarnationAsync(incarnation, isComplete));
+
+    bool IReplica.TryPauseApplies() => ApplyLock.TryEnterExclusive();
+
+    void IReplica.ResumeApplies() => ApplyLock.ExitExclusive();
+
+    /// <summary>No peer may learn of the new number before a checkpoint ensures that it is never taken again.</summary>
+    private Task TakeIncarnationAsync(ushort incarnation, bool isComplete) =>
+        !_context.Faults.HasFlag(ReplicationFault.KeepIncarnation) && _incarnations.TryTake(incarnation, isComplete)
+            ? CheckpointAsync()
+            : Task.CompletedTask;
 
     /// <summary>Checkpoints and closes journal and store.</summary>
     public async ValueTask DisposeAsync()

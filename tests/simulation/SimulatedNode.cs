@@ -31,6 +31,7 @@ internal sealed class SimulatedNode : IDisposable
     private long _tickAt;
     private long _syncAt;
     private CatchUp _catchUp = null!;
+    private LateApplier _applier = null!;
     private bool _lacksPast = true;
 
     public SimulatedNode(ushort number, SimulationOptions options, Random random, long startMilliseconds)
@@ -146,9 +147,11 @@ internal sealed class SimulatedNode : IDisposable
         var outbox = new Queue<Outgoing>();
         Keeper = new PartitionKeeper(_keyspace, _options.Ownership with { Keeps = Keeps ?? _options.Ownership.Keeps }, outbox);
         Reader = new LateReader();
+        _applier = new LateApplier(_keyspace, _options.DefersApplies ? _random.Next() : null);
         Replicator = new Replicator(_keyspace, Keeper, _options.Replication with { Fault = _options.ExchangeFault }, _random, outbox)
         {
             Background = Reader.Read,
+            Applies = _applier.Queues,
         };
         Reads = _options.Reads is { } reads
             ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, Reader.Read, wake: static () => { })
@@ -158,6 +161,7 @@ internal sealed class SimulatedNode : IDisposable
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox) { RoundTrips = Replicator.RoundTrips };
         IPeerProtocol[] protocols = [Keeper, Replicator, Clients.Protocol, clocks];
         Conversations = new Conversations(outbox, Reads is null ? protocols : [.. protocols, Reads]);
+        _applier.Attach(Conversations);
         _catchUp = new CatchUp(_keyspace, Keeper);
         Follow(view, now);
         cluster.IsActive = Replicator.IsActive;
@@ -200,6 +204,7 @@ internal sealed class SimulatedNode : IDisposable
         }
 
         Reader.CatchUp(now);
+        _applier.CatchUp(now);
         Conversations.Tick(now);
         if (now >= _tickAt)
         {

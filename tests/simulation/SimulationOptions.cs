@@ -48,6 +48,9 @@ internal sealed record SimulationOptions
     /// </summary>
     public bool IsCold { get; init; }
 
+    /// <summary>Peers' writes are applied late and interleaved; see <see cref="LateApplier"/>.</summary>
+    public bool DefersApplies { get; init; }
+
     public ReplicationOptions Replication { get; init; } = new();
 
     /// <summary>Records whose digests are checked in a second; enough for some rounds in most runs.</summary>
@@ -152,6 +155,7 @@ internal sealed record SimulationOptions
         return options with
         {
             IsCold = seed % 5 == 2,
+            DefersApplies = seed % 7 < 4,
             Replication = Pace.VaryLoads(pace.Vary(options.Replication), seed),
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 200 : options.CheckpointMilliseconds),
             TickMilliseconds = pace.Time(options.TickMilliseconds),

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 
 namespace Marekvs.Cluster.Gossip.AntiEntropy;
@@ -50,6 +51,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private long _vectorsPause;
     private bool _isUnderWay;
     private bool _wantedVectors;
+
+    /// <summary>Runs the joins. By default the calling thread does.</summary>
+    public ApplyQueue Applies { get; init; } = new(replica);
 
     /// <summary>Chunks joined since the start.</summary>
     public long Joined { get; private set; }
@@ -103,7 +107,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     }
 
     /// <summary>Whether it is time for a round.</summary>
-    public bool IsDue(long now) => _unsaid.Count == 0 &&
+    public bool IsDue(long now) => _unsaid.Count == 0 && Applies.IsIdle &&
         (_isUnderWay ? _listing is null && now - _progressAt >= Math.Max(_patience, _slowness) : now >= _beginAt || shared.IsAwaited);
 
     /// <summary>Begins a round when it is time.</summary>
@@ -113,7 +117,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// <returns>The question, or null.</returns>
     public byte[]? Next(long now, bool wantsVectors, bool isFlooded)
     {
-        if (!IsDue(now))
+        using ApplyPause pause = IsDue(now) ? new ApplyPause(replica) : default;
+        if (!pause.IsHeld)
         {
             return null;
         }
@@ -215,8 +220,22 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             return;
         }
 
+        bool hasFlushes = true;
+        bool joinFlushes()
+        {
+            hasFlushes = verdict.Flushes.All(flush => _partitions.JoinFlush(flush) == ApplyOutcome.Applied);
+            return true;
+        }
+
+        Func<bool>? step = verdict.Flushes.Count > 0 ? joinFlushes : null;
+        Applies.Post(new ApplyJob(at => Conclude(verdict, hasFlushes, at)) { Step = step, NeedsPause = true }, now);
+    }
+
+    /// <summary>Applies are paused: a partition found unchanged stays so until it has adopted the vector.</summary>
+    private void Conclude(VerdictMessage verdict, bool hasFlushes, long now)
+    {
         _progressAt = now;
-        if (verdict.Flushes.Any(flush => _partitions.JoinFlush(flush) != ApplyOutcome.Applied))
+        if (!_isUnderWay || !hasFlushes)
         {
             GiveUp(now);
             return;
@@ -286,9 +305,16 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// </summary>
     public byte[]? NextKeys(long now)
     {
-        while (_listing is null && _unopened.TryDequeue(out BucketsMessage? buckets))
+        while (_listing is null && _unopened.Count > 0)
         {
-            Open(buckets, now);
+            using var pause = new ApplyPause(replica);
+            if (!pause.IsHeld)
+            {
+                _progressAt = now;
+                return null;
+            }
+
+            Open(_unopened.Dequeue(), now);
         }
 
         if (_listing is not { IsCompleted: true })
@@ -318,10 +344,27 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _progressAt = now;
-        if (records.Number != open.Joined || !IsStill(records.Partition) ||
-            !Join(records.Partition, chunks, open.Applied))
+        if (records.Number != open.Joined || !IsStill(records.Partition))
         {
-            // A piece is missing, or it cannot be joined now, or not any more.
+            // A piece is missing, or it cannot be joined any more.
+            GiveUp(now);
+            return;
+        }
+
+        // Partitions are dropped only while applies are paused, so the apply thread may read that count.
+        int drops = shared.DropsOf(records.Partition);
+        var join = new RecordsJoin(
+            _partitions, records.Partition, Applies.Retain(chunks), open.Applied, () => shared.DropsOf(records.Partition) == drops);
+        Applies.Post(
+            new ApplyJob(at => Conclude(records, open, join, at)) { Inline = join.Inline, Step = join.Step, NeedsPause = records.IsLast }, now);
+    }
+
+    private void Conclude(RecordsMessage records, OpenPartition open, RecordsJoin join, long now)
+    {
+        _progressAt = now;
+        Joined += join.Joined;
+        if (!_isUnderWay || join.HasFailed || !IsStill(records.Partition))
+        {
             GiveUp(now);
             return;
         }
@@ -333,7 +376,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _open.Remove(records.Partition);
             isEven = Finish(records.Partition, open, now);
         }
-        else if (!chunks.IsEmpty)
+        else if (join.Joined > 0)
         {
             shared.NoteBrought(now);
         }
@@ -445,24 +488,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
     }
 
-    /// <returns>Whether all chunks were joined.</returns>
-    private bool Join(ushort partition, ReadOnlySpan<byte> chunks, VersionVector theirs)
-    {
-        var reader = new RecordReader(chunks);
-        while (reader.Remaining > 0)
-        {
-            if (_partitions.Join(partition, reader.ReadBytes(reader.ReadLength()), theirs) != ApplyOutcome.Applied)
-            {
-                return false;
-            }
-
-            Joined++;
-        }
-
-        return true;
-    }
-
-    /// <summary>All that the peer had of a partition is joined.</summary>
+    /// <summary>All that the peer had of a partition is joined; applies are paused.</summary>
     /// <returns>Whether it counts: what others brought meanwhile may be what the peer saw deleted. Then the next round
     /// compares the partition again.</returns>
     private bool Finish(ushort partition, OpenPartition open, long now)

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 
 namespace Marekvs.Cluster.Gossip.AntiEntropy;
@@ -29,6 +30,21 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     // One read is under way at a time, also when nobody wants it any more.
     private Task _reading = Task.CompletedTask;
     private long _silentSince;
+
+    /// <summary>The job that calls <see cref="Answer"/> once the tombstones are in memory. Applies are paused meanwhile: otherwise a
+    /// tombstone could be collected that the vector in the answer does not cover yet.</summary>
+    public ApplyJob Prepare(RootsMessage roots, Action<long> answer)
+    {
+        ushort[] closer = [.. roots.Rows.Where(static row => row.LooksCloser).Select(static row => row.Partition)];
+        IDisposable? removals = null;
+        bool load()
+        {
+            removals = _partitions.LoadRemovals(closer);
+            return true;
+        }
+
+        return new ApplyJob(answer) { Step = closer.Length > 0 ? load : null, NeedsPause = true, Release = () => removals?.Dispose() };
+    }
 
     /// <summary>Compares roots.</summary>
     /// <param name="roots">The peer's.</param>

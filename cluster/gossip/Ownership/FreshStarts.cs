@@ -50,5 +50,5 @@ internal sealed class FreshStarts(IReplica replica, OwnershipOptions options)
         }
     }
 
-    private void Take() => replica.TakeIncarnation(checked((ushort)(replica.Origin.Incarnation + 1)), isComplete: true);
+    private void Take() => replica.StartIncarnation(checked((ushort)(replica.Origin.Incarnation + 1)), isComplete: true);
 }

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Ownership;
@@ -401,6 +402,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Tick(long now)
     {
         if (!IsPartial || _view is null || !IsSettled || now < _lookAt)
+        {
+            return;
+        }
+
+        // What is checked of a partition must still hold when it is attached, detached or dropped.
+        using var pause = new ApplyPause(_replica);
+        if (!pause.IsHeld)
         {
             return;
         }

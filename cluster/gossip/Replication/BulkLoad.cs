@@ -115,7 +115,9 @@ internal sealed class BulkLoad(
             return;
         }
 
-        if (keeper.Lacking is not { } lacking)
+        // A partition that is found empty has to stay so.
+        if (keeper.Lacking is not { } lacking ||
+            !sessions.All(static session => session.Receiver.Applies.IsIdle && session.Comparison.Applies.IsIdle))
         {
             return;
         }

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Replication;
@@ -12,6 +13,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
     /// <summary>The version each connected peer speaks.</summary>
     private readonly Dictionary<ushort, byte> _connected = [];
     private readonly IPeerProtocol?[] _byKind = new IPeerProtocol?[byte.MaxValue + 1];
+    private OrderedInbox? _inbox;
 
     /// <summary>Messages to send, oldest first.</summary>
     public Queue<Outgoing> Outbox => outbox;
@@ -21,6 +23,16 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
 
     /// <summary>Messages that did not decode, or said what cannot be.</summary>
     public long Refused { get; private set; }
+
+    /// <summary>Orders messages behind unfinished jobs, for protocols whose jobs run on other threads.</summary>
+    /// <param name="applies">Those jobs.</param>
+    /// <param name="refuse">Closes the connection of a peer whose message has turned out invalid after it was received.</param>
+    public OrderedInbox DeferApplies(ApplyQueues applies, Action<ushort, string> refuse) =>
+        _inbox = new OrderedInbox(applies, Deliver, (node, reason) =>
+        {
+            Refused++;
+            refuse(node, reason);
+        });
 
     /// <summary>The members changed.</summary>
     public void Follow(ClusterView view, long now)
@@ -48,6 +60,7 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
     public void Disconnect(ushort node)
     {
         _connected.Remove(node);
+        _inbox?.Disconnect(node);
         foreach (IPeerProtocol protocol in protocols)
         {
             protocol.Disconnect(node);
@@ -71,7 +84,10 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
 
     /// <summary>A message came.</summary>
     /// <returns>Null, or what is wrong with it: the connection is to be closed.</returns>
-    public string? Receive(ushort node, ReadOnlySpan<byte> message, long now)
+    public string? Receive(ushort node, ReadOnlySpan<byte> message, long now) => Receive(node, message.ToArray(), now);
+
+    /// <summary>The same for a message that may be kept.</summary>
+    public string? Receive(ushort node, byte[] message, long now)
     {
         if (!_connected.ContainsKey(node))
         {
@@ -80,9 +96,15 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
 
         try
         {
-            var kind = (MessageKind)new RecordReader(message).ReadByte();
-            IPeerProtocol protocol = _byKind[(byte)kind] ??= ProtocolOf(kind);
-            protocol.Receive(node, message, now);
+            if (_inbox is null)
+            {
+                Deliver(node, message, now);
+            }
+            else
+            {
+                _inbox.Receive(node, message, now);
+            }
+
             return null;
         }
         catch (RecordFormatException e)
@@ -108,6 +130,13 @@ internal sealed class Conversations(Queue<Outgoing> outbox, params IPeerProtocol
         {
             protocol.Tick(now);
         }
+    }
+
+    private void Deliver(ushort node, byte[] message, long now)
+    {
+        var kind = (MessageKind)new RecordReader(message).ReadByte();
+        IPeerProtocol protocol = _byKind[(byte)kind] ??= ProtocolOf(kind);
+        protocol.Receive(node, message, now);
     }
 
     private IPeerProtocol ProtocolOf(MessageKind kind) =>

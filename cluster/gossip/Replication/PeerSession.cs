@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -7,15 +8,15 @@ namespace Marekvs.Cluster.Gossip.Replication;
 
 /// <summary>Everything that goes on with one peer.</summary>
 internal sealed class PeerSession(
-    ushort node, IReplica replica, PartitionKeeper keeper, ReplicationOptions options, BackgroundReader background)
+    ushort node, IReplica replica, PartitionKeeper keeper, ReplicationOptions options, BackgroundReader background, ApplyQueues applies)
 {
     public ushort Node => node;
 
     public StreamSender Sender { get; } = new(replica, options);
 
-    public StreamReceiver Receiver { get; } = new(node, replica, keeper.Wants, options);
+    public StreamReceiver Receiver { get; } = new(node, replica, keeper.Wants, options) { Applies = applies.Of(node, Lane.Prompt) };
 
-    public PartitionComparison Comparison { get; } = new(replica, keeper.With(node), options, background);
+    public PartitionComparison Comparison { get; } = new(replica, keeper.With(node), options, background) { Applies = applies.Of(node, Lane.Bulk) };
 
     public PartitionServer Server { get; } = new(replica, keeper.With(node), options, background);
 

@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -45,6 +46,9 @@ internal sealed class Replicator(
         read();
         return Task.CompletedTask;
     };
+
+    /// <summary>Runs what may wait for the disk. By default this thread does.</summary>
+    public ApplyQueues Applies { get; init; } = new(replica);
 
     /// <summary>Gives a node that began empty a head start.</summary>
     public BulkLoad Load => field ??= new BulkLoad(replica, keeper, options, Background, random);
@@ -271,7 +275,8 @@ internal sealed class Replicator(
     {
         if (!_sessions.TryGetValue(node, out PeerSession? session))
         {
-            session = new PeerSession(node, replica, keeper, options, Background) { HeardAt = now };
+            session = new PeerSession(node, replica, keeper, options, Background, Applies) { HeardAt = now };
+            session.Receiver.ObstacleChanged = UpdateWriters;
             _sessions.Add(node, session);
             _ordered = [.. _sessions.Values.OrderBy(one => one.Node)];
         }
@@ -416,13 +421,7 @@ internal sealed class Replicator(
             case MessageKind.Batch:
                 ReadOnlySpan<byte> entries = BatchMessage.Read(
                     ref reader, out Origin origin, out uint version, out JournalRange range, out bool isAwaited);
-                bool wasTakenIn = session.Receiver.Obstacle is null;
                 session.Receiver.Take(origin, version, range, isAwaited, entries, now);
-                if (wasTakenIn != session.Receiver.Obstacle is null)
-                {
-                    UpdateWriters();
-                }
-
                 break;
             case MessageKind.Acknowledge:
                 session.Sender.Acknowledge(AcknowledgeMessage.Read(ref reader));
@@ -448,14 +447,7 @@ internal sealed class Replicator(
 
                 break;
             case MessageKind.Roots:
-                _untold = default;
-                var differing = new List<ushort>();
-                foreach (byte[] answer in session.Server.Answer(RootsMessage.Read(ref reader), differing))
-                {
-                    Send(session, Lane.Bulk, answer);
-                }
-
-                session.Comparison.Suspect(differing, now);
+                TakeRoots(session, RootsMessage.Read(ref reader), now);
                 break;
             case MessageKind.Verdict:
                 VerdictMessage verdict = VerdictMessage.Read(ref reader, message);
@@ -485,7 +477,28 @@ internal sealed class Replicator(
         }
     }
 
-    private void TakeBegin(PeerSession session, BeginMessage begin, long now)
+    private void TakeRoots(PeerSession session, RootsMessage roots, long now)
+    {
+        ApplyJob job = session.Server.Prepare(roots, at =>
+        {
+            _untold = default;
+            var differing = new List<ushort>();
+            foreach (byte[] answer in session.Server.Answer(roots, differing))
+            {
+                Send(session, Lane.Bulk, answer);
+            }
+
+            session.Comparison.Suspect(differing, at);
+        });
+
+        // A bulk load has stopped the streams, and its download would wait behind this message.
+        session.Comparison.Applies.Post(job with { NeedsPause = !keeper.IsLoading }, now);
+    }
+
+    private void TakeBegin(PeerSession session, BeginMessage begin, long now) =>
+        session.Receiver.Applies.Post(new ApplyJob(at => Begin(session, begin, at)) { NeedsPause = true }, now);
+
+    private void Begin(PeerSession session, BeginMessage begin, long now)
     {
         session.Receiver.Begin(begin, now);
         if (Load.Notice(begin, now))
@@ -552,7 +565,7 @@ internal sealed class Replicator(
 
         if (newest > 0)
         {
-            replica.TakeIncarnation((ushort)(newest + random.Next(1, LostStepMax)), isComplete: !isReused);
+            replica.StartIncarnation((ushort)(newest + random.Next(1, LostStepMax)), isComplete: !isReused);
             _untold = replica.Origin;
         }
     }

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -30,6 +31,12 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     private long _synced;
     private long _kept;
 
+    /// <summary>Runs the batches. By default the calling thread does.</summary>
+    public ApplyQueue Applies { get; init; } = new(replica);
+
+    /// <summary>Called when <see cref="Obstacle"/> has changed.</summary>
+    public Action ObstacleChanged { get; set; } = static () => { };
+
     /// <summary>See <see cref="StreamSender.MayIdle"/>.</summary>
     public bool MayIdle { get; set; } = true;
 
@@ -39,7 +46,18 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     public long PutOff { get; private set; }
 
     /// <summary>Why the newest entries could not be taken in; null when they were.</summary>
-    public ApplyOutcome? Obstacle { get; private set; }
+    public ApplyOutcome? Obstacle
+    {
+        get;
+        private set
+        {
+            if (field != value)
+            {
+                field = value;
+                ObstacleChanged();
+            }
+        }
+    }
 
     /// <summary>Whether what was taken in is on its way to the disk.</summary>
     public bool AwaitsDisk => _takenInUntil >= 0;
@@ -91,9 +109,24 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
             throw new RecordFormatException("received a batch of the wrong node");
         }
 
-        ApplyOutcome outcome = version == _begun
-            ? replica.Streams.Apply(origin, range, entries)
-            : ApplyOutcome.OutOfPlace;
+        if (version != _begun)
+        {
+            Conclude(ApplyOutcome.OutOfPlace, range, isAwaited, now);
+            return;
+        }
+
+        IPendingBatch batch = replica.Streams.Receive(origin, range, Applies.Retain(entries));
+        var job = new ApplyJob(at => Conclude(batch.Complete(), range, isAwaited, at))
+        {
+            Inline = batch.TryApplyInline,
+            Step = batch.ApplySome,
+            Release = batch.Dispose,
+        };
+        Applies.Post(job, now);
+    }
+
+    private void Conclude(ApplyOutcome outcome, JournalRange range, bool isAwaited, long now)
+    {
         if (outcome == ApplyOutcome.Applied)
         {
             Obstacle = null;
@@ -120,7 +153,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     public byte[]? Next(long now)
     {
         _message.Clear();
-        if (now >= _askAt || _asked.Version != wants.Version)
+        if ((now >= _askAt && Applies.IsIdle) || _asked.Version != wants.Version)
         {
             // The answer may be long and under way: asked for again and again, it would begin anew each time.
             _askAt = now + _patience;

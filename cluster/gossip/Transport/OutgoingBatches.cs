@@ -10,8 +10,13 @@ internal sealed class OutgoingBatches
     private readonly Dictionary<(ushort Node, Lane Lane), List<byte[]>> _batches = [];
     private readonly ConcurrentDictionary<ushort, MeshLink> _links = [];
 
-    /// <summary>What is sent to a node from now on takes this link.</summary>
-    public void Connect(MeshLink link) => _links[link.Node] = link;
+    /// <summary>What is sent to a node from now on takes this link. Unsent messages were meant for the one before.</summary>
+    public void Connect(MeshLink link)
+    {
+        _batches.Remove((link.Node, Lane.Prompt));
+        _batches.Remove((link.Node, Lane.Bulk));
+        _links[link.Node] = link;
+    }
 
     public void Disconnect(ushort node) => _links.TryRemove(node, out _);
 

@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Publishing;
@@ -55,6 +56,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly CatchUp _catchUp;
     private readonly Complaints _complaints;
     private readonly ComparisonThread _comparisons;
+    private readonly ApplyThreads _applyThreads;
+    private readonly OrderedInbox _ordered;
+    private readonly PostponedEvents<MeshEvent> _postponed;
     private readonly long _startedTicks;
     private readonly Thread _thread;
     private IReadOnlyList<ClusterFigure> _figures = [];
@@ -95,11 +99,13 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         };
         _complaints = new Complaints(context.Time, context.Logger);
         _comparisons = new ComparisonThread(_complaints, Wake);
+        _applyThreads = new ApplyThreads(Wake);
         _replicator = new Replicator(
             context.Replica, _keeper, new ReplicationOptions { BulkBytesPerSecond = settings.BulkBytesPerSecond },
             new Random(context.Random.Next()), outbox)
         {
             Background = _comparisons.Read,
+            Applies = new ApplyQueues(context.Replica, _applyThreads.Schedule),
         };
         _publication = new Publication(context.Messages, outbox, Backlog, Wake);
         _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
@@ -113,6 +119,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks);
         _catchUp = new CatchUp(context.Replica, _keeper);
+        _ordered = _conversations.DeferApplies(_replicator.Applies, Refuse);
+        _postponed = new PostponedEvents<MeshEvent>(_ordered.IsBehind);
         _startedTicks = context.Time.GetTimestamp();
         _mesh = new MeshTransport(
             settings.Mesh, Hello, ClusterSecret.Derive(settings.Secret, settings.ClusterName, "mesh"), this,
@@ -253,7 +261,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     {
         // Who sends more than can be taken in is cut off, and goes on from where it is.
         int weight = MeshFrames.WeightOf(message);
-        if (Interlocked.Add(ref _inboxBytes, weight) > InboxBytesMax)
+        if (Interlocked.Add(ref _inboxBytes, weight) + _ordered.HeldBytes > InboxBytesMax)
         {
             Interlocked.Add(ref _inboxBytes, -weight);
             return false;
@@ -272,6 +280,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _thread.Join();
         }
 
+        _applyThreads.Dispose();
         _comparisons.Dispose();
         _context.Replica.Journal.Throttle(long.MaxValue);
         _arrival.Dispose();
@@ -342,6 +351,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                     TakeAll(happened);
                 }
 
+                _ordered.Advance(Now);
+                _postponed.TakeDue()?.ForEach(Take);
                 TakeRepairs();
                 Turn(Now);
             }
@@ -362,7 +373,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             return true;
         }
 
-        _arrival.WaitOne(_repairs.IsEmpty ? Patience() : 0);
+        _arrival.WaitOne(_repairs.IsEmpty && !_ordered.HasDeliverable ? Patience() : 0);
         return _inbox.TryDequeue(out happened);
     }
 
@@ -371,7 +382,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// reached the disk calls nobody.</summary>
     private int Patience()
     {
-        if (Now - _busyAt < IdleAfter || !_context.Replica.Journal.TellGrowth(_seenEnd, Wake))
+        if (!_ordered.IsIdle || _context.Replica.IsSavingIncarnation ||
+            Now - _busyAt < IdleAfter || !_context.Replica.Journal.TellGrowth(_seenEnd, Wake))
         {
             return BusyMilliseconds;
         }
@@ -408,13 +420,23 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         Interlocked.Add(ref _inboxBytes, -MeshFrames.WeightOf(message));
         if (_conversations.Receive(node, message, Now) is string mistake)
         {
-            _complaints.Tell($"Node {node} sent an invalid message", mistake);
-            _mesh.Drop(node);
+            Refuse(node, mistake);
         }
+    }
+
+    private void Refuse(ushort node, string reason)
+    {
+        _complaints.Tell($"Node {node} sent an invalid message", reason);
+        _mesh.Drop(node);
     }
 
     private void Take(MeshEvent happened)
     {
+        if (_postponed.TryAdd(happened.Node, happened, isDisconnect: happened.Kind == MeshEventKind.Down))
+        {
+            return;
+        }
+
         switch (happened.Kind)
         {
             case MeshEventKind.Wake:
@@ -518,7 +540,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _batches.Add(outgoing);
         }
 
-        _batches.Send();
+        if (!_context.Replica.IsSavingIncarnation)
+        {
+            _batches.Send();
+        }
     }
 
     private void CheckRestore()
@@ -601,7 +626,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 _mesh.Traffic[(int)Lane.Bulk].Sent),
             new("replication_refused_total", "Malformed or invalid messages from peers.",
                 _conversations.Refused),
-            new("replication_inbox_bytes", "Bytes received from peers and not yet applied.", Interlocked.Read(ref _inboxBytes)),
+            new("replication_inbox_bytes", "Bytes received from peers and not yet applied.",
+                Interlocked.Read(ref _inboxBytes) + _ordered.HeldBytes),
             new("throttled_seconds_total", "Time that writes were delayed by backpressure from a lagging peer.",
                 _replicator.ThrottledMilliseconds / 1000.0),
             new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),

@@ -12,10 +12,10 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <param name="journal">The journal.</param>
 /// <param name="remembered">What the node has to remember of others.</param>
 /// <param name="hashSeed">Orders the keys of the store.</param>
-/// <param name="peerLock">Who holds it takes nothing in from peers.</param>
+/// <param name="applyLock">Excludes peers' writes.</param>
 internal sealed class NodeState(
     KeyspaceData data, CausalContext context, JournalLog journal, ReplicationState remembered, ulong hashSeed,
-    Lock peerLock)
+    ApplyLock applyLock)
 {
     /// <summary>Whether the node closes: everything is in the checkpoint then.</summary>
     public bool IsClosing { get; set; }
@@ -24,8 +24,10 @@ internal sealed class NodeState(
     /// <param name="watermark">The position, if it is known; else it is the end.</param>
     public (CheckpointState State, long Position) Take(long? watermark)
     {
+        // Waiting for a long script or scan under the lock would stop the applies in all other shards.
+        WaitForCalls();
         remembered.Held.BeginCheckpoint();
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
             // Taken before the position: whatever this node's own entry covers is in the journal by then. No peer's
             // write is taken in meanwhile.

@@ -416,16 +416,18 @@ internal sealed class JournalLog : IDisposable
                 _segments.RemoveRange(0, old.Count);
             }
 
-            old.ForEach(_released.Enqueue);
+            lock (_fileLock)
+            {
+                // Readers that still saw these segments have ended. Later ones need not wait for the disk to delete them.
+                old.ForEach(_released.Enqueue);
+            }
+
             while (_released.TryPeek(out JournalSegment? oldest))
             {
-                lock (_fileLock)
+                if (!TryDelete(oldest))
                 {
-                    if (!TryDelete(oldest))
-                    {
-                        // The next release retries. Deleting later ones would leave a gap, which stops a start.
-                        return;
-                    }
+                    // The next release retries. Deleting later ones would leave a gap, which stops a start.
+                    return;
                 }
 
                 _released.Dequeue();

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
@@ -8,20 +9,25 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>Joins causally what a peer has of a key with what is here. What comes of it is journaled as one entry of nobody.
-/// Who calls holds the lock of replication.</summary>
+/// Each thread uses an instance of its own.</summary>
 internal sealed class ChunkJoins(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits)
+    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock)
 {
+    /// <summary>Where this node has more than this in the range of a peer's chunk, it reads the store under the lock.</summary>
+    private const int PreloadBytesMax = 4 * 1024 * 1024;
+
     private static readonly List<StoredElement> Nothing = [];
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, commit);
     private readonly KeyRange _ranges = new(data, reader);
+    private readonly Preload _preload = new(data, reader);
     private readonly RecordWriter _scratch = new();
 
-    // The entry to be, its newest stamp, and the records as they become.
+    // The entry to be, its newest stamp, and the records as they become and as they were.
     private readonly RecordWriter _body = new();
     private readonly List<StoredElement> _changes = [];
+    private readonly List<RecordState> _replaced = [];
     private Stamp _newest;
 
     // Of the chunk's key, nothing newer has been deleted ahead of its arrival.
@@ -29,87 +35,133 @@ internal sealed class ChunkJoins(
 
     private bool HasContext => !context.Faults.HasFlag(ReplicationFault.JoinWithoutContext);
 
-    /// <summary>See <see cref="IPartitionStore.Join"/>.</summary>
-    public ApplyOutcome Join(ushort partition, in KeyChunk chunk, VersionVector theirs)
+    /// <summary>See <see cref="IPartitionStore.JoinTogether"/>.</summary>
+    public ApplyOutcome? Join(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
     {
-        RecordFormat.Require(KeyspaceData.PartitionOf(chunk.Name) == partition, "a key is in the wrong partition");
-        if (Stamp.Max(theirs.Newest, Check(chunk)) > context.LatestAcceptable)
+        ulong mask = Check(partition, chunks, out Stamp newest);
+        if (Stamp.Max(theirs.Newest, newest) > context.LatestAcceptable)
         {
             return ApplyOutcome.TooEarly;
         }
 
-        Shard shard = data.ShardOf(partition);
-        ulong hash = data.HashOf(chunk.Name);
-        CallSupplies? supplies = null;
         try
         {
-            while (true)
+            ApplyOutcome? outcome = mask == 0 ? ApplyOutcome.Applied : null;
+            while (outcome is null && applyLock.TryEnterShared(mayWait))
             {
-                lock (shard.Lock)
+                try
                 {
-                    data.Resident.Stage(1UL << shard.Index, context.Times.Read().Now);
-                    KeyEntry? entry = shard.Find(hash, chunk.Name);
-                    if (entry is not null || !shard.MayHaveCold(hash))
-                    {
-                        return TryJoin(partition, chunk, entry, theirs) ? ApplyOutcome.Applied : ApplyOutcome.NoRoom;
-                    }
+                    outcome = TryJoin(partition, chunks, mask, theirs, isWanted, mayWait);
+                }
+                finally
+                {
+                    applyLock.ExitShared();
                 }
 
-                reader.Load(new ColdKey(hash, partition, chunk.Name.ToArray()), supplies ??= new CallSupplies());
+                if (outcome is not null || !mayWait)
+                {
+                    break;
+                }
+
+                _preload.Load();
             }
+
+            return outcome;
         }
         finally
         {
-            supplies?.Release();
+            _preload.Release();
+        }
+    }
+
+    private ApplyOutcome? TryJoin(ushort partition, ChunkList chunks, ulong mask, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
+    {
+        using var section = new ApplySection(locks, applyLock);
+        if (!section.TryEnter(mask, mayWait))
+        {
+            return null;
+        }
+
+        if (isWanted?.Invoke() == false)
+        {
+            return ApplyOutcome.OutOfPlace;
+        }
+
+        data.Resident.Stage(mask, context.Times.Read().Now);
+        bool mayScan = false;
+        for (ChunkList rest = chunks; rest.TryTake(out KeyChunk chunk);)
+        {
+            mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral);
+        }
+
+        if (!_preload.IsComplete || (mayScan && !mayWait))
+        {
+            return null;
+        }
+
+        if (mayScan)
+        {
+            section.BeginScan();
+        }
+
+        while (chunks.TryTake(out KeyChunk chunk))
+        {
+            if (!TryJoin(partition, chunk, theirs))
+            {
+                return ApplyOutcome.NoRoom;
+            }
+        }
+
+        return ApplyOutcome.Applied;
+    }
+
+    /// <returns>Whether joining may read more of the store than can be preloaded.</returns>
+    private bool DeclareNeeds(ushort partition, in KeyChunk chunk, bool pins)
+    {
+        PendingClear? clear = RemovalChunks.ClearIn(partition, chunk);
+        if (clear is { IsOfEverything: true } || _preload.NeedKey(partition, chunk.Name) is not { } entry)
+        {
+            return clear is { IsOfEverything: true };
+        }
+
+        if (pins)
+        {
+            // Joining one chunk may unload the key of the next.
+            _preload.Pin(entry);
+        }
+
+        return entry.Elements is { IsPaged: true } && (clear is not null ||
+            !_preload.NeedRange(entry, chunk.From.ToArray(), chunk.IsLast ? null : chunk.To.ToArray(), PreloadBytesMax) ||
+            chunk.Covers([StorageKeys.RegisterTag]) || (data.Types.Single is { } single && chunk.Covers([single.Kind.Tag])) ||
+            _joins.MayScan(entry));
+    }
+
+    /// <returns>False when the journal cannot take it.</returns>
+    private bool TryJoin(ushort partition, in KeyChunk chunk, VersionVector theirs)
+    {
+        try
+        {
+            return RemovalChunks.ClearIn(partition, chunk) is { } clear
+                ? IsKnown(clear) || TryClear(clear)
+                : TryJoin(partition, chunk, data.ShardOf(partition).Find(data.HashOf(chunk.Name), chunk.Name), theirs);
+        }
+        catch (StorageException)
+        {
+            // The changes so far must not outlive the locks.
+            commit.Conclude(_joins.Effects, ChangeCause.Peer);
+            throw;
+        }
+        finally
+        {
             _body.Clear();
             _changes.Clear();
+            _replaced.Clear();
             _newest = Stamp.Zero;
         }
     }
 
-    /// <summary>Takes a delete in that a peer knows of.</summary>
-    public ApplyOutcome Join(PendingClear clear)
-    {
-        RecordFormat.Require(
-            clear.IsOfEverything || KeyspaceData.PartitionOf(clear.Name) == clear.Partition,
-            "a key is in the wrong partition");
-        if (Stamp.Max(clear.Vector.Newest, clear.Stamp) > context.LatestAcceptable)
-        {
-            return ApplyOutcome.TooEarly;
-        }
-
-        if (context.Clears.Has(clear) ||
-            clear.SaysNothing(
-                context.IsApplied, context.StableIn(clear.Partition), context.IsActive))
-        {
-            return ApplyOutcome.Applied;
-        }
-
-        var supplies = new CallSupplies();
-        ulong mask = clear.IsOfEverything ? locks.All : locks.Of(clear.Name);
-        try
-        {
-            if (!clear.IsOfEverything)
-            {
-                reader.Bring(clear.Partition, clear.Name, supplies);
-            }
-
-            locks.Enter(mask);
-            try
-            {
-                return TryClear(clear) ? ApplyOutcome.Applied : ApplyOutcome.NoRoom;
-            }
-            finally
-            {
-                locks.Leave(mask);
-            }
-        }
-        finally
-        {
-            supplies.Release();
-            _body.Clear();
-        }
-    }
+    private bool IsKnown(PendingClear clear) =>
+        context.Clears.Has(clear) || clear.SaysNothing(context.IsApplied, context.StableIn(clear.Partition), context.IsActive);
 
     /// <summary>The locks are held, and a key that there is is in memory.</summary>
     /// <returns>False when the journal cannot take it.</returns>
@@ -183,16 +235,32 @@ internal sealed class ChunkJoins(
     }
 
     /// <summary>Decodes everything before anything is done.</summary>
-    /// <returns>The newest stamp in it.</returns>
-    private Stamp Check(in KeyChunk chunk)
+    /// <returns>The shards to lock; 0 if there is nothing new.</returns>
+    private ulong Check(ushort partition, ChunkList chunks, out Stamp newest)
     {
-        Stamp newest = Stamp.Zero;
-        for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
+        ulong mask = 0;
+        newest = Stamp.Zero;
+        bool isNew = false;
+        while (chunks.TryTake(out KeyChunk chunk))
         {
-            newest = Stamp.Max(newest, RecordCheck.InChunk(data.Types, context.Origins, records, _scratch));
+            PendingClear? clear = RemovalChunks.ClearIn(partition, chunk);
+            bool isFlush = clear is { IsOfEverything: true };
+            RecordFormat.Require(isFlush || KeyspaceData.PartitionOf(chunk.Name) == partition, "a key is in the wrong partition");
+            mask |= isFlush ? locks.All : 1UL << data.ShardOf(partition).Index;
+            isNew |= clear is null || !IsKnown(clear);
+            if (clear is not null)
+            {
+                newest = Stamp.Max(newest, Stamp.Max(clear.Vector.Newest, clear.Stamp));
+                continue;
+            }
+
+            for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
+            {
+                newest = Stamp.Max(newest, RecordCheck.InChunk(data.Types, context.Origins, records, _scratch));
+            }
         }
 
-        return newest;
+        return isNew ? mask : 0;
     }
 
     /// <summary>The lock of the key is held and the key, if there is one, is in memory.</summary>
@@ -227,11 +295,12 @@ internal sealed class ChunkJoins(
             context.Clock.Observe(_newest);
             entry ??= data.Resident.GetOrAdd(partition, chunk.Name);
             bool wasExpired = entry is { HasContent: true, Deadline: not Cell.NoDeadline } && entry.IsExpired(context.Times.Read().Passed);
-            foreach ((byte[] suffix, RecordState state) in _changes)
+            for (int i = 0; i < _changes.Count; i++)
             {
-                if (entry.Elements?.Knows(suffix) == false)
+                (byte[] suffix, RecordState state) = _changes[i];
+                if (entry.Elements?.Knows(suffix) == false && !_ranges.IsOther(suffix))
                 {
-                    reader.LoadElement(entry, suffix);
+                    entry.Elements.Load(suffix, _replaced[i]);
                 }
 
                 _joins.Put(entry, suffix, state);
@@ -297,6 +366,7 @@ internal sealed class ChunkJoins(
         _body.WriteBytes(record);
         JournalEntry.EndRecord(_body, token);
         _changes.Add(new StoredElement(suffix, state));
+        _replaced.Add(default);
         _newest = Stamp.Max(_newest, state.LastDot.Stamp);
         context.Mention(partition, state.LastDot);
         return true;
@@ -317,6 +387,7 @@ internal sealed class ChunkJoins(
         joined.Write(_body);
         JournalEntry.EndRecord(_body, token);
         _changes.Add(new StoredElement(left.Suffix, state));
+        _replaced.Add(left.State);
         _newest = Stamp.Max(_newest, RecordCheck.NewestOf(joined));
         context.Mention(partition, joined, except: default);
     }

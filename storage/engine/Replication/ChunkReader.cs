@@ -2,16 +2,14 @@ using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>Reads keys for a peer, as digests or as chunks, on any thread.</summary>
-internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore store)
+internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
 {
     private readonly KeyRange _ranges = new(data, reader);
-    private readonly ElementReader _elements = new(store, data.Room);
 
     /// <summary>See <see cref="IPartitionStore.ListKeys"/>.</summary>
     public List<KeyDigest> ListKeys(ushort partition, byte[] buckets)
@@ -62,6 +60,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
     /// <summary>See <see cref="IPartitionStore.ReadChunk"/>.</summary>
     public byte[]? Read(ushort partition, byte[] name, byte[] from, int bytesMax, RecordWriter chunk, bool readsAhead = false)
     {
+        Preload? preload = null;
         var supplies = new CallSupplies();
         try
         {
@@ -69,8 +68,13 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
             KeyEntry? entry = (from.Length == 0 ? reader.CopyAsleep(partition, name) : null) ?? reader.Bring(partition, name, supplies);
             if (readsAhead && entry?.Elements is { IsPaged: true })
             {
-                // Into the cache of the store: clients of the shard are not to wait for the disk.
-                _elements.ReadAhead(entry, from, bytesMax);
+                preload = new Preload(data, reader);
+                lock (data.ShardOf(partition).Lock)
+                {
+                    preload.NeedRange(entry, from, to: null, bytesMax);
+                }
+
+                preload.Load();
             }
 
             lock (data.ShardOf(partition).Lock)
@@ -83,6 +87,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader, IStore s
         }
         finally
         {
+            preload?.Release();
             supplies.Release();
         }
     }

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
@@ -10,151 +11,33 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>
-/// Takes in what peers wrote. An entry is one unit: all locks of its keys are entered, it is appended to this node's
-/// journal under the origin that wrote it, and then joined, record by record.
+/// Applies one entry of a peer atomically: it locks the shards of all its keys, appends it to this node's journal under the origin
+/// that wrote it, and joins it record by record. Each thread uses an instance of its own, and shares the <see cref="ApplyLock"/>.
 /// </summary>
 internal sealed class EntryApplier(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes, StreamCursors cursors, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, Lock peerLock,
-    ILogger logger)
-    : IStreamTarget
+    ChangeCommit changes, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, ILogger logger)
 {
     /// <summary>A low estimate of the memory that joining a record takes beyond its bytes.</summary>
     private const int JoinedRecordBytes = 16;
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
-    private readonly Dictionary<ushort, PartitionSet> _brought = [];
-    private readonly List<ColdKey> _missing = [];
     private Stamp _deferred;
 
-    public JournalCursor CursorOf(ushort node) => cursors.Of(node);
+    /// <summary>The data that the last entry lacked.</summary>
+    public Preload Preload { get; } = new(data, reader);
 
-    public JournalCursor KeptCursorOf(ushort node) => cursors.DurableOf(node);
-
-    public void Forget(ushort node)
-    {
-        lock (peerLock)
-        {
-            cursors.Remove(node);
-            _brought.Remove(node);
-        }
-    }
-
-    public bool Begin(Origin origin, JournalCursor at, Stamp floor, StreamFilter filter)
-    {
-        lock (peerLock)
-        {
-            if (origin.Node == 0 || origin.Node == context.Origin.Node || at.Journal == Guid.Empty || at.Position < 0)
-            {
-                throw new RecordFormatException("invalid start of a replication stream");
-            }
-
-            context.Origins.Admit(origin);
-
-            bool isFloorKnown = filter.Floor != Stamp.Latest;
-            if (Stamp.Max(floor, isFloorKnown ? filter.Floor : Stamp.Zero) > context.LatestAcceptable)
-            {
-                throw new RecordFormatException("a stream begins in the far future");
-            }
-
-            if (!context.Applied.Attached.IsWithin(filter.Partitions))
-            {
-                return false;
-            }
-
-            if (floor > context.Applied.BaseOf(origin) &&
-                !context.Faults.HasFlag(ReplicationFault.IgnoreGap))
-            {
-                _scratch.Clear();
-                int token = JournalEntry.BeginRecord(
-                    _scratch, JournalEntry.EveryPartition, default, JournalEntry.GapTag, default);
-                _scratch.WriteUInt32(origin.Value);
-                _scratch.WriteUInt64(floor.Value);
-                JournalEntry.EndRecord(_scratch, token);
-                if (journal.TryAppend(_scratch.Written, 1, Stamp.Zero, Stamp.Zero, default) < 0)
-                {
-                    return false;
-                }
-
-                context.Applied.OpenGap(origin, floor);
-                overtaken.Lose(origin);
-            }
-
-            context.Applied.Begin(origin, filter, _brought.GetValueOrDefault(origin.Node, PartitionSet.None), floor);
-            _brought[origin.Node] = filter.Partitions;
-            cursors.Set(origin.Node, at);
-            return true;
-        }
-    }
-
-    public ApplyOutcome Apply(Origin origin, JournalRange range, ReadOnlySpan<byte> entries)
-    {
-        lock (peerLock)
-        {
-            JournalCursor cursor = cursors.Of(origin.Node);
-            if (cursor.Journal == Guid.Empty || cursor.Incarnation != origin.Incarnation ||
-                range.From != cursor.Position || range.To < range.From)
-            {
-                return ApplyOutcome.OutOfPlace;
-            }
-
-            Stamp latest = context.LatestAcceptable;
-            if (range.Closed > latest)
-            {
-                return ApplyOutcome.TooEarly;
-            }
-
-            for (int i = 0; !entries.IsEmpty; i++)
-            {
-                if (i % KeysAhead.Together == 0)
-                {
-                    LookAhead(entries);
-                }
-
-                ReplicatedEntry entry = ReplicatedEntry.Read(entries);
-                entries = entries[entry.Length..];
-                if (entry.Stamp > latest || entry.Closed > latest)
-                {
-                    return ApplyOutcome.TooEarly;
-                }
-
-                if (entry.Origin.Node != origin.Node)
-                {
-                    throw new RecordFormatException("a node sent another node's write");
-                }
-
-                ulong mask = Check(entry, out Stamp newest);
-                if (newest > latest)
-                {
-                    return ApplyOutcome.TooEarly;
-                }
-
-                if (!Apply(entry, mask))
-                {
-                    return ApplyOutcome.NoRoom;
-                }
-            }
-
-            if (!context.Faults.HasFlag(ReplicationFault.SkipClosedStamp))
-            {
-                context.Applied.RaiseStream(origin, range.Closed);
-            }
-
-            context.Clock.Observe(range.Closed);
-            cursors.Set(origin.Node, cursor with { Position = range.To });
-            return ApplyOutcome.Applied;
-        }
-    }
-
-    /// <summary>Has the keys of the next entries fetched from memory; of one with many keys the first.</summary>
-    private void LookAhead(ReadOnlySpan<byte> entries)
+    /// <summary>Prefetches the first key of each of the next entries into the processor's cache.</summary>
+    /// <returns>The length of those entries.</returns>
+    public int LookAhead(ReadOnlySpan<byte> entries)
     {
         var keys = new KeysAhead(data, areWritten: true);
-        for (int i = 0; i < KeysAhead.Together && !entries.IsEmpty; i++)
+        int length = 0;
+        for (int i = 0; i < KeysAhead.Together && length < entries.Length; i++)
         {
-            ReplicatedEntry entry = ReplicatedEntry.Read(entries);
-            entries = entries[entry.Length..];
+            ReplicatedEntry entry = ReplicatedEntry.Read(entries[length..]);
+            length += entry.Length;
             JournalEntry.RecordEnumerator records = entry.Records;
             if (records.MoveNext())
             {
@@ -163,72 +46,90 @@ internal sealed class EntryApplier(
         }
 
         keys.Fetch();
+        return length;
     }
 
-    private bool Apply(in ReplicatedEntry entry, ulong mask)
+    /// <param name="sender">The origin of the stream.</param>
+    /// <param name="entry">The entry.</param>
+    /// <param name="latest">The newest acceptable timestamp.</param>
+    /// <param name="mayWait">Whether this thread may wait for locks, and scan the store under them.</param>
+    /// <param name="isSkipped">Whether all of it was applied before.</param>
+    /// <returns>Null if nothing has happened, because it has to wait or <see cref="Preload"/> is incomplete.</returns>
+    /// <exception cref="RecordFormatException">It does not decode.</exception>
+    public ApplyOutcome? TryApply(Origin sender, in ReplicatedEntry entry, Stamp latest, bool mayWait, out bool isSkipped)
     {
+        isSkipped = false;
+        if (entry.Stamp > latest || entry.Closed > latest)
+        {
+            return ApplyOutcome.TooEarly;
+        }
+
+        RecordFormat.Require(entry.Origin.Node == sender.Node, "a node sent another node's write");
+        ulong mask = Check(entry, out Stamp newest);
+        if (newest > latest)
+        {
+            return ApplyOutcome.TooEarly;
+        }
+
         if (mask == 0)
         {
-            // All of it is applied; only what it closes is new.
-            overtaken.Skipped?.Invoke(entry);
+            // Only what it closes is new.
+            isSkipped = true;
             context.Applied.RaiseStream(entry.Origin, entry.Closed);
-            return true;
+            return ApplyOutcome.Applied;
         }
 
-        if (!HasMemoryFor(entry))
-        {
-            return false;
-        }
+        return HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
+    }
 
+    private ApplyOutcome? TryApply(in ReplicatedEntry entry, ulong mask, bool mayWait)
+    {
         context.Clock.Observe(entry.Stamp);
-        CallSupplies? supplies = null;
-        locks.Enter(mask);
+        using var section = new ApplySection(locks, applyLock);
+        if (!section.TryEnter(mask, mayWait))
+        {
+            return null;
+        }
+
+        data.Resident.Stage(mask, entry.Stamp.UnixMilliseconds);
+        bool mayScan = DeclareNeeds(entry);
+        if (!Preload.IsComplete || (mayScan && !mayWait))
+        {
+            return null;
+        }
+
+        if (mayScan)
+        {
+            section.BeginScan();
+        }
+
+        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin) < 0)
+        {
+            return ApplyOutcome.NoRoom;
+        }
+
         try
         {
-            data.Resident.Stage(mask, entry.Stamp.UnixMilliseconds);
-            while (FindMissing(entry))
-            {
-                locks.Leave(mask);
-                try
-                {
-                    supplies ??= new CallSupplies();
-                    foreach (ColdKey key in _missing)
-                    {
-                        reader.Load(key, supplies);
-                    }
-                }
-                finally
-                {
-                    locks.Enter(mask);
-                }
-            }
-
-            if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin) < 0)
-            {
-                return false;
-            }
-
-            try
-            {
-                Join(entry);
-                changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
-            }
-            catch (OutOfMemoryException e)
-            {
-                RecordJoins.Abort(e);
-            }
-
-            waits.NoteJoined(locks.First(mask));
-
-            // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.
-            context.Applied.RaiseStream(entry.Origin, entry.Closed);
-            return true;
+            Join(entry);
+            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
         }
-        finally
+        catch (OutOfMemoryException e)
         {
-            locks.Leave(mask);
-            supplies?.Release();
+            RecordJoins.Abort(e);
         }
+        catch (StorageException)
+        {
+            // The vector does not cover the entry, so it is sent again. Its changes so far must not outlive the locks.
+            changes.Conclude(_joins.Effects, ChangeCause.Peer, writer: entry.Origin.Node);
+            throw;
+        }
+
+        waits.NoteJoined(locks.First(mask));
+
+        // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.
+        context.Applied.RaiseStream(entry.Origin, entry.Closed);
+        Preload.Release();
+        return ApplyOutcome.Applied;
     }
 
     /// <summary>A join cannot be undone, so a large entry waits at its sender until there is memory for it.</summary>
@@ -291,26 +192,28 @@ internal sealed class EntryApplier(
         return isNew || context.Faults.HasFlag(ReplicationFault.ApplyTwice) ? mask : 0;
     }
 
-    private bool FindMissing(in ReplicatedEntry entry)
+    /// <returns>Whether joining may read more of the store than can be preloaded.</returns>
+    private bool DeclareNeeds(in ReplicatedEntry entry)
     {
-        _missing.Clear();
+        bool mayScan = false;
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
             if (records.Partition == JournalEntry.EveryPartition)
             {
-                continue;
+                mayScan = true;
             }
-
-            Shard shard = data.ShardOf(records.Partition);
-            ulong hash = data.HashOf(records.Name);
-            if (shard.Find(hash, records.Name) is null && shard.MayHaveCold(hash))
+            else if (Preload.NeedKey(records.Partition, records.Name) is { Elements.IsPaged: true } key && !JournalEntry.IsMoment(records, out _))
             {
-                _missing.Add(new ColdKey(hash, records.Partition, records.Name.ToArray()));
+                mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key);
+                if (records.Tag != JournalEntry.ClearTag)
+                {
+                    Preload.NeedRecord(key, _joins.SuffixOf(records));
+                }
             }
         }
 
-        return _missing.Count > 0;
+        return mayScan;
     }
 
     private void Join(in ReplicatedEntry entry)

@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>What the cluster asks of this node about single keys.</summary>
 internal sealed class KeyCopies(
     KeyspaceData data, CausalContext context, JournalLog journal, ColdReader reader, ChunkReader chunks, Tombstones tombstones,
-    ChangeCommit changes, CopyStamps stamps, PeerEvents events, OvertakenStreams overtaken, Lock peerLock)
+    ChangeCommit changes, CopyStamps stamps, PeerEvents events, OvertakenStreams overtaken, ApplyLock applyLock)
     : IKeyCopies
 {
     /// <summary>Behind more reads of the store than these, a glance would be answered too late.</summary>
@@ -34,9 +34,18 @@ internal sealed class KeyCopies(
 
     public PartitionSet TakeOvertaken(IReadOnlyList<Origin> writers)
     {
-        lock (peerLock)
+        if (!applyLock.TryEnterExclusive())
+        {
+            return PartitionSet.None;
+        }
+
+        try
         {
             return overtaken.Take(writers);
+        }
+        finally
+        {
+            applyLock.ExitExclusive();
         }
     }
 
@@ -127,8 +136,8 @@ internal sealed class KeyCopies(
     public IDisposable Freeze(ushort partition)
     {
         Lock shard = data.ShardOf(partition).Lock;
-        var frozen = new Frozen(peerLock, shard);
-        peerLock.Enter();
+        var frozen = new Frozen(applyLock, shard);
+        applyLock.TryEnterShared(mayWait: true);
         shard.Enter();
         return frozen;
     }
@@ -310,12 +319,12 @@ internal sealed class KeyCopies(
         }
     }
 
-    private sealed class Frozen(Lock peers, Lock shard) : IDisposable
+    private sealed class Frozen(ApplyLock applies, Lock shard) : IDisposable
     {
         public void Dispose()
         {
             shard.Exit();
-            peers.Exit();
+            applies.ExitShared();
         }
     }
 }

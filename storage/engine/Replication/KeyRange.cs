@@ -15,23 +15,21 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     /// <param name="next">Where to go on; null when that were all.</param>
     public List<StoredElement> Read(KeyEntry entry, byte[] from, int bytesMax, out byte[]? next)
     {
-        var records = new List<StoredElement>();
-        long bytes = 0;
-        next = null;
-        foreach (StoredElement record in From(entry, from, to: null))
-        {
-            if (bytes >= bytesMax)
-            {
-                next = record.Suffix;
-                break;
-            }
-
-            bytes += RecordCost + record.Suffix.Length + record.State.Cost;
-            records.Add(record);
-        }
-
-        return records;
+        // It stops where a preloaded range ends.
+        byte[]? to = entry.Elements is { IsPaged: true } elements ? reader.Ranges.Find(elements, from)?.To : null;
+        using IEnumerator<StoredElement> records = From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to)).GetEnumerator();
+        return Take(records, bytesMax, to, out next);
     }
+
+    /// <summary>Reads elements from the store alone, which needs no lock.</summary>
+    public StoredRange ReadStored(ElementPageRequest request)
+    {
+        using IEnumerator<StoredElement> rows = Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
+        return new StoredRange(request, Take(rows, request.Bytes, request.End, out byte[]? next), next);
+    }
+
+    /// <summary>Whether a range has room for one suffix only.</summary>
+    public static bool IsOneRecord(byte[] from, byte[]? to) => to is [_, .., 0] && to.AsSpan(..^1).SequenceEqual(from);
 
     /// <summary>Records from a suffix on and before another.</summary>
     public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to) =>
@@ -39,6 +37,29 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
 
     /// <summary>The elements of a collection, which must not change meanwhile.</summary>
     public IEnumerable<StoredElement> ElementsOf(KeyEntry entry) => ElementsIn(entry, entry.Elements!, [], to: null);
+
+    private static List<StoredElement> Take(IEnumerator<StoredElement> records, int bytesMax, byte[]? to, out byte[]? next)
+    {
+        List<StoredElement> taken = [];
+        next = to;
+        for (long bytes = 0; records.MoveNext(); bytes += RecordCost + taken[^1].Suffix.Length + taken[^1].State.Cost)
+        {
+            if (bytes >= bytesMax)
+            {
+                next = records.Current.Suffix;
+                break;
+            }
+
+            taken.Add(records.Current);
+        }
+
+        return taken;
+    }
+
+    private IEnumerable<StoredElement> Stored(KeyEntry entry, Collection elements, byte[] from, byte[]? to) =>
+        !elements.IsPaged || (IsOneRecord(from, to) && (IsOther(from) || elements.Knows(from))) ? []
+        : reader.Ranges.Find(elements, from) is { } range && range.Reaches(to) ? range.From(from)
+        : reader.ReadFrom(entry, from);
 
     private IEnumerable<StoredElement> From(KeyEntry entry, byte[] from, byte[]? to)
     {
@@ -79,7 +100,7 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     private IEnumerable<StoredElement> ElementsIn(KeyEntry entry, Collection elements, byte[] from, byte[]? to)
     {
         using IEnumerator<StoredElement> resident = Walk(at => Resident(elements, at), from, to);
-        using IEnumerator<StoredElement> stored = Walk(at => elements.IsPaged ? reader.ReadFrom(entry, at) : [], from, to);
+        using IEnumerator<StoredElement> stored = Walk(at => Stored(entry, elements, at, to), from, to);
         (bool hasResident, bool hasStored) = (resident.MoveNext(), stored.MoveNext());
         while (hasResident || hasStored)
         {
@@ -135,6 +156,6 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     private static bool IsBefore(byte[] suffix, byte[]? end) => end is null || suffix.AsSpan().SequenceCompareTo(end) < 0;
 
     /// <summary>Whether a record is none of the elements: derived, the register or the value.</summary>
-    private bool IsOther(byte[] suffix) => data.Types.IsDerived(suffix[0]) ||
+    public bool IsOther(byte[] suffix) => data.Types.IsDerived(suffix[0]) ||
         suffix[0] == StorageKeys.RegisterTag || suffix[0] == data.Types.Single?.Kind.Tag;
 }

@@ -7,7 +7,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>
 /// Follows what comparisons have brought ahead of the streams. A record that was both written and removed in that stretch never
 /// changes here, so the journal does not tell of it, though a node that has a copy from here may hold it. The entry that removed it names it
-/// when it comes; where that never comes, only the partition is known. Who calls holds the lock of replication.
+/// when it comes; where that never comes, only the partition is known. Callers hold the <see cref="ApplyLock"/> exclusively.
 /// </summary>
 internal sealed class OvertakenStreams(AppliedTable applied)
 {

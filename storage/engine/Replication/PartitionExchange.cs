@@ -14,12 +14,14 @@ namespace Marekvs.Storage.Engine.Replication;
 /// peer has.</summary>
 internal sealed class PartitionExchange(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, ChunkReader chunks,
-    Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, Lock peerLock)
+    Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, ApplyLock applyLock)
     : IPartitionStore
 {
     private static readonly ulong UntouchedRoot = XxHash3.HashToUInt64(new byte[Limits.DigestBuckets * sizeof(ulong)]);
 
-    private readonly ChunkJoins _joins = new(data, context, locks, journal, reader, tombstones, commit, watches, waits);
+    private readonly Pool<ChunkJoins> _joins =
+        new(() => new ChunkJoins(data, context, locks, journal, reader, tombstones, commit, watches, waits, applyLock));
+
     private readonly RemovalChunks _removals = new(data, context, new KeyRange(data, reader));
     private readonly ulong[] _roots = new ulong[Limits.Partitions];
     private readonly long[] _rootVersions = new long[Limits.Partitions];
@@ -58,14 +60,33 @@ internal sealed class PartitionExchange(
 
     public IReadOnlyList<byte[]> ReadFlushes() => _removals.OfEverything();
 
-    public ApplyOutcome JoinFlush(ReadOnlySpan<byte> chunk)
+    public ApplyOutcome JoinFlush(ReadOnlySpan<byte> chunk) => RemovalChunks.ClearIn(partition: 0, KeyChunk.Read(chunk)) is { IsOfEverything: true }
+        ? Join(partition: 0, chunk, new VersionVector())
+        : throw new RecordFormatException("invalid flush record");
+
+    public IDisposable LoadRemovals(IEnumerable<ushort> partitions)
     {
-        lock (peerLock)
+        var preload = new Preload(data, reader);
+        try
         {
-            PendingClear? clear = RemovalChunks.ClearIn(partition: 0, KeyChunk.Read(chunk));
-            return clear is { IsOfEverything: true }
-                ? _joins.Join(clear)
-                : throw new RecordFormatException("invalid flush record");
+            foreach (ushort partition in partitions.Where(data.Tombstones.HasIn))
+            {
+                lock (data.ShardOf(partition).Lock)
+                {
+                    foreach ((KeyEntry entry, byte[] suffix) in data.Tombstones.In(partition).Where(static one => !Tombstones.IsLate(one.Suffix)))
+                    {
+                        preload.NeedRecord(entry, suffix);
+                    }
+                }
+            }
+
+            preload.Load();
+            return new KeptKey(preload.Release);
+        }
+        catch
+        {
+            preload.Release();
+            throw;
         }
     }
 
@@ -86,26 +107,20 @@ internal sealed class PartitionExchange(
     public IEnumerable<ReadOnlyMemory<byte>> ReadDiffering(
         ushort partition, byte[] buckets, IReadOnlyList<KeyDigest> theirs, int bytesMax) => chunks.ReadDiffering(partition, buckets, theirs, bytesMax);
 
-    public IPartitionWatch Watch(ushort partition, VersionVector theirs)
-    {
-        lock (peerLock)
-        {
-            return watches.Begin(partition, theirs);
-        }
-    }
+    public IPartitionWatch Watch(ushort partition, VersionVector theirs) => watches.Begin(partition, theirs);
 
-    public ApplyOutcome Join(ushort partition, ReadOnlySpan<byte> chunk, VersionVector theirs)
+    public ApplyOutcome Join(ushort partition, ReadOnlySpan<byte> chunk, VersionVector theirs) =>
+        Join(partition, new ChunkList(chunk), theirs, isWanted: null, mayWait: true)!.Value;
+
+    public ApplyOutcome? JoinTogether(ushort partition, ReadOnlySpan<byte> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait)
     {
-        lock (peerLock)
-        {
-            KeyChunk brought = KeyChunk.Read(chunk);
-            return RemovalChunks.ClearIn(partition, brought) is { } clear ? _joins.Join(clear) : _joins.Join(partition, brought, theirs);
-        }
+        var list = new RecordReader(chunks);
+        return Join(partition, new ChunkList(list.ReadBytes(list.ReadLength()), list.ReadRest()), theirs, isWanted, mayWait);
     }
 
     public bool Adopt(IReadOnlyList<ushort> partitions, VersionVector theirs)
     {
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
             if (theirs.Newest > context.LatestAcceptable)
             {
@@ -137,6 +152,19 @@ internal sealed class PartitionExchange(
             context.Applied.RaisePartitions(behind, theirs, context.Origin);
             locks.Leave(locks.All);
             return true;
+        }
+    }
+
+    private ApplyOutcome? Join(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
+    {
+        ChunkJoins joins = _joins.Rent();
+        try
+        {
+            return joins.Join(partition, chunks, theirs, isWanted, mayWait);
+        }
+        finally
+        {
+            _joins.Return(joins);
         }
     }
 

@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// data. What is done is in the journal before it is done.</summary>
 internal sealed class PartitionHoldings(
     KeyspaceData data, CausalContext context, JournalLog journal, HeldPartitions held, StreamCursors cursors,
-    CopyStamps copies, PartitionSweeper sweeper, Lock peerLock)
+    CopyStamps copies, PartitionSweeper sweeper, ApplyLock applyLock)
     : IPartitionHoldings
 {
     private readonly RecordWriter _body = new();
@@ -27,7 +27,7 @@ internal sealed class PartitionHoldings(
 
     public void HoldNothing()
     {
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
             if (TryAppend([JournalEntry.EveryPartition], new HoldingChange(HoldingEvent.HeldNothing, default)))
             {
@@ -38,7 +38,7 @@ internal sealed class PartitionHoldings(
 
     public bool Hold(IReadOnlyCollection<ushort> partitions)
     {
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
             if (!TryAppend(partitions, new HoldingChange(HoldingEvent.Held, default)))
             {
@@ -52,7 +52,7 @@ internal sealed class PartitionHoldings(
 
     public bool Detach(IReadOnlyCollection<ushort> partitions)
     {
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
             if (!TryAppend(partitions, new HoldingChange(HoldingEvent.Detached, default)))
             {
@@ -75,7 +75,7 @@ internal sealed class PartitionHoldings(
 
     public bool TryAttach(ushort partition)
     {
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
             return held.Contains(partition) &&
                 context.Applied.TryAttach(partition, context.Origin, cursors.Nodes);
@@ -84,7 +84,7 @@ internal sealed class PartitionHoldings(
 
     public bool Drop(IReadOnlyCollection<ushort> partitions, Stamp written)
     {
-        lock (peerLock)
+        using (applyLock.Exclusive())
         {
             Invariant.That(!partitions.Any(context.Applied.IsAttached), "what streams bring is not dropped");
             if (!TryAppend(partitions, new HoldingChange(HoldingEvent.Dropped, written)))

@@ -8,18 +8,18 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>
 /// Partitions that are being compared with those of peers. A peer's vector may be adopted when what is here was joined
 /// with what the peer had. What others bring meanwhile, and the vector covers, was not: the peer may have seen it
-/// deleted, and whoever adopts the vector would never hear of the delete. All who call hold the lock of replication.
+/// deleted, and whoever adopts the vector would never hear of the delete.
 /// </summary>
-/// <remarks>What others bring while a partition is compared was not joined with what the peer has. A node that adopted
-/// the vector nevertheless would never hear of its deletion.</remarks>
-internal sealed class PartitionWatches(Lock peerLock)
+/// <remarks>Changes are noted under the partition's lock shard. A watch begins before the digest is read under that lock, so each
+/// change is in the digest or is noted. Its result is final only while applies are paused.</remarks>
+internal sealed class PartitionWatches
 {
     /// <summary>More is not told apart: the partition is compared again.</summary>
     private const int NotedMax = 1000;
 
     private readonly Watch[][] _watches = [.. Enumerable.Repeat<Watch[]>([], Limits.Partitions)];
 
-    private Lock Lock => peerLock;
+    private Lock Lock { get; } = new();
 
     /// <summary>Begins to watch.</summary>
     /// <param name="partition">The partition, of which nothing was compared yet.</param>
@@ -27,7 +27,11 @@ internal sealed class PartitionWatches(Lock peerLock)
     public IPartitionWatch Begin(ushort partition, VersionVector theirs)
     {
         var watch = new Watch(this, partition, theirs);
-        _watches[partition] = [.. _watches[partition], watch];
+        lock (Lock)
+        {
+            _watches[partition] = [.. _watches[partition], watch];
+        }
+
         return watch;
     }
 

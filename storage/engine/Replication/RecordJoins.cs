@@ -73,6 +73,14 @@ internal sealed class RecordJoins(
         return _suffix.ToArray();
     }
 
+    /// <summary>Whether a record of this tag can delete a collection or change its deadline.</summary>
+    public bool ConcernsWholeKey(byte tag) => tag is JournalEntry.ClearTag or StorageKeys.RegisterTag || tag == data.Types.Single?.Kind.Tag;
+
+    /// <summary>Whether joining an element into a paged collection may read others: the key is about to expire, or a Redis replica
+    /// has to be sent the effect.</summary>
+    public bool MayScan(KeyEntry entry) => changes.Propagate is not null || entry.Doubt is not null || !entry.HasContent ||
+        entry.IsExpired(context.LatestAcceptable.UnixMilliseconds);
+
     /// <summary>Concludes the join of records that are no entry's: however old they are, they come now.</summary>
     public void ConcludeLate(KeyEntry entry) =>
         _deadlines.Conclude(entry, then: 0, context.Times.Read().Passed, Effects);

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
@@ -35,7 +36,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         foreach ((KeyEntry entry, byte[] suffix) in data.Tombstones.In(partition))
         {
             byte[] after = [.. suffix, 0];
-            List<StoredElement> record = entry.IsDropped ? [] : ranges.Read(entry, suffix, after);
+            List<StoredElement> record = entry.IsDropped || Tombstones.IsLate(suffix) ? [] : ranges.Read(entry, suffix, after);
             if (record.Count > 0)
             {
                 writer.Clear();

@@ -50,6 +50,9 @@ internal sealed class ColdReader : IDisposable
     /// <summary>For those who read on their own thread, and bring nothing into memory.</summary>
     public KeyReader Keys { get; }
 
+    /// <summary>Parts of paged collections that were read ahead for replication.</summary>
+    public StoredRanges Ranges { get; } = new();
+
     public long Failures { get; private set; }
 
     public int Waiting => _requests.Count;
@@ -471,7 +474,7 @@ internal sealed class ColdReader : IDisposable
     /// not in memory has not changed since it was missed, because it is kept once it is, and only the collection as a
     /// whole can have gone.
     /// </summary>
-    private void LoadElements(ColdElement[] missed, bool mayEvict)
+    public void LoadElements(ColdElement[] missed, bool mayEvict)
     {
         var meter = new HeapMeter(_data.Room);
         for (int next = 0; next < missed.Length;)

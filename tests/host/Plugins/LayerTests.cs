@@ -14,7 +14,7 @@ public sealed class LayerTests
 
     private static readonly string[][] Gossip =
     [
-        ["Wire"], ["Identity", "Placement"], ["Membership"], ["Ownership"], ["AntiEntropy"], ["Replication"],
+        ["Wire"], ["Applying", "Identity", "Placement"], ["Membership"], ["Ownership"], ["AntiEntropy"], ["Replication"],
         ["Publishing", "Reads", "Routing"], ["Transport"], [""],
     ];
 

@@ -50,6 +50,7 @@ internal static class MovingOptions
             Nodes = random.Next(3, 6),
             RetainBytes = random.Next(3) == 0 ? 0 : options.RetainBytes,
             IsCold = seed % 5 == 2,
+            DefersApplies = seed % 7 < 4,
             ScrubRecords = seed % 8 == 1 ? options.ScrubRecords : 0,
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 300 : 5000),
             SyncMilliseconds = pace.Time(seed % 3 == 0 ? 1000 : 128),

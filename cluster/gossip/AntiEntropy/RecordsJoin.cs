@@ -1,0 +1,48 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Cluster.Gossip.AntiEntropy;
+
+/// <summary>Joins the chunks of one <see cref="RecordsMessage"/>, one at a time, on any thread.</summary>
+internal sealed class RecordsJoin(IPartitionStore store, ushort partition, ReadOnlyMemory<byte> chunks, VersionVector theirs, Func<bool> isWanted)
+{
+    private ReadOnlyMemory<byte> _rest = chunks;
+
+    public int Joined { get; private set; }
+
+    public bool HasFailed { get; private set; }
+
+    private bool IsDone => _rest.IsEmpty || HasFailed;
+
+    /// <summary>See <see cref="Applying.ApplyJob.Inline"/>.</summary>
+    public bool Inline()
+    {
+        while (!IsDone)
+        {
+            if (!TryJoinNext(mayWait: false))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>See <see cref="Applying.ApplyJob.Step"/>.</summary>
+    public bool Step() => IsDone || (TryJoinNext(mayWait: true) && IsDone);
+
+    private bool TryJoinNext(bool mayWait)
+    {
+        var reader = new RecordReader(_rest.Span);
+        reader.ReadBytes(reader.ReadLength());
+        if (store.JoinTogether(partition, _rest.Span[..reader.Position], theirs, isWanted, mayWait) is not { } outcome)
+        {
+            return false;
+        }
+
+        _rest = _rest[reader.Position..];
+        HasFailed = outcome != ApplyOutcome.Applied;
+        Joined += HasFailed ? 0 : 1;
+        return true;
+    }
+}

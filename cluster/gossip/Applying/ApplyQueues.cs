@@ -1,0 +1,15 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.Wire;
+
+namespace Marekvs.Cluster.Gossip.Applying;
+
+/// <summary>One <see cref="ApplyQueue"/> for each lane of each peer, created with these arguments.</summary>
+internal sealed class ApplyQueues(IReplica replica, Action<ApplyQueue>? schedule = null, int inlineBytes = Limits.InlineApplyBytesMax)
+{
+    private readonly Dictionary<(ushort, Lane), ApplyQueue> _queues = [];
+
+    public ApplyQueue Of(ushort node, Lane lane) => _queues.TryGetValue((node, lane), out ApplyQueue? queue)
+        ? queue
+        : _queues[(node, lane)] = new ApplyQueue(replica, schedule, inlineBytes);
+}

@@ -1,0 +1,55 @@
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>
+/// The reader-writer lock around peers' writes. Threads that apply them share it. It is held exclusively to change or record what
+/// the version vectors mean: starting a stream, adopting a vector, moving a partition, taking a checkpoint's state.
+/// </summary>
+/// <remarks>It is reentrant, but cannot be upgraded, and is acquired before any lock shard. A holder that may read the store
+/// announces a <i>scan</i>, so that the protocol thread does not wait for it.</remarks>
+#pragma warning disable CA1001 // Its wait handles are created on contention only, and are finalized.
+internal sealed class ApplyLock
+#pragma warning restore CA1001
+{
+    private const int PollMilliseconds = 1;
+
+    private readonly ReaderWriterLockSlim _lock = new(LockRecursionPolicy.SupportsRecursion);
+    private int _scans;
+
+    public bool IsScanning => Volatile.Read(ref _scans) > 0;
+
+    /// <param name="mayWait">False to give up after a millisecond.</param>
+    public bool TryEnterShared(bool mayWait) => _lock.TryEnterReadLock(mayWait ? Timeout.Infinite : PollMilliseconds);
+
+    public void ExitShared() => _lock.ExitReadLock();
+
+    public ExclusiveScope Exclusive()
+    {
+        _lock.EnterWriteLock();
+        return new ExclusiveScope(_lock);
+    }
+
+    /// <summary>Waits for the current holders, unless one of them scans.</summary>
+    public bool TryEnterExclusive()
+    {
+        while (!IsScanning)
+        {
+            if (_lock.TryEnterWriteLock(PollMilliseconds))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public void ExitExclusive() => _lock.ExitWriteLock();
+
+    public void BeginScan() => Interlocked.Increment(ref _scans);
+
+    public void EndScan() => Interlocked.Decrement(ref _scans);
+
+    public readonly ref struct ExclusiveScope(ReaderWriterLockSlim held)
+    {
+        public void Dispose() => held.ExitWriteLock();
+    }
+}

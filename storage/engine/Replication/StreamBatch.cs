@@ -1,0 +1,160 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Causality;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>One batch of a peer's stream, applied entry by entry. It may move to another thread between two steps.</summary>
+internal sealed class StreamBatch(BatchServices services, IncomingStream stream, Origin origin, JournalRange range, ReadOnlyMemory<byte> entries)
+    : IPendingBatch
+{
+    private readonly CausalContext _context = services.Context;
+    private EntryApplier? _applier;
+    private List<int>? _skipped;
+    private ApplyOutcome? _outcome;
+    private int _offset;
+    private int _prefetched;
+
+    public bool TryApplyInline()
+    {
+        while (_outcome is null)
+        {
+            if (!TryAdvance(mayWait: false))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    public bool ApplySome()
+    {
+        if (_applier is { Preload.IsComplete: false })
+        {
+            _applier.Preload.Load();
+        }
+        else if (_outcome is null)
+        {
+            TryAdvance(mayWait: true);
+        }
+
+        return _outcome is not null;
+    }
+
+    public ApplyOutcome Complete()
+    {
+        _skipped?.ForEach(offset => services.Overtaken.Skipped?.Invoke(ReplicatedEntry.Read(entries.Span[offset..])));
+        if (_outcome == ApplyOutcome.Applied && !stream.IsClosed)
+        {
+            services.Cursors.Set(origin.Node, stream.Start with { Position = range.To });
+        }
+
+        return _outcome ?? throw new InvalidOperationException("The batch has not been applied.");
+    }
+
+    public void Dispose()
+    {
+        if (_applier is { } applier)
+        {
+            _applier = null;
+            applier.Preload.Release();
+            services.Appliers.Return(applier);
+        }
+    }
+
+    /// <returns>False if the next entry needs a store read, or a wait that is not allowed.</returns>
+    private bool TryAdvance(bool mayWait)
+    {
+        if (!services.Lock.TryEnterShared(mayWait))
+        {
+            return false;
+        }
+
+        try
+        {
+            Stamp latest = _context.LatestAcceptable;
+            _outcome = !stream.IsNext(origin, range) ? ApplyOutcome.OutOfPlace : range.Closed > latest ? ApplyOutcome.TooEarly : null;
+            for (int i = 0; i < services.EntriesPerStep && _outcome is null && _offset < entries.Length; i++)
+            {
+                if (!TryApplyNext(latest, mayWait))
+                {
+                    return false;
+                }
+            }
+
+            if (_outcome is null && _offset == entries.Length)
+            {
+                Finish();
+            }
+
+            return true;
+        }
+        finally
+        {
+            services.Lock.ExitShared();
+        }
+    }
+
+    private bool TryApplyNext(Stamp latest, bool mayWait)
+    {
+        ReadOnlySpan<byte> rest = entries.Span[_offset..];
+        _applier ??= services.Appliers.Rent();
+        if (_offset == _prefetched)
+        {
+            _prefetched += _applier.LookAhead(rest);
+        }
+
+        ReplicatedEntry entry = ReplicatedEntry.Read(rest);
+        if (_applier.TryApply(origin, entry, latest, mayWait, out bool isSkipped) is not { } outcome)
+        {
+            return false;
+        }
+
+        if (isSkipped)
+        {
+            (_skipped ??= []).Add(_offset);
+        }
+
+        _offset += entry.Length;
+        _outcome = outcome == ApplyOutcome.Applied ? null : outcome;
+        return true;
+    }
+
+    private void Finish()
+    {
+        if (!_context.Faults.HasFlag(ReplicationFault.SkipClosedStamp))
+        {
+            _context.Applied.RaiseStream(origin, range.Closed);
+        }
+
+        _context.Clock.Observe(range.Closed);
+        (stream.Position, _outcome) = (range.To, ApplyOutcome.Applied);
+        Dispose();
+    }
+}
+
+/// <summary>The parts of the engine that all batches share.</summary>
+/// <param name="Context">The version vectors.</param>
+/// <param name="Lock">Shared for the length of a step.</param>
+/// <param name="Cursors">The positions of completed batches.</param>
+/// <param name="Overtaken">Is notified of entries that repair had already brought.</param>
+/// <param name="Appliers">One for each batch in progress.</param>
+/// <param name="EntriesPerStep">The number of entries that an exclusive holder of the lock may have to wait for.</param>
+internal sealed record BatchServices(
+    CausalContext Context, ApplyLock Lock, StreamCursors Cursors, OvertakenStreams Overtaken, Pool<EntryApplier> Appliers, int EntriesPerStep);
+
+/// <summary>A peer's stream, from one start to the next.</summary>
+internal sealed class IncomingStream(JournalCursor start)
+{
+    public JournalCursor Start { get; } = start;
+
+    /// <summary>The end of the last applied batch. The published cursor follows when that batch is completed.</summary>
+    public long Position { get; set; } = start.Position;
+
+    /// <summary>Set with the <see cref="ApplyLock"/> held exclusively; unfinished batches stop.</summary>
+    public bool IsClosed { get; set; }
+
+    public bool IsNext(Origin origin, JournalRange range) => !IsClosed && Start.Journal != Guid.Empty &&
+        Start.Incarnation == origin.Incarnation && range.From == Position && range.To >= range.From;
+}

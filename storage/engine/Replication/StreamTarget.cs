@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Journal;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>The incoming streams: where each begins, and how far it is applied.</summary>
+internal sealed class StreamTarget(CausalContext context, JournalLog journal, BatchServices services) : IStreamTarget
+{
+    private readonly RecordWriter _scratch = new();
+    private readonly Dictionary<ushort, PartitionSet> _brought = [];
+    private readonly ConcurrentDictionary<ushort, IncomingStream> _streams = [];
+
+    public JournalCursor CursorOf(ushort node) => services.Cursors.Of(node);
+
+    public JournalCursor KeptCursorOf(ushort node) => services.Cursors.DurableOf(node);
+
+    public void Forget(ushort node)
+    {
+        using (services.Lock.Exclusive())
+        {
+            services.Cursors.Remove(node);
+            _brought.Remove(node);
+            Close(node);
+        }
+    }
+
+    public bool Begin(Origin origin, JournalCursor at, Stamp floor, StreamFilter filter)
+    {
+        using (services.Lock.Exclusive())
+        {
+            if (origin.Node == 0 || origin.Node == context.Origin.Node || at.Journal == Guid.Empty || at.Position < 0)
+            {
+                throw new RecordFormatException("invalid start of a replication stream");
+            }
+
+            context.Origins.Admit(origin);
+
+            bool isFloorKnown = filter.Floor != Stamp.Latest;
+            if (Stamp.Max(floor, isFloorKnown ? filter.Floor : Stamp.Zero) > context.LatestAcceptable)
+            {
+                throw new RecordFormatException("a stream begins in the far future");
+            }
+
+            if (!context.Applied.Attached.IsWithin(filter.Partitions))
+            {
+                return false;
+            }
+
+            if (floor > context.Applied.BaseOf(origin) &&
+                !context.Faults.HasFlag(ReplicationFault.IgnoreGap))
+            {
+                _scratch.Clear();
+                int token = JournalEntry.BeginRecord(
+                    _scratch, JournalEntry.EveryPartition, default, JournalEntry.GapTag, default);
+                _scratch.WriteUInt32(origin.Value);
+                _scratch.WriteUInt64(floor.Value);
+                JournalEntry.EndRecord(_scratch, token);
+                if (journal.TryAppend(_scratch.Written, 1, Stamp.Zero, Stamp.Zero, default) < 0)
+                {
+                    return false;
+                }
+
+                context.Applied.OpenGap(origin, floor);
+                services.Overtaken.Lose(origin);
+            }
+
+            context.Applied.Begin(origin, filter, _brought.GetValueOrDefault(origin.Node, PartitionSet.None), floor);
+            _brought[origin.Node] = filter.Partitions;
+            services.Cursors.Set(origin.Node, at);
+            Close(origin.Node);
+            return true;
+        }
+    }
+
+    public ApplyOutcome Apply(Origin origin, JournalRange range, ReadOnlySpan<byte> entries)
+    {
+        // Callers may use several threads for one stream, or begin it again meanwhile.
+        using (services.Lock.Exclusive())
+        {
+            using IPendingBatch batch = Receive(origin, range, entries.ToArray());
+            for (bool isDone = false; !isDone;)
+            {
+                isDone = batch.ApplySome();
+            }
+
+            return batch.Complete();
+        }
+    }
+
+    public IPendingBatch Receive(Origin origin, JournalRange range, ReadOnlyMemory<byte> entries)
+    {
+        IncomingStream stream = _streams.GetOrAdd(origin.Node, static (node, cursors) => new IncomingStream(cursors.Of(node)), services.Cursors);
+        return new StreamBatch(services, stream, origin, range, entries);
+    }
+
+    private void Close(ushort node)
+    {
+        if (_streams.TryRemove(node, out IncomingStream? stream))
+        {
+            stream.IsClosed = true;
+        }
+    }
+}
