@@ -201,6 +201,21 @@ public static class Limits
     /// <summary>Bytes of a name, and of a value that is read, up to which another node's key is used without a copy.</summary>
     public const int GlancedBytesMax = 16 * 1024;
 
+    /// <summary>Elements above which a remote collection is not cached: its commands run at an owner.</summary>
+    public const int CachedElementsMax = 4096;
+
+    /// <summary>The same limit for the memory that the collection takes, in bytes.</summary>
+    public const int CachedCollectionBytesMax = 1024 * 1024;
+
+    /// <summary>Keys that a distributed lock names. With more, it involves the users of all keys in their partitions.</summary>
+    public const int LockedKeysMax = 4096;
+
+    /// <summary>Bytes that a multi-key read may copy to complete a partly visible transaction.</summary>
+    public const int SnapshotBytesMax = 8 * 1024 * 1024;
+
+    /// <summary>Attempts at that, after which the read takes a shared lock.</summary>
+    public const int SnapshotAttemptsMax = 8;
+
     /// <summary>Keys that KEYS or SCAN has listed for a script, and that are fetched together with one that it uses.
     /// </summary>
     public const int ListedKeysFetchedAheadMax = 8192;

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Crdt;
+
 namespace Marekvs.Abstractions.Cluster;
 
 /// <summary>What a call wants of the other nodes.</summary>
@@ -11,6 +13,9 @@ public enum FenceKind
 
     /// <summary>That they neither write nor read behind a fence while it reads and writes.</summary>
     Exclusive,
+
+    /// <summary>That what they have written so far is visible here. It blocks nobody.</summary>
+    Barrier,
 }
 
 /// <summary>
@@ -32,6 +37,15 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
     /// <summary>In rising order.</summary>
     public IReadOnlyList<ushort> Partitions => partitions;
 
+    /// <summary>The keys that the call uses; null for any key of the partitions.</summary>
+    public IReadOnlyList<KeyName>? Keys { get; init; }
+
+    /// <summary>The last write of each involved node, as a position in its journal; set before it stands.</summary>
+    public IReadOnlyList<(ushort Node, long Position)> Writes { get; set; } = [];
+
+    /// <summary>For a barrier, the timestamp up to which those include all writes to the keys; set before it stands.</summary>
+    public Stamp ClosedThrough { get; set; }
+
     /// <summary>Whether it stands or has lapsed.</summary>
     public bool IsDecided => _isDecided;
 
@@ -40,6 +54,11 @@ public sealed class Fence(FenceKind kind, IReadOnlyList<ushort> partitions, Acti
 
     /// <summary>See <see cref="IKeyLeases.IsCurrent"/>; known once it stands.</summary>
     public long Mark { get; private set; }
+
+    /// <summary>Whether it guarantees everything that another kind does.</summary>
+    /// <param name="other">That kind.</param>
+    public bool Satisfies(FenceKind other) =>
+        kind == other || kind == FenceKind.Exclusive || (kind == FenceKind.Shared && other != FenceKind.Exclusive);
 
     /// <summary>The call may run.</summary>
     /// <param name="mark">Stands for all that was written in the partitions.</param>

@@ -37,6 +37,13 @@ public interface IJournalSource
     /// <exception cref="JournalReleasedException">The position is no longer kept.</exception>
     JournalRange Read(long from, int bytesMax, PartitionSet wanted, RecordWriter entries);
 
+    /// <summary>Like <see cref="Read"/>, and flags entries of which records were left out. Older readers refuse the flag.</summary>
+    /// <param name="from">The first position.</param>
+    /// <param name="bytesMax">About how much to read.</param>
+    /// <param name="wanted">The partitions whose records are read.</param>
+    /// <param name="entries">Receives the entries.</param>
+    JournalRange ReadFlagged(long from, int bytesMax, PartitionSet wanted, RecordWriter entries) => Read(from, bytesMax, wanted, entries);
+
     /// <summary>Moves this node's clock to the present, so that closed stamps go on while nothing is written.</summary>
     void Beat();
 

@@ -100,6 +100,10 @@ public interface IKeyCopies
     /// <param name="name">The key; it need not exist.</param>
     ulong HashOf(ushort partition, ReadOnlySpan<byte> name);
 
+    /// <summary>Whether a key that is in memory is a collection too large to cache.</summary>
+    /// <param name="key">The key.</param>
+    bool IsLarge(KeyName key) => false;
+
     /// <summary>Whether somebody waits for a key or watches it.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="name">The key.</param>

@@ -47,6 +47,23 @@ public interface IKeyLeases
     /// <param name="done">Called once, by any thread, while the caller may hold locks.</param>
     void Bring(IReadOnlyList<KeyName> keys, Action done);
 
+    /// <summary>Like <see cref="Bring"/>, with a call's requirements.</summary>
+    /// <param name="keys">The keys.</param>
+    /// <param name="options">The requirements.</param>
+    /// <param name="done">Called once, by any thread, while the caller may hold locks.</param>
+    void FetchKeys(IReadOnlyList<KeyName> keys, FetchOptions options, Action done) => Bring(keys, done);
+
+    /// <summary>Whether this node has a write permit for a cached key: an owner names it to everybody who locks the key.</summary>
+    /// <param name="name">The key.</param>
+    /// <param name="stamp">The timestamp of the write.</param>
+    bool MayWrite(ReadOnlySpan<byte> name, Stamp stamp) => true;
+
+    /// <summary>Null if multi-key reads and stream reads have to take a shared lock.</summary>
+    IReadValidation? Validation => null;
+
+    /// <summary>Null if every remote key is cached, whatever its size.</summary>
+    ILargeKeys? LargeKeys => null;
+
     /// <summary>What peers have applied of origins whose streams do not come here. Of those a node that joined later knows only in
     /// the partitions that it holds. The vector does not change.</summary>
     VersionVector AppliedElsewhere => new();
@@ -60,6 +77,12 @@ public interface IKeyLeases
     /// <param name="mark">See <see cref="IsCurrent"/>.</param>
     /// <param name="done">Called once, by any thread; with true when that thread may go on to run commands.</param>
     void Glance(IReadOnlyList<KeyGlance> glances, long mark, Action<bool> done) => done?.Invoke(false);
+
+    /// <summary>Like <see cref="Glance"/>, with a causal token.</summary>
+    /// <param name="reads">Receive the answers.</param>
+    /// <param name="token">Writes that the answers must include.</param>
+    /// <param name="done">Called once, by any thread; with true when that thread may go on to run commands.</param>
+    void ReadUncached(IReadOnlyList<KeyGlance> reads, CausalToken? token, Action<bool> done) => Glance(reads, token?.Mark ?? 0, done);
 
     /// <summary>Asks a holder of each of some partitions for its keys. The answer knows of all that clients of this node
     /// have written.</summary>
@@ -88,6 +111,12 @@ public interface IKeyLeases
     /// <param name="name">The key; it need not exist.</param>
     /// <param name="mark">0 for no writes.</param>
     bool IsCurrent(ushort partition, ReadOnlySpan<byte> name, long mark) => IsLeased(partition, name);
+
+    /// <summary>Like <see cref="IsCurrent"/>, with a causal token.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="name">The key; it need not exist.</param>
+    /// <param name="token">Writes that the cached key must include.</param>
+    bool Includes(ushort partition, ReadOnlySpan<byte> name, CausalToken? token) => IsCurrent(partition, name, token?.Mark ?? 0);
 
     /// <summary>A call has written here; it still has the partition to itself.</summary>
     /// <param name="partition">0 to 4095.</param>

@@ -54,6 +54,9 @@ public interface IReplica
     /// <summary>What it copies, key by key, from peers and lets them copy.</summary>
     IKeyCopies Copies { get; }
 
+    /// <summary>Its recent writes, for consistent reads in a sharded cluster.</summary>
+    IWriteHistory History => throw new NotSupportedException("This replica keeps no write history.");
+
     /// <summary>Which partitions it keeps.</summary>
     IPartitionHoldings Holdings { get; }
 

@@ -18,4 +18,7 @@ public sealed class KeyGlance(KeyName key, bool replaces)
 
     /// <summary>Up to where that owner had applied this node's writes in the partition.</summary>
     public Dot Applied { get; set; }
+
+    /// <summary>The end of the write permit that came with the answer; see <see cref="IKeyLeases.MayWrite"/>.</summary>
+    public Stamp WritableThrough { get; set; } = Stamp.Latest;
 }

@@ -232,9 +232,6 @@ internal sealed class Node : IAsyncDisposable
 
         knowledge.Ask(cluster, awaitsWriters: settings.Get(SettingTable.ReadsStable));
         knowledge.ReadsWhole = settings.Get(SettingTable.ReadsWhole);
-        knowledge.AskWriters = settings.Get(SettingTable.ReadsStable) && cluster is ICommandRouter router
-            ? new ArrivalQuestions(keyspace, router).Ask
-            : null;
         keyspace.Observer = blueprint.Server.Clients.Tracking;
         blueprint.Messages.Relay = cluster as IMessageRelay;
         keyspace.NotifiesRemote = settings.Get(SettingTable.RemoteEvents);

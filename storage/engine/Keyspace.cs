@@ -122,8 +122,12 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var expiry = new Expiry(_context, _changes);
         var commit = new CallCommit(_data, _context, journal, _tombstones, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);
-        _runner = new CallRunner(
-            _data, _context, locks, calls, commit, _reader, _refusals, _waits, outside, time);
+        var history = new WriteHistory(_data, _context, journal, _reader, _tombstones, _changes, _waits.Arrivals);
+        History = history;
+        _runner = new CallRunner(_data, _context, locks, calls, commit, _reader, _refusals, _waits, outside, time)
+        {
+            TakeSnapshot = history.TakeSnapshot,
+        };
         _eviction = new EvictionRounds(_data, _context, _runner, _reader, new Random((int)hashSeed), logger);
         var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
 
@@ -221,6 +225,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <inheritdoc/>
     public IKeyCopies Copies => _copies;
+
+    /// <inheritdoc/>
+    public IWriteHistory History { get; }
 
     /// <inheritdoc/>
     public IPartitionHoldings Holdings => _holdings;
@@ -613,8 +620,19 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public void NoteWriteElsewhere(CallTicket ticket, ushort node, long position, ushort? partition)
     {
         ArgumentNullException.ThrowIfNull(ticket);
-        ticket.Mark = _context.Cluster.Leases?.MarkWrite(node, position, partition) ?? 0;
+        if (_context.Cluster.Leases?.MarkWrite(node, position, partition) is { } mark)
+        {
+            (ticket.Token ??= new CausalToken()).Add(new CausalDependency(node, position, mark, SpansPartitions: partition is null));
+        }
     }
+
+    /// <summary>Whether a key is known to be a large collection that is neither stored nor cached here.</summary>
+    /// <param name="name">The key's <see cref="StoredName"/>.</param>
+    public bool IsLargeRemote(ReadOnlySpan<byte> name) =>
+        !_context.Presence.IsHere(KeyspaceData.PartitionOf(name), name) && _context.Presence.IsLarge(name);
+
+    /// <inheritdoc cref="ILargeKeys.NearestReplicaOf"/>
+    public ushort NearestReplicaOf(ushort partition) => _context.Cluster.Leases?.LargeKeys?.NearestReplicaOf(partition) ?? 0;
 
     /// <summary>Connected nodes have said how far they are: whoever waits for that looks again.</summary>
     public void LookForArrivals() => _waits.Arrivals.RunAgain();

@@ -11,15 +11,19 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
 {
     private readonly RecordWriter _body = new();
     private readonly RecordWriter _chunk = new();
-    private ushort _partitions;
 
-    public bool IsFull => _body.Length >= options.ChunkBytes || _partitions == ushort.MaxValue;
+    /// <summary>One for each partition added.</summary>
+    public List<KeyGroupNote> Notes { get; } = [];
+
+    public bool IsFull => _body.Length >= options.ChunkBytes || Notes.Count == ushort.MaxValue;
 
     /// <summary>Adds keys of a partition that is frozen; what does not fit is left in them.</summary>
     public void Add(ushort partition, List<ChangedCopy> copies)
     {
         int start = _body.Length;
-        _partitions++;
+        var transactions = new VersionVector();
+        copies.ForEach(copy => replica.History.FindTransactions(copy.Key, transactions));
+        Notes.Add(new KeyGroupNote(replica.Copies.End, transactions));
         _body.WriteUInt16(partition);
 
         // Taken before the records are read.
@@ -42,17 +46,16 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
         BinaryPrimitives.WriteUInt16LittleEndian(_body.At(count, sizeof(ushort)), chunks);
     }
 
-    /// <summary>Hands over what was added, and begins anew.</summary>
-    public void MoveTo(RecordWriter message)
+    /// <summary>Writes what was added.</summary>
+    public void WriteTo(RecordWriter message)
     {
-        message.WriteUInt16(_partitions);
+        message.WriteUInt16((ushort)Notes.Count);
         message.WriteBytes(_body.Written);
-        Clear();
     }
 
     public void Clear()
     {
-        _partitions = 0;
+        Notes.Clear();
         _body.Clear();
     }
 

@@ -1,12 +1,14 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>
-/// Glances and their answers, key by key in the same order. The owner remembers nothing of them, so any thread may answer.
+/// Glances and their answers, key by key in the same order. Any thread may answer. The answer for a key that is to be replaced
+/// implies a short write permit, counted from the applied timestamp.
 /// <code>
 /// Glance   kind u8 | id u32 | the asker's origin u32 | to the end: { replaces u8 | length varint, name }
 /// Glanced  kind u8 | id u32 | to the end: { 0: copy it | 1, applied of that origin u64, length varint, record }
@@ -17,6 +19,7 @@ internal static class GlanceMessages
     public const int KeysMax = 2 * Limits.KeysFetchedAheadMax;
 
     private const int AnswerBytesMax = 512 * 1024;
+    private const long PermitMilliseconds = 2000;
 
     [ThreadStatic]
     private static RecordWriter? _message;
@@ -40,10 +43,10 @@ internal static class GlanceMessages
 
     /// <summary>Answers at once, or on a reader of the store when that has brought keys in.</summary>
     /// <exception cref="RecordFormatException">That is no question.</exception>
-    public static void Answer(byte[] question, IKeyCopies copies, Action<byte[]> send)
+    public static void Answer(byte[] question, IKeyCopies copies, LockTable locks, Action<byte[]> send)
     {
         List<byte[]> open = [];
-        byte[] answer = AnswerFromMemory(question, copies, open);
+        byte[] answer = AnswerFromMemory(question, copies, locks, open);
         if (open.Count == 0 || copies.LoadGlanced(open) is not { } loading)
         {
             send(answer);
@@ -51,15 +54,16 @@ internal static class GlanceMessages
         }
 
         _ = loading.ContinueWith(
-            _ => send(AnswerFromMemory(question, copies)), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
+            _ => send(AnswerFromMemory(question, copies, locks)), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);
     }
 
     /// <param name="question">The question.</param>
     /// <param name="copies">What this node has.</param>
+    /// <param name="locks">Grants write permits.</param>
     /// <param name="open">Receives the keys of which it says that they have to be copied.</param>
     /// <exception cref="RecordFormatException">That is no question.</exception>
-    public static byte[] AnswerFromMemory(ReadOnlySpan<byte> question, IKeyCopies copies, List<byte[]>? open = null)
+    public static byte[] AnswerFromMemory(ReadOnlySpan<byte> question, IKeyCopies copies, LockTable locks, List<byte[]>? open = null)
     {
         var reader = new RecordReader(question);
         reader.ReadByte();
@@ -73,6 +77,12 @@ internal static class GlanceMessages
             ReadOnlySpan<byte> name = reader.ReadBytes(reader.ReadLength());
             record.Clear();
             Stamp? applied = message.Length < AnswerBytesMax ? copies.ReadGlanced(name, replaces, asker, record) : null;
+            if (replaces && applied is not null &&
+                !locks.TryPermit(asker.Node, WritePermits.IdOf(KeyAddress.PartitionOf(name), name), PermitAfter(applied.Value)))
+            {
+                applied = null;
+            }
+
             message.WriteByte(applied is null ? (byte)0 : (byte)1);
             if (applied is { } stamp)
             {
@@ -99,12 +109,15 @@ internal static class GlanceMessages
         }
 
         glance.Applied = new Dot(new Stamp(reader.ReadUInt64()), asker);
+        glance.WritableThrough = PermitAfter(glance.Applied.Stamp);
         ReadOnlySpan<byte> record = reader.ReadBytes(reader.ReadLength());
         if (record.IsEmpty || copies.AdmitGlanced(record))
         {
             glance.Record = answer.AsMemory(reader.Position - record.Length, record.Length);
         }
     }
+
+    private static Stamp PermitAfter(Stamp applied) => Stamp.FromUnixMilliseconds(applied.UnixMilliseconds + PermitMilliseconds);
 
     /// <summary>Checks the keys of a question, and has them brought near.</summary>
     private static void FetchKeys(RecordReader keys, ReadOnlySpan<byte> question, IKeyCopies copies)

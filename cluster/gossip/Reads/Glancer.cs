@@ -2,24 +2,24 @@ using System.Collections.Concurrent;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>
 /// Asks owners about keys that are used for the first time. One question is under way to each, and what calls want
-/// meanwhile goes into the next. Nothing is tried twice: who gets no answer copies the key, which knows what to do about that.
+/// meanwhile goes into the next. If an owner is late, its keys go to a better one. A call that gets no answer fetches its key.
 /// </summary>
 /// <remarks>Any thread may ask and take answers, for to wake that of the protocols costs more than a glance.</remarks>
-internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, PartitionKeeper partitions)
+internal sealed class Glancer(
+    IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, LockTable locks, ReplicaChoice replicas)
 {
     private readonly Lock _lock = new();
     private readonly List<Owner> _owners = [];
     private readonly RecentKeys _recent = new(options.RecentKeysMax);
     private readonly ConcurrentQueue<Outgoing> _unsent = new();
     private readonly ConcurrentQueue<KeyName> _written = new();
-    private volatile OwnerTable _placement = OwnerTable.Empty;
+    private readonly List<LeaseSource> _askedByCall = [];
     private uint _lastId;
     private int _waiting;
 
@@ -30,8 +30,6 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
     public long Asked { get; private set; }
 
     public bool IsAwaited => Volatile.Read(ref _waiting) > 0;
-
-    public void Follow(ClusterView view) => _placement = view.Owners;
 
     public void Connect(LeaseSource source)
     {
@@ -54,10 +52,10 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
         }
     }
 
-    /// <summary>See <see cref="IKeyLeases.Glance"/>.</summary>
-    public void Glance(IReadOnlyList<KeyGlance> glances, long mark, Action<bool> done)
+    /// <summary>See <see cref="IKeyLeases.ReadUncached"/>.</summary>
+    public void Glance(IReadOnlyList<KeyGlance> glances, CausalToken? token, Action<bool> done)
     {
-        var call = new Call(done);
+        var call = new Call(token?.Clone(), done);
         Interlocked.Increment(ref _waiting);
         Span<int> hashes = glances.Count <= GlanceMessages.KeysMax ? stackalloc int[glances.Count] : new int[glances.Count];
         for (int i = 0; i < hashes.Length; i++)
@@ -69,9 +67,10 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
         lock (_lock)
         {
             _recent.Fetch(hashes);
+            _askedByCall.Clear();
             for (int i = 0; i < hashes.Length; i++)
             {
-                Add(glances[i], hashes[i], mark, call);
+                Add(glances[i], hashes[i], call);
             }
 
             foreach (Owner owner in _owners)
@@ -87,7 +86,7 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
     /// <summary>Answers a peer where the transport does not; it goes out with a tick.</summary>
     /// <exception cref="RecordFormatException">That is no question.</exception>
     public void Answer(ushort node, byte[] question) =>
-        GlanceMessages.Answer(question, replica.Copies, answer => _unsent.Enqueue(new Outgoing(node, Lane.Prompt, answer)));
+        GlanceMessages.Answer(question, replica.Copies, locks, answer => _unsent.Enqueue(new Outgoing(node, Lane.Prompt, answer)));
 
     /// <summary>Takes an answer.</summary>
     /// <param name="node">Whose.</param>
@@ -124,66 +123,88 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
     {
         lock (_lock)
         {
-            foreach (PeerHoldings peer in partitions.Peers)
-            {
-                Find(peer.Node)?.Holding = peer is { IsServing: true, Lacks: null } ? peer.Holding : null;
-            }
-
             foreach (Owner owner in _owners)
             {
                 if (now - owner.Question?.AskedAt >= options.NextOwnerMilliseconds)
                 {
                     owner.SilentUntil = now + options.SilenceMilliseconds;
+                    replicas.Demote(owner.Source);
                     GiveUp(owner);
+                }
+                else if (now - owner.Question?.AskedAt >= replicas.HedgeAfter(owner.Source))
+                {
+                    Hedge(owner);
                 }
             }
         }
 
+        Send();
         while (SendAtOnce is null && _unsent.TryDequeue(out Outgoing question))
         {
             outbox.Enqueue(question);
         }
     }
 
-    private void Add(KeyGlance glance, int hash, long mark, Call call)
+    private void Add(KeyGlance glance, int hash, Call call)
     {
-        (ushort partition, byte[] name) = glance.Key;
+        byte[] name = glance.Key.Name;
         if (name.Length > Limits.GlancedBytesMax || !_recent.Add(hash) || table.Find(name, hash) is not null ||
-            OwnerFor(glance, call) is not { } owner || owner.SilentUntil > table.Now || !table.HasTold(owner.Source, partition, mark))
+            OwnerFor(glance, call) is not { } owner)
         {
             return;
         }
 
         Asked++;
         call.Left++;
-        owner.LastCall = call;
         owner.Waiting.Enqueue(new Wanted(glance, call));
+        if (!_askedByCall.Contains(owner.Source))
+        {
+            _askedByCall.Add(owner.Source);
+        }
+
         if (glance.Replaces)
         {
             _written.Enqueue(glance.Key);
         }
     }
 
-    /// <summary>The first owner that serves and has caught up: counters are changed there, and a write is to replace all of
-    /// that. A read rather takes one that its call asks anyway, for a message costs more than all its keys.</summary>
-    private Owner? OwnerFor(KeyGlance glance, Call call)
-    {
-        Owner? first = null;
-        ushort partition = glance.Key.Partition;
-        foreach (ushort node in _placement.Of(partition))
-        {
-            if (Find(node) is { Holding: { } holding } owner && holding.Held.Contains(partition) && holding.Whole.Contains(partition))
-            {
-                if (glance.Replaces || owner.LastCall == call)
-                {
-                    return owner;
-                }
+    /// <summary>A write prefers the coordinator: counters are changed there, and it is to replace all of that.</summary>
+    private Owner? OwnerFor(KeyGlance glance, Call call) =>
+        replicas.Nearest(glance.Key.Partition, prefersCoordinator: glance.Replaces, _askedByCall) is { } source &&
+        Find(source.Node) is { } owner && owner.SilentUntil <= table.Now && table.HasPushed(source, glance.Key.Partition, call.Token)
+            ? owner
+            : null;
 
-                first ??= owner;
+    /// <summary>Moves the keys of a late owner to responsive ones, where there are any.</summary>
+    private void Hedge(Owner late)
+    {
+        replicas.Demote(late.Source);
+        foreach (ref Wanted wanted in late.Question!.Keys.AsSpan())
+        {
+            // Its part of the late answer is discarded.
+            wanted = TryMove(wanted, late) ? new Wanted(new KeyGlance(wanted.Glance.Key, replaces: false), Call: null) : wanted;
+        }
+
+        for (int left = late.Waiting.Count; left > 0; left--)
+        {
+            if (late.Waiting.Dequeue() is var wanted && !TryMove(wanted, late))
+            {
+                late.Waiting.Enqueue(wanted);
             }
         }
 
-        return first;
+        _owners.ForEach(AskNext);
+    }
+
+    private bool TryMove(Wanted wanted, Owner late)
+    {
+        if (wanted.Call is null || OwnerFor(wanted.Glance, wanted.Call) is not { } other || !replicas.IsFaster(other.Source, late.Source))
+        {
+            return false;
+        }
+
+        other.Waiting.Enqueue(wanted);
+        return true;
     }
 
     private Owner? Find(ushort node)
@@ -257,23 +278,25 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
         }
     }
 
-    private void Release(Call call, bool mayRunHere)
+    private void Release(Call? call, bool mayRunHere)
     {
-        if (Interlocked.Decrement(ref call.Left) == 0)
+        if (call is not null && Interlocked.Decrement(ref call.Left) == 0)
         {
             Interlocked.Decrement(ref _waiting);
             call.Done(mayRunHere);
         }
     }
 
-    private readonly record struct Wanted(KeyGlance Glance, Call Call);
+    private readonly record struct Wanted(KeyGlance Glance, Call? Call);
 
     private sealed record Question(uint Id, Origin Asker, long AskedAt, Wanted[] Keys);
 
-    private sealed class Call(Action<bool> done)
+    private sealed class Call(CausalToken? token, Action<bool> done)
     {
         /// <summary>Keys without an answer, and one more until all are asked for.</summary>
         public int Left = 1;
+
+        public CausalToken? Token => token;
 
         public Action<bool> Done => done;
     }
@@ -282,14 +305,8 @@ internal sealed class Glancer(IReplica replica, ReadOptions options, Queue<Outgo
     {
         public LeaseSource Source => source;
 
-        /// <summary>What it has; null while it is not to be asked.</summary>
-        public Holding? Holding { get; set; }
-
         /// <summary>It has left a question unanswered, and gets no other until then.</summary>
         public long SilentUntil { get; set; }
-
-        /// <summary>The last call that had a key for it.</summary>
-        public Call? LastCall { get; set; }
 
         public Question? Question { get; set; }
 

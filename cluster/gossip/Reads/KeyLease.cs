@@ -1,74 +1,7 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Cluster.Gossip.Reads;
-
-/// <summary>One who gives leases, as the holder sees it. Whenever something it said may not have been heard a new epoch
-/// begins, and leases of earlier ones do not count.</summary>
-internal sealed class LeaseSource(ushort node, long now)
-{
-    private long _heardAt;
-    private long _mark;
-    private int _epoch;
-    private Grant? _lastGrant;
-    private volatile bool _isConnected;
-
-    public ushort Node => node;
-
-    public int Epoch => Volatile.Read(ref _epoch);
-
-    public bool IsConnected => _isConnected;
-
-    /// <summary>When it was gone, or missed for the first time.</summary>
-    public long GoneAt { get; private set; } = now;
-
-    /// <summary>The number of the last thing it said.</summary>
-    public ulong LastNumber { get; set; }
-
-    /// <summary>The question that it has answered last, and when.</summary>
-    public (uint Id, long At)? Answered { get; set; }
-
-    /// <summary>Whether it waits to hear how far it has been listened to.</summary>
-    public bool IsOwedTaken { get; set; }
-
-    /// <summary>Up to which of the <see cref="WriteMarks"/> it has told what was written.</summary>
-    public long Mark
-    {
-        get => Volatile.Read(ref _mark);
-        set => Volatile.Write(ref _mark, value);
-    }
-
-    /// <param name="now">Milliseconds.</param>
-    /// <param name="takesUpdates">False for an earlier version, whose copies are taken as they are.</param>
-    public void Connect(long now, bool takesUpdates)
-    {
-        BeginEpoch();
-        Mark = takesUpdates ? 0 : long.MaxValue;
-        LastNumber = 0;
-        Hear(now);
-        _isConnected = true;
-    }
-
-    public void Disconnect(long now)
-    {
-        _isConnected = false;
-        GoneAt = now;
-        BeginEpoch();
-    }
-
-    public void Hear(long now) => Volatile.Write(ref _heardAt, now);
-
-    public void BeginEpoch() => Interlocked.Increment(ref _epoch);
-
-    /// <summary>A lease of this epoch. Keys that came together share one, which so is in the cache when they are used.</summary>
-    public Grant GrantFor(long now, long until, bool hasOwnPast) =>
-        _lastGrant is { } last && (last.Epoch, last.Since, last.Until, last.HasOwnPast) == (Epoch, now, until, hasOwnPast)
-            ? last
-            : _lastGrant = new Grant(this, Epoch, now, until) { HasOwnPast = hasOwnPast };
-
-    /// <summary>Whether what was granted in an epoch still counts.</summary>
-    public bool Keeps(int epoch, long now, long silence) =>
-        _isConnected && epoch == Epoch && now - Volatile.Read(ref _heardAt) <= silence;
-}
 
 /// <summary>A lease as it was given; a value that never changes.</summary>
 /// <param name="Source">By whom; null when nobody could be reached, and the node answers on its own.</param>
@@ -82,6 +15,9 @@ internal sealed record Grant(LeaseSource? Source, int Epoch, long Since, long Un
 
     /// <summary>Whether the source had all that this node wrote in the partition under earlier incarnations.</summary>
     public bool HasOwnPast { get; init; }
+
+    /// <summary>For a lease on a whole partition, how far it extends the write permits of its keys.</summary>
+    public Stamp WritableThrough { get; init; }
 
     /// <summary>Whether it counts, apart from its time.</summary>
     public bool IsKept(long now, long silence) => Source is null || Source.Keeps(Epoch, now, silence);
@@ -103,6 +39,21 @@ internal sealed class KeyLease(KeyName key, long now)
     }
 
     public long UsedAt => Volatile.Read(ref _usedAt);
+
+    /// <summary>The replica that last sent the key. The key's shard lock guards this and the next two.</summary>
+    public LeaseSource? PushedBy { get; set; }
+
+    /// <summary>The end of that replica's journal then.</summary>
+    public long Position { get; set; }
+
+    /// <summary>The end of the write permit; zero for none.</summary>
+    public Stamp WritableThrough { get; set; }
+
+    /// <summary>Whether any call has asked for a write permit.</summary>
+    public bool WantsPermit { get; set; }
+
+    /// <summary>Whether any call has needed the key here, however large it is.</summary>
+    public bool WantsLarge { get; set; }
 
     /// <summary>When it is looked at next.</summary>
     public long LookAt { get; set; }

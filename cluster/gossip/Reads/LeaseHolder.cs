@@ -17,26 +17,28 @@ internal sealed class LeaseHolder
     private readonly Queue<Outgoing> _outbox;
     private readonly LeaseTable _table;
     private readonly PartitionKeeper _partitions;
-    private readonly PeerJournals _journals;
+    private readonly CausalBarrier _barrier;
     private readonly LeaseSources _sources;
     private readonly OwnerQuestions _questions;
     private readonly WholeLeases _wholes;
     private readonly CopyKeeper _keeper;
-    private readonly CopyUpdates _updates;
+    private readonly LargeKeyHints _large;
     private readonly RecordWriter _message = new();
 
     public LeaseHolder(
         IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, PartitionKeeper partitions,
-        PeerJournals journals, StrayCopies strays, Action wake)
+        CausalBarrier barrier, StrayCopies strays, ReplicaChoice replicas, LargeKeyHints large, Action wake)
     {
         (_replica, _options, _outbox, _table, _partitions) = (replica, options, outbox, table, partitions);
-        _journals = journals;
-        _sources = new LeaseSources(replica, options, table, partitions);
+        (_barrier, _large) = (barrier, large);
+        _sources = new LeaseSources(replica, options, replicas, partitions);
         _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, wake) { GiveUp = GoOnAlone };
         _wholes = new WholeLeases(replica, options, table, _questions);
         _keeper = new CopyKeeper(replica, options, table, partitions, strays, wake);
-        _updates = new CopyUpdates(table.Marks, options, outbox);
+        Refreshes = new CacheRefreshes(table, options, outbox);
     }
+
+    public CacheRefreshes Refreshes { get; }
 
     /// <summary>Keys that calls needed and for which no owner could be reached.</summary>
     public long AnsweredAlone { get; private set; }
@@ -48,7 +50,7 @@ internal sealed class LeaseHolder
     public long Told { get; private set; }
 
     /// <summary>Keys that calls wait for.</summary>
-    public int Waiting => _questions.Waiting + _updates.Waiting;
+    public int Waiting => _questions.Waiting + Refreshes.Waiting;
 
     public void Follow(ClusterView view) => _sources.Follow(view);
 
@@ -56,8 +58,13 @@ internal sealed class LeaseHolder
 
     public void Connect(ushort node, long now, byte version)
     {
-        _table.Marks.Forget(node);
-        _sources.Of(node).Connect(now, takesUpdates: version >= MessageVersions.Of(MessageKind.Update));
+        _table.Forwarded.Forget(node);
+        Refreshes.Forget(node);
+        _sources.Of(node).Connect(now, version);
+        foreach (LeaseSource source in _sources.All)
+        {
+            source.NotePushed(node, position: 0);
+        }
     }
 
     public void Disconnect(ushort node)
@@ -69,9 +76,12 @@ internal sealed class LeaseHolder
     }
 
     /// <summary>Takes what an owner tells.</summary>
-    public void Take(ushort node, MessageKind kind, ref RecordReader reader, ReadOnlySpan<byte> message, long now)
+    public void Take(ushort node, ReadOnlySpan<byte> message, long now)
     {
         LeaseSource source = _sources.Of(node);
+        LeaseNotes notes = source.SendsNotes ? LeaseNotes.Split(ref message) : LeaseNotes.Absent;
+        var reader = new RecordReader(message);
+        var kind = (MessageKind)reader.ReadByte();
         ulong number = reader.ReadUInt64();
         if (number <= source.LastNumber)
         {
@@ -82,34 +92,45 @@ internal sealed class LeaseHolder
         source.LastNumber = number;
         source.IsOwedTaken = true;
         source.Hear(now);
+        _barrier.Observe(notes.Clock);
         if (!isNext)
         {
             source.BeginEpoch();
+        }
+
+        if (kind is MessageKind.Fetched or MessageKind.Fresh)
+        {
+            // Before the waiting call resumes.
+            source.Progress = notes.Progress ?? source.Progress;
         }
 
         switch (kind)
         {
             case MessageKind.Fetched:
                 FetchedMessage fetched = FetchedMessage.Read(ref reader, message, out ReadOnlySpan<byte> chunk);
-                Join(source, fetched, chunk, now);
+                Join(source, fetched, chunk, notes, now);
                 break;
             case MessageKind.Fresh:
-                TakeFresh(source, reader.ReadUInt32(), now);
+                TakeFresh(source, reader.ReadUInt32(), notes, now);
+                break;
+            case MessageKind.TooLarge:
+                TakeTooLarge(source, reader.ReadUInt32(), now);
                 break;
             case MessageKind.Refused:
                 _questions.Fail(source, reader.ReadUInt32(), now);
                 break;
             case MessageKind.Changed:
-                JoinChanges(source, ref reader, message, now);
+                JoinChanges(source, ref reader, message, notes, now);
                 break;
             case MessageKind.Updated:
-                source.Mark = Math.Max(source.Mark, reader.ReadInt64());
+                Refreshes.TakeAnswer(source, ref reader);
                 break;
             case MessageKind.Ended:
                 End(source, KeyNames.Read(ref reader), now);
                 break;
         }
 
+        source.Progress = notes.Progress ?? source.Progress;
         if (!isNext)
         {
             ListenAnew(source, now);
@@ -127,7 +148,7 @@ internal sealed class LeaseHolder
         }
 
         _questions.Tick(now);
-        _updates.Tick(now);
+        Refreshes.Tick(now);
         _keeper.Tick(now, lease => _questions.Ask(lease, now), Release);
         _wholes.Tick(now);
         foreach (LeaseSource source in _sources.All.Where(source => source.IsOwedTaken))
@@ -152,7 +173,9 @@ internal sealed class LeaseHolder
 
         KeyLease lease = _table.GetOrAdd(key);
         lease.Use(now);
-        if (!_table.IsValid(lease, now))
+        lease.WantsPermit |= request.Options.Access != KeyAccess.ReadOnly;
+        lease.WantsLarge |= !request.Options.SkipsLarge;
+        if (!_table.IsValid(lease, now) || (request.Options.Access == KeyAccess.Write && !_table.MayWrite(lease, _replica.History.Clock.Last)))
         {
             // Nothing of it goes while it comes: the end of the fetch sets another time.
             lease.LookAt = long.MaxValue;
@@ -160,7 +183,7 @@ internal sealed class LeaseHolder
         }
         else if (lease.Grant!.Source is { } source)
         {
-            _updates.Add(source, _table.Marks.Of(key.Partition), request, now);
+            Refreshes.Add(source, key.Partition, request, now);
         }
         else
         {
@@ -168,7 +191,7 @@ internal sealed class LeaseHolder
         }
     }
 
-    private void Join(LeaseSource source, in FetchedMessage fetched, ReadOnlySpan<byte> chunk, long now)
+    private void Join(LeaseSource source, in FetchedMessage fetched, ReadOnlySpan<byte> chunk, LeaseNotes notes, long now)
     {
         if (_questions.Find(source, fetched.Id) is not { Fetch.Lease: not null } question || fetched.Piece != question.Pieces)
         {
@@ -186,6 +209,8 @@ internal sealed class LeaseHolder
             Doubt(source, fetch, now);
         }
 
+        using IDisposable? frozen = _replica.Copies.Freeze(fetch.Key.Partition);
+        Describe(fetch.Lease!, source, notes, group: 0);
         if (!TryJoin(fetch.Key.Partition, chunk, fetched.Applied))
         {
             _questions.Fail(source, fetched.Id, now);
@@ -200,7 +225,7 @@ internal sealed class LeaseHolder
         fetch.NextAt = now + _options.NextOwnerMilliseconds;
         if (fetched.IsLast)
         {
-            Confirm(source, fetched.Id, now);
+            Confirm(source, fetched.Id, notes, now);
         }
     }
 
@@ -209,7 +234,7 @@ internal sealed class LeaseHolder
     private void Doubt(LeaseSource source, KeyFetch fetch, long now)
     {
         (long at, long position) = fetch.Doubt ??= (now, _replica.Copies.End);
-        if (fetch.Waiting.Count > 0 && now - at >= _options.HoleMilliseconds && _journals.IsWith(source.Node, position))
+        if (fetch.Waiting.Count > 0 && now - at >= _options.HoleMilliseconds && _barrier.IsWith(source.Node, position))
         {
             TakeIncarnation();
         }
@@ -219,7 +244,7 @@ internal sealed class LeaseHolder
         _replica.TakeIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
 
     /// <summary>An owner has nothing to send.</summary>
-    private void TakeFresh(LeaseSource source, uint id, long now)
+    private void TakeFresh(LeaseSource source, uint id, LeaseNotes notes, long now)
     {
         if (_questions.Find(source, id) is { Fetch.Lease: { } lease } && !_sources.MayConfirm(source, lease.Key.Partition))
         {
@@ -227,12 +252,33 @@ internal sealed class LeaseHolder
         }
         else
         {
-            Confirm(source, id, now);
+            Confirm(source, id, notes, now);
+        }
+    }
+
+    private void TakeTooLarge(LeaseSource source, uint id, long now)
+    {
+        if (_questions.Find(source, id) is { Fetch: { Lease: { } lease } fetch })
+        {
+            _large.Add(lease.Key);
+            Lapse(lease, now);
+            Release(lease.Key, source);
+            _questions.Finish(fetch);
+        }
+    }
+
+    /// <summary>Records what multi-key reads need to know of a key that a replica has sent. Its partition is frozen.</summary>
+    private void Describe(KeyLease lease, LeaseSource source, LeaseNotes notes, int group)
+    {
+        if (group < notes.Groups.Count)
+        {
+            _replica.History.AddTransactions(lease.Key, notes.Groups[group].Transactions);
+            lease.Position = lease.PushedBy == source ? notes.Groups[group].Position : lease.Position;
         }
     }
 
     /// <summary>What is here is what the owner has.</summary>
-    private void Confirm(LeaseSource source, uint id, long now)
+    private void Confirm(LeaseSource source, uint id, LeaseNotes notes, long now)
     {
         if (_questions.Find(source, id) is not { } question)
         {
@@ -248,11 +294,12 @@ internal sealed class LeaseHolder
         }
 
         source.Answered = (id, now);
+        _questions.NoteWinner(question);
         long until = question.AskedAt + _options.LeaseMilliseconds;
         Grant grant = source.GrantFor(now, until, hasOwnPast: question.HasPastOf == _replica.Origin);
         if (fetch.Lease is not { } lease)
         {
-            _wholes.Keep(fetch.Key.Partition, grant, now);
+            _wholes.Keep(fetch.Key.Partition, grant with { WritableThrough = notes.WritableThrough }, now);
         }
         else
         {
@@ -262,7 +309,17 @@ internal sealed class LeaseHolder
                 lease.Use(now);
             }
 
-            lease.Grant = grant;
+            using (_replica.Copies.Freeze(lease.Key.Partition))
+            {
+                (lease.Grant, lease.PushedBy, lease.WritableThrough) = (grant, source, notes.WritableThrough);
+                Describe(lease, source, notes, group: 0);
+            }
+
+            if (!lease.WantsLarge)
+            {
+                _large.Remove(lease.Key);
+            }
+
             _keeper.LookAt(lease, until - _options.RenewBeforeMilliseconds);
             _wholes.Consider(lease.Key.Partition, now);
         }
@@ -299,9 +356,9 @@ internal sealed class LeaseHolder
 
     // ---- what is told unasked -------------------------------------------------------------------------------
 
-    private void JoinChanges(LeaseSource source, ref RecordReader reader, ReadOnlySpan<byte> message, long now)
+    private void JoinChanges(LeaseSource source, ref RecordReader reader, ReadOnlySpan<byte> message, LeaseNotes notes, long now)
     {
-        for (int partitions = reader.ReadUInt16(); partitions > 0; partitions--)
+        for (int group = 0, groups = reader.ReadUInt16(); group < groups; group++)
         {
             ushort partition = PartitionCodec.Partition(ref reader);
             VersionVector applied = Vectors.Read(ref reader, message);
@@ -314,6 +371,7 @@ internal sealed class LeaseHolder
                 if (_table.Find(NameIn(chunk)) is { } lease && (lease.Grant?.Source == source || _questions.IsAsked(source, lease)))
                 {
                     Told++;
+                    Describe(lease, source, notes, group);
                     if (!TryJoin(partition, chunk, applied))
                     {
                         Lapse(lease, now);
@@ -371,9 +429,11 @@ internal sealed class LeaseHolder
         }
     }
 
-    private void Release(KeyName key, Grant? grant)
+    private void Release(KeyName key, Grant? grant) => Release(key, grant?.Source);
+
+    private void Release(KeyName key, LeaseSource? source)
     {
-        if (grant is { Source: { IsConnected: true } source })
+        if (source is { IsConnected: true })
         {
             _message.Clear();
             _message.WriteByte((byte)MessageKind.Released);

@@ -4,39 +4,53 @@ using Marekvs.Cluster.Gossip.Ownership;
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>Those who give leases, and which of them to ask for a partition.</summary>
-internal sealed class LeaseSources(IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions)
+internal sealed class LeaseSources(IReplica replica, ReadOptions options, ReplicaChoice replicas, PartitionKeeper partitions)
 {
-    private readonly SortedList<ushort, LeaseSource> _sources = [];
     private ClusterView? _view;
 
-    public IEnumerable<LeaseSource> All => _sources.Values;
+    public IEnumerable<LeaseSource> All => replicas.All;
+
+    public ReplicaChoice Replicas => replicas;
 
     public void Follow(ClusterView view) => _view = view;
 
-    public LeaseSource Of(ushort node)
-    {
-        if (!_sources.TryGetValue(node, out LeaseSource? source))
-        {
-            _sources.Add(node, source = new LeaseSource(node, table.Now));
-        }
-
-        return source;
-    }
+    public LeaseSource Of(ushort node) => replicas.Of(node);
 
     /// <summary>Who can be asked for a partition: owners that hold it, then others that do, such as those that owned it
     /// until just now. Who holds what may not be known yet; then the owners must know.</summary>
-    public Queue<ushort> ToAsk(ushort partition)
+    /// <param name="partition">The partition.</param>
+    /// <param name="current">The key's present replica. It stays first unless it is slow, because another one may lag behind it.</param>
+    public Queue<ushort> ToAsk(ushort partition, LeaseSource? current = null)
     {
-        var asked = new Queue<ushort>(4);
+        List<ushort> nodes = CandidatesFor(partition);
+        var ordered = new Queue<ushort>(nodes.Count);
+        while (nodes.Count > 0)
+        {
+            LeaseSource best = current is not null && nodes.Contains(current.Node) ? current : Of(nodes[0]);
+            foreach (ushort node in nodes)
+            {
+                best = (best == current ? replicas.IsFaster(Of(node), best) : replicas.IsBetter(Of(node), best)) ? Of(node) : best;
+            }
+
+            nodes.Remove(best.Node);
+            ordered.Enqueue(best.Node);
+        }
+
+        return ordered;
+    }
+
+    private List<ushort> CandidatesFor(ushort partition)
+    {
+        var asked = new List<ushort>(4);
         if (_view is null)
         {
             return asked;
         }
 
         AddOwners(mustHold: true);
-        foreach (ushort node in _sources.Keys)
+        foreach (PeerHoldings peer in partitions.Peers)
         {
-            Add(node, mustHold: true);
+            Add(peer.Node, mustHold: true);
         }
 
         if (asked.Count == 0)
@@ -64,7 +78,7 @@ internal sealed class LeaseSources(IReplica replica, ReadOptions options, LeaseT
             if (node != replica.Origin.Node && !asked.Contains(node) && Of(node).IsConnected &&
                 (!mustHold || partitions.IsHeldBy(node, partition)))
             {
-                asked.Enqueue(node);
+                asked.Add(node);
             }
         }
     }

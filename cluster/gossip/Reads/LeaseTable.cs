@@ -9,7 +9,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// The leases this node has, where the threads that run calls look them up and leave what they need. Everything else is
 /// done by <see cref="LeaseHolder"/> on one thread.
 /// </summary>
-internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fences, Action wake) : IKeyLeases
+internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks, Action wake) : IKeyLeases
 {
     private readonly LeaseIndex _keys = new(seed);
     private readonly ConcurrentQueue<BringRequest> _requests = new();
@@ -32,9 +32,13 @@ internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fenc
     public long KeptMilliseconds => options.DropAfterMilliseconds;
 
     /// <summary>Whether calls have asked for keys, surveys or fences since the last turn.</summary>
-    public bool HasRequests => !_requests.IsEmpty || !_surveys.IsEmpty || fences.HasRequests;
+    public bool HasRequests => !_requests.IsEmpty || !_surveys.IsEmpty || locks.HasRequests;
 
-    public WriteMarks Marks { get; } = new();
+    public ForwardedWrites Forwarded { get; } = new();
+
+    public IReadValidation? Validation { get; set; }
+
+    public ILargeKeys? LargeKeys { get; set; }
 
     /// <summary>Null where every key is copied that is used.</summary>
     public Glancer? Glancer { get; set; }
@@ -57,13 +61,21 @@ internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fenc
 
     public bool KeepsCopy(ushort partition, ReadOnlySpan<byte> name) => Find(name) is not null;
 
-    public void Bring(IReadOnlyList<KeyName> keys, Action done)
+    public bool MayWrite(ReadOnlySpan<byte> name, Stamp stamp) => Find(name) is { } lease && MayWrite(lease, stamp);
+
+    /// <summary>Without a reachable owner nobody can grant a permit, and blind writes are accepted anyway.</summary>
+    public bool MayWrite(KeyLease lease, Stamp stamp) => lease.Grant is { } grant && (grant.Source is null || stamp <= lease.WritableThrough ||
+        (lease.WritableThrough > Stamp.Zero && stamp <= ExtensionOf(lease.Key.Partition, grant)?.WritableThrough));
+
+    public void Bring(IReadOnlyList<KeyName> keys, Action done) => FetchKeys(keys, default, done);
+
+    public void FetchKeys(IReadOnlyList<KeyName> keys, FetchOptions options, Action done)
     {
-        _requests.Enqueue(new BringRequest(keys, done));
+        _requests.Enqueue(new BringRequest(keys, options, done));
         wake();
     }
 
-    public void Glance(IReadOnlyList<KeyGlance> glances, long mark, Action<bool> done) => Glancer!.Glance(glances, mark, done);
+    public void ReadUncached(IReadOnlyList<KeyGlance> reads, CausalToken? token, Action<bool> done) => Glancer!.Glance(reads, token, done);
 
     public void Survey(KeyQuery query, Action<KeyListing?> done)
     {
@@ -71,23 +83,35 @@ internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fenc
         wake();
     }
 
-    public long MarkWrite(ushort node, long position, ushort? partition) =>
-        Marks.Add([(node, position)], partition is { } only ? [only] : []);
+    public long MarkWrite(ushort node, long position, ushort? partition) => Forwarded.Add(node, position, partition);
 
-    public bool IsCurrent(ushort partition, ReadOnlySpan<byte> name, long mark) => Use(name) is { IsBlind: false } grant &&
-        (grant.Source is null || HasTold(grant.Source, partition, mark));
+    public bool Includes(ushort partition, ReadOnlySpan<byte> name, CausalToken? token) =>
+        Use(name) is { IsBlind: false } grant && (token is null || grant.Source is null || HasPushed(grant.Source, partition, token));
 
-    /// <summary>Whether an owner has, and has told of, the writes in a partition that a mark stands for.</summary>
-    public bool HasTold(LeaseSource source, ushort partition, long mark) =>
-        mark == 0 || source.Mark >= Math.Min(mark, Marks.Of(partition)) || options.Fault == ReadFault.IgnoreMarks;
+    /// <summary>Whether a replica has applied and pushed what a token requires in a partition.</summary>
+    public bool HasPushed(LeaseSource source, ushort partition, CausalToken? token)
+    {
+        foreach (CausalDependency dependency in token is null ? [] : token.Dependencies)
+        {
+            if (!HasPushed(source, partition, dependency))
+            {
+                return false;
+            }
+        }
 
-    public void NoteWritten(ushort partition, long position) => fences.NoteWritten(partition, position);
+        return true;
+    }
 
-    public bool IsFenced(ushort partition) => fences.IsFenced(partition) && options.Fault != ReadFault.WriteThroughFence;
+    public bool HasPushed(LeaseSource source, ushort partition, in CausalDependency dependency) =>
+        source.HasPushed(dependency.Node, Forwarded.PositionFor(partition, dependency)) || options.Fault == ReadFault.IgnoreMarks;
 
-    public void RaiseFence(Fence fence) => fences.Request(fence, isLifted: false);
+    public void NoteWritten(ushort partition, long position) => locks.NoteWritten(partition, position);
 
-    public void LiftFence(Fence fence) => fences.Request(fence, isLifted: true);
+    public bool IsFenced(ushort partition) => locks.IsBlocked(partition) && options.Fault != ReadFault.WriteThroughFence;
+
+    public void RaiseFence(Fence fence) => locks.Request(fence, isReleased: false);
+
+    public void LiftFence(Fence fence) => locks.Request(fence, isReleased: true);
 
     public Stamp SeenThrough(ushort partition) => new(Volatile.Read(ref _seen[partition]));
 
@@ -138,11 +162,12 @@ internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fenc
 
     /// <summary>When a lease ends: as it was given, or with that on the whole partition, if it lasted until that began.
     /// </summary>
-    public long EndOf(ushort partition, Grant grant) =>
-        WholeOf(partition) is { } whole && whole.Source == grant.Source && whole.Epoch == grant.Epoch &&
-        grant.Until >= whole.Since
-            ? Math.Max(grant.Until, whole.Until)
-            : grant.Until;
+    public long EndOf(ushort partition, Grant grant) => Math.Max(grant.Until, ExtensionOf(partition, grant)?.Until ?? 0);
+
+    private Grant? ExtensionOf(ushort partition, Grant grant) =>
+        WholeOf(partition) is { } whole && whole.Source == grant.Source && whole.Epoch == grant.Epoch && grant.Until >= whole.Since
+            ? whole
+            : null;
 
     private Grant? ValidGrantOf(KeyLease lease, long now) =>
         lease.Grant is { } grant && grant.IsKept(now, options.SilenceMilliseconds) &&
@@ -165,11 +190,13 @@ internal sealed class LeaseTable(ReadOptions options, long seed, FenceTable fenc
 }
 
 /// <summary>Keys that a call waits for.</summary>
-internal sealed class BringRequest(IReadOnlyList<KeyName> keys, Action done)
+internal sealed class BringRequest(IReadOnlyList<KeyName> keys, FetchOptions options, Action done)
 {
     private int _left = keys.Count;
 
     public IReadOnlyList<KeyName> Keys => keys;
+
+    public FetchOptions Options => options;
 
     /// <summary>One of the keys can be answered from here.</summary>
     public void Brought()

@@ -38,7 +38,7 @@ internal sealed class OwnerQuestions(
         if (fetch is null)
         {
             ushort partition = lease.Key.Partition;
-            fetch = new KeyFetch(lease.Key, lease, sources.ToAsk(partition), sources.PatienceFor(partition, now))
+            fetch = new KeyFetch(lease.Key, lease, sources.ToAsk(partition, lease.Grant?.Source), sources.PatienceFor(partition, now))
             {
                 HopefulUntil = now + options.AnswerMilliseconds,
                 // What is here of it is hashed, and joined with what comes.
@@ -100,6 +100,15 @@ internal sealed class OwnerQuestions(
     {
         Find(source, id)?.Fetch.Owners.Enqueue(source.Node);
         Fail(source, id, now);
+    }
+
+    /// <summary>Demotes the owner that was asked first, if another one has answered before it.</summary>
+    public void NoteWinner(OwnerQuestion winner)
+    {
+        if (_asked.GetValueOrDefault(winner.Fetch.Asked[0]) is { } first && first.Owner != winner.Owner)
+        {
+            sources.Replicas.Demote(first.Owner);
+        }
     }
 
     /// <summary>An owner is gone.</summary>
@@ -232,7 +241,14 @@ internal sealed class OwnerQuestions(
 
         // Owners that are slow would get slower if they had to send a large key again and again.
         int open = fetch.Asked.Count(_asked.ContainsKey);
-        Wait(fetch, Math.Min(now + (open * options.NextOwnerMilliseconds), Math.Max(now + 1, fetch.HopefulUntil)));
-        outbox.Enqueue(new Outgoing(owner.Node, Lane.Prompt, new FetchMessage(id, scope, hash, fetch.Key).Write()));
+        bool isFirstRead = fetch is { Asked.Count: 1, Owners.Count: > 0, Lease.Grant: null };
+        long patience = isFirstRead ? sources.Replicas.HedgeAfter(owner) : open * options.NextOwnerMilliseconds;
+        Wait(fetch, Math.Min(now + patience, Math.Max(now + 1, fetch.HopefulUntil)));
+        var message = new FetchMessage(id, scope, hash, fetch.Key)
+        {
+            IsReadOnly = owner.SendsNotes && fetch.Lease is { WantsPermit: false },
+            SkipsLarge = owner.SendsNotes && fetch.Lease is { WantsLarge: false } && !replica.Copies.IsAwaited(fetch.Key.Partition, fetch.Key.Name),
+        };
+        outbox.Enqueue(new Outgoing(owner.Node, Lane.Prompt, message.Write()));
     }
 }

@@ -22,4 +22,13 @@ internal enum ReadFault
 
     /// <summary>A survey is answered whether its partitions are held or not.</summary>
     ListUnheld,
+
+    /// <summary>A multi-key read accepts its keys as they are.</summary>
+    SkipValidation,
+
+    /// <summary>A lock or barrier involves only the replicas.</summary>
+    IgnorePermits,
+
+    /// <summary>A write permit is granted for a key that is locked without its holder.</summary>
+    PermitWhileLocked,
 }

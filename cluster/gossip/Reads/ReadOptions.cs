@@ -24,6 +24,12 @@ internal sealed record ReadOptions
     /// <summary>An owner that has not answered for so long is not waited for: the next one is asked as well.</summary>
     public long NextOwnerMilliseconds { get; init; } = 300;
 
+    /// <summary>The first read of a key asks the next owner sooner: after this time, or after three round trips.</summary>
+    public long HedgeMilliseconds { get; init; } = 50;
+
+    /// <summary>The size of the table of <see cref="WritePermits"/>, at four bytes each.</summary>
+    public int PermitSlots { get; init; } = 2 * 1024 * 1024;
+
     /// <summary>So long an owner is looked for that can answer, before a key is answered from what is here: owners change,
     /// and who has just come back needs a moment. Owners that are gone for so long already are not looked for.</summary>
     public long PatienceMilliseconds { get; init; } = 1500;

@@ -13,7 +13,10 @@ internal sealed class ReadThrough : IPeerProtocol
     private readonly IKeyCopies _copies;
     private readonly ReadOptions _options;
     private readonly PartitionKeeper _partitions;
-    private readonly PeerJournals _journals;
+    private readonly IStreamProgress _streams;
+    private readonly RegionPeers _peers;
+    private readonly ReplicaChoice _replicas;
+    private readonly LargeKeyHints _large;
     private readonly Surveyor _surveyor;
     private readonly SurveyServer _surveyServer;
     private readonly EventListener _listener;
@@ -38,19 +41,24 @@ internal sealed class ReadThrough : IPeerProtocol
     {
         (_options, _partitions, _outbox, _self, _wake) = (options, partitions, outbox, replica.Origin.Node, wake);
         (_copies, _isPartial) = (replica.Copies, partitions.IsPartial);
-        _journals = new PeerJournals(streams, wake);
-        var fences = new FenceTable(replica.Copies, wake);
-        Table = new LeaseTable(options, seed, fences, wake);
-        Fences = new FenceKeeper(replica, options, outbox, fences, Table.Marks, _journals);
+        (_streams, _peers) = (streams, new RegionPeers(partitions));
+        Barrier = new CausalBarrier(replica, streams, _peers, outbox, wake);
+        Locks = new LockTable(replica.Copies, options, wake);
+        Table = new LeaseTable(options, seed, Locks, wake);
+        _replicas = new ReplicaChoice(options, Table);
+        Table.LargeKeys = _large = new LargeKeyHints(options, Table, _replicas, outbox);
+        Fences = new DistributedLocks(replica, options, outbox, Locks, Table.Forwarded, Barrier, _peers);
         var strays = new StrayCopies(replica, options, partitions, background);
-        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, _journals, strays, wake);
-        Giver = new LeaseGiver(replica, options, outbox, seed, _journals, wake);
+        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, Barrier, strays, _replicas, _large, wake);
+        Giver = new LeaseGrantor(replica, options, outbox, seed, Barrier, _peers, Fences, Locks.Permits, wake);
+        Fences.HasUnpushed = Giver.HasUnpushed;
+        Table.Validation = Validator = new ReadValidator(replica, options, Table, _peers, Barrier, Holder, wake);
         _copies.ReportOvertaken(Giver.Note);
-        _surveyor = new Surveyor(replica, options, Table, partitions, Send);
-        _surveyServer = new SurveyServer(replica, options, partitions, _journals, Send, wake);
+        _surveyor = new Surveyor(replica, options, Table, partitions, _peers, Send);
+        _surveyServer = new SurveyServer(replica, options, partitions, Barrier, Send, wake);
         _listener = new EventListener(replica, partitions, outbox);
         Teller = new EventTeller(replica.Copies, options, outbox, wake);
-        Glancer = new Glancer(replica, options, outbox, Table, partitions);
+        Glancer = new Glancer(replica, options, outbox, Table, Locks, _replicas);
 
         // Who answers without owners needs copies of all that was used.
         Table.Glancer = partitions.AwaitsOwners && options.RecentKeysMax > 0 ? Glancer : null;
@@ -61,39 +69,43 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public LeaseHolder Holder { get; }
 
-    public LeaseGiver Giver { get; }
+    public LeaseGrantor Giver { get; }
 
     public Glancer Glancer { get; }
 
-    public FenceKeeper Fences { get; }
+    public DistributedLocks Fences { get; }
+
+    public LockTable Locks { get; }
+
+    public CausalBarrier Barrier { get; }
+
+    public ReadValidator Validator { get; }
 
     public EventTeller Teller { get; }
 
     /// <summary>Whether a call waits for other nodes.</summary>
-    public bool IsAwaited => Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited || Glancer.IsAwaited;
+    public bool IsAwaited =>
+        Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited || Glancer.IsAwaited || Validator.IsAwaited;
 
     public bool Takes(MessageKind kind) =>
-        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.Glanced);
+        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.LargeKeys);
 
     public void Follow(ClusterView view, long now)
     {
         FollowKeeping();
         Holder.Follow(view);
-        Glancer.Follow(view);
+        _replicas.Follow(view);
+        _peers.Follow(view);
     }
 
     public void Connect(ushort node, long now) => Connect(node, now, MessageVersions.Own);
 
     public void Connect(ushort node, long now, byte version)
     {
-        _journals.Connect(node);
-        Giver.Connect(node);
+        Barrier.Connect(node);
+        _peers.Connect(node, version);
+        Giver.Connect(node, version);
         Holder.Connect(node, now, version);
-        if (version >= MessageVersions.Of(MessageKind.Fence))
-        {
-            Fences.Connect(node);
-        }
-
         if (version >= MessageVersions.Of(MessageKind.Survey))
         {
             _surveyor.Connect(node);
@@ -108,7 +120,8 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public void Disconnect(ushort node)
     {
-        _journals.Disconnect(node);
+        Barrier.Disconnect(node);
+        _peers.Disconnect(node);
         Fences.Disconnect(node);
         Giver.Disconnect(node);
         Holder.Disconnect(node);
@@ -135,19 +148,19 @@ internal sealed class ReadThrough : IPeerProtocol
                 Giver.Release(node, KeyNames.Read(ref reader));
                 break;
             case MessageKind.Update:
-                Giver.Take(node, UpdateMessage.Read(ref reader));
+                Giver.Take(node, UpdateMessage.Read(ref reader, message), now);
                 break;
             case MessageKind.Hurry:
-                _journals.HurryTo(node);
+                Barrier.TakeHurry(node, ref reader);
                 break;
             case MessageKind.Fence:
-                Fences.Take(FenceClaim.Read(node, ref reader));
+                Fences.Take(LockRequest.Read(node, ref reader));
                 break;
             case MessageKind.Fenced:
-                Fences.TakeFenced(node, FenceSignal.Read(ref reader));
+                Fences.TakeGrant(node, LockSignal.Read(ref reader));
                 break;
             case MessageKind.Lift:
-                Fences.TakeLift(node, FenceSignal.Read(ref reader));
+                Fences.TakeRelease(node, LockSignal.Read(ref reader));
                 break;
             case MessageKind.Survey:
                 _surveyServer.Take(node, SurveyMessage.Read(ref reader), now);
@@ -167,8 +180,11 @@ internal sealed class ReadThrough : IPeerProtocol
             case MessageKind.Glanced:
                 Glancer.Take(node, message.ToArray(), mayRunHere: false);
                 break;
+            case MessageKind.LargeKeys:
+                _large.Take(ref reader);
+                break;
             default:
-                Holder.Take(node, kind, ref reader, message, now);
+                Holder.Take(node, message, now);
                 break;
         }
     }
@@ -186,7 +202,13 @@ internal sealed class ReadThrough : IPeerProtocol
 
         // Before a fence is granted: a peer says what it holds first.
         FollowKeeping();
+        _peers.Tick();
+        _replicas.Tick(_peers, _streams);
+        Table.Validation = _peers.AreCurrent ? Validator : null;
+        Barrier.Tick(now);
         Fences.Tick(now);
+        Validator.Tick(now);
+        _large.Tick(_peers);
         Glancer.Tick(now);
         Holder.Tick(now);
         Teller.Gather();
@@ -216,6 +238,8 @@ internal sealed class ReadThrough : IPeerProtocol
         new("fences_total", "Commands that requested a distributed lock.", Fences.Raised),
         new("fences_waiting", "Commands waiting to acquire a distributed lock, or for another node to release one.", Fences.Waiting),
         new("fences_lapsed_total", "Commands refused because a distributed lock timed out.", Fences.Lapsed),
+        new("barriers_total", "Reads that asked the replicas and writers of their keys for their progress.", Fences.Barriers),
+        new("read_repairs_total", "Requests for the missing part of a transaction that a multi-key read had seen.", Validator.Repairs),
         new("surveys_total", "Scatter-gather queries to list or count keys.", _surveyor.Begun),
         new("key_events_dropped_total", "Key events for other nodes dropped because the queue was full.", Teller.Dropped),
     ];

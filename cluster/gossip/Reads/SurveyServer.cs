@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// <summary>Lists and counts keys for the <see cref="Surveyor"/> of any node, this one included. It answers only for
 /// partitions that were held all the while.</summary>
 internal sealed class SurveyServer(
-    IReplica replica, ReadOptions options, PartitionKeeper partitions, PeerJournals journals,
+    IReplica replica, ReadOptions options, PartitionKeeper partitions, CausalBarrier journals,
     Action<ushort, SurveyedMessage> answer, Action wake)
 {
     private readonly List<Job> _jobs = [];

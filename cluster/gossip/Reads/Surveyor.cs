@@ -10,7 +10,8 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// position. Where nobody is left for a partition the whole survey fails.
 /// </summary>
 internal sealed class Surveyor(
-    IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, Action<ushort, SurveyMessage> ask)
+    IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, RegionPeers peers,
+    Action<ushort, SurveyMessage> ask)
 {
     private readonly SortedSet<ushort> _peers = [];
     private readonly List<Share> _shares = [];
@@ -58,7 +59,8 @@ internal sealed class Surveyor(
         while (table.TryTakeSurvey(out (KeyQuery Query, Action<KeyListing?> Done) wanted))
         {
             Begun++;
-            var survey = new Survey([(Self, replica.Copies.End), .. table.Marks.ToMessage().Writes], wanted.Done);
+            var survey = new Survey(
+                [(Self, replica.Copies.End), .. table.Forwarded.All.Where(write => peers.View?.IsInOtherRegion(write.Node) != true)], wanted.Done);
             _shares.Add(new Share(survey, wanted.Query) { ProgressAt = now });
         }
 

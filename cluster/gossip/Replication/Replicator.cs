@@ -134,6 +134,7 @@ internal sealed class Replicator(
         (session.FirstEnd, session.AskedFor) = (-1, 0);
         session.HeardAt = now;
         session.HasReported = false;
+        session.Sender.FlagsPartial = version >= MessageVersions.WritePermits;
         session.Reported = (now - options.StatusMilliseconds, -1, keeper.Version);
         session.Sender.Stop();
         session.Receiver.Start(now);

@@ -45,6 +45,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>Whether it beats less often while the journal does not grow.</summary>
     public bool MayIdle { get; set; } = true;
 
+    /// <summary>Whether the peer understands <see cref="IJournalSource.ReadFlagged"/>.</summary>
+    public bool FlagsPartial { get; set; }
+
     /// <summary>What the peer has of this journal.</summary>
     public long Acknowledged => _acknowledged;
 
@@ -163,6 +166,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         {
             range = isWindowFull
                 ? new JournalRange(_read, _read, Stamp.Zero)
+                : FlagsPartial ? replica.Journal.ReadFlagged(_read, options.BatchBytes, _wanted, _entries)
                 : replica.Journal.Read(_read, options.BatchBytes, _wanted, _entries);
         }
         catch (JournalReleasedException)

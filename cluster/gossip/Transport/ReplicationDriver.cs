@@ -113,6 +113,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _acknowledgements = new JournalAcknowledgements(() => _members?.View, Wake);
         _reads = new ReadThrough(
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
+        context.Replica.History.AskWritersWith(_reads.Barrier.AfterAllWriters);
         _reads.Teller.Backlog = Backlog;
         _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
@@ -289,7 +290,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     /// <summary>On the link that asked, for by the time of the answer the peer may be another process.</summary>
     private void AnswerGlance(MeshLink link, byte[] question) =>
-        GlanceMessages.Answer(question, _context.Replica.Copies, answer => link.Send((byte)Lane.Prompt, answer));
+        GlanceMessages.Answer(question, _context.Replica.Copies, _reads.Locks, answer => link.Send((byte)Lane.Prompt, answer));
 
     /// <summary>The time of day, or what this node stamps where that is later than peers can have caused.</summary>
     private long ReadClock()

@@ -140,6 +140,12 @@ internal enum MessageKind : byte
 
     /// <summary>The answer.</summary>
     Glanced = 81,
+
+    /// <summary>The requested key is a collection too large to cache.</summary>
+    TooLarge = 82,
+
+    /// <summary>Collections that have become too large to cache.</summary>
+    LargeKeys = 83,
 }
 
 /// <summary>Two kinds of traffic, so that one never waits for the other.</summary>

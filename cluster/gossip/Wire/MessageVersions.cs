@@ -9,6 +9,9 @@ internal static class MessageVersions
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
     public const byte Own = 8;
 
+    /// <summary>The version that extended existing messages by write permits, barriers and read validation.</summary>
+    public const byte WritePermits = 8;
+
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
         [MessageKind.Update] = 2,
@@ -24,6 +27,8 @@ internal static class MessageVersions
         [MessageKind.Events] = 3,
         [MessageKind.Glance] = 4,
         [MessageKind.Glanced] = 4,
+        [MessageKind.TooLarge] = 8,
+        [MessageKind.LargeKeys] = 8,
         [MessageKind.RoutedRequestAfter] = 5,
         [MessageKind.Pause] = 6,
         [MessageKind.Met] = 7,

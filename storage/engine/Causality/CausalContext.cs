@@ -60,6 +60,9 @@ internal sealed class CausalContext
     /// <summary>Whose writes this node has heard of.</summary>
     public KnownOrigins Origins { get; } = new();
 
+    /// <summary>Which multi-key writes are visible in each key; maintained only in a sharded cluster.</summary>
+    public TransactionStamps Transactions { get; } = new();
+
     /// <summary>Says what is here, and what may go.</summary>
     public Presence Presence { get; }
 

@@ -55,8 +55,14 @@ public sealed class ClusterKnowledge
     /// <summary>Raises them; it stays when they are used no more, for calls that are under way.</summary>
     internal IKeyLeases? Fences { get; set; }
 
-    /// <summary>Whether a plain command that reads several keys, copies among them, raises a fence.</summary>
+    /// <summary>Whether a plain command that reads several keys, cached ones among them, sees transactions whole.</summary>
     public bool ReadsWhole { get; set; } = true;
+
+    /// <summary>Whether calls use distributed locks, barriers, write permits and read validation at all.</summary>
+    public bool UsesLocks { get; set; } = true;
+
+    /// <summary>Whether a read-modify-write that no coordinator serializes takes a distributed lock.</summary>
+    public bool LocksWrites { get; set; } = true;
 
     /// <summary>Whether this node is the soft owner of a partition, and so decides which of its keys are evicted.</summary>
     public Predicate<ushort> Leads { get; set; } = static _ => true;

@@ -26,9 +26,12 @@ internal sealed class Presence(
     /// <summary>Whether a key can be answered from here.</summary>
     /// <param name="partition">Its partition.</param>
     /// <param name="name">The key.</param>
-    /// <param name="mark">See <see cref="IKeyLeases.IsCurrent"/>.</param>
-    public bool IsHere(ushort partition, ReadOnlySpan<byte> name, long mark = 0) =>
-        cluster.Leases is not { } leases || held.Contains(partition) || leases.IsCurrent(partition, name, mark);
+    /// <param name="token">Writes that it must include.</param>
+    public bool IsHere(ushort partition, ReadOnlySpan<byte> name, CausalToken? token = null) =>
+        cluster.Leases is not { } leases || held.Contains(partition) || leases.Includes(partition, name, token);
+
+    /// <summary>Whether a key that cannot be answered from here is known to be too large to cache.</summary>
+    public bool IsLarge(ReadOnlySpan<byte> name) => cluster.Leases?.LargeKeys?.Contains(name) == true;
 
     /// <summary>How many partitions are here.</summary>
     public int HeldCount => held.All.Count;
@@ -48,8 +51,9 @@ internal sealed class Presence(
 
     /// <summary>Brings copies of keys here.</summary>
     /// <param name="keys">The keys.</param>
+    /// <param name="options">What the call requires of them.</param>
     /// <param name="done">Called when they are here, or no owner can be reached.</param>
-    public void Bring(IReadOnlyList<KeyName> keys, Action done) => cluster.Leases!.Bring(keys, done);
+    public void Bring(IReadOnlyList<KeyName> keys, FetchOptions options, Action done) => cluster.Leases!.FetchKeys(keys, options, done);
 
     /// <summary>Brings those of some keys together that cannot be answered from here.</summary>
     public Task WhenAllHere(IEnumerable<byte[]> names)
@@ -57,7 +61,7 @@ internal sealed class Presence(
         KeyName[] missing =
         [
             .. names.Select(name => new KeyName(KeyspaceData.PartitionOf(name), name))
-                .Where(key => !IsHere(key.Partition, key.Name)),
+                .Where(key => !IsHere(key.Partition, key.Name) && !IsLarge(key.Name)),
         ];
         return missing.Length > 0 ? BringAsync(missing) : Task.CompletedTask;
     }
@@ -67,13 +71,13 @@ internal sealed class Presence(
     public Task? WhenHere(ReadOnlySpan<byte> name)
     {
         ushort partition = KeyspaceData.PartitionOf(name);
-        return IsHere(partition, name) ? null : BringAsync([new KeyName(partition, name.ToArray())]);
+        return IsHere(partition, name) || IsLarge(name) ? null : BringAsync([new KeyName(partition, name.ToArray())]);
     }
 
     private Task BringAsync(KeyName[] keys)
     {
         var copied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Bring(keys, copied.SetResult);
+        Bring(keys, new FetchOptions(KeyAccess.Read, SkipsLarge: true), copied.SetResult);
         return copied.Task;
     }
 

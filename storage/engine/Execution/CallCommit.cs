@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
@@ -69,10 +70,7 @@ internal sealed class CallCommit(
         ticket.LastPartition = effects.Touched.Count > 0 ? effects.Touched[0].Partition : null;
         if (context.Cluster.Fences is { } fences)
         {
-            for (int i = 0; i < effects.Touched.Count; i++)
-            {
-                fences.NoteWritten(effects.Touched[i].Partition, end);
-            }
+            NoteWritten(call, fences, end);
         }
 
         return [];
@@ -108,6 +106,29 @@ internal sealed class CallCommit(
         }
 
         call.Notices.Tell(call.Session, call.Flushes.HasAny);
+    }
+
+    /// <summary>Records what locks, multi-key reads and forwarding need to know of a write in a sharded cluster.</summary>
+    private void NoteWritten(EngineCall call, IKeyLeases cluster, long end)
+    {
+        foreach (KeyEntry entry in call.Effects.Touched)
+        {
+            cluster.NoteWritten(entry.Partition, end);
+            if (call.Effects.Touched.Count > 1)
+            {
+                context.Transactions.Add(entry.Partition, entry.Hash, call.Dot);
+            }
+
+            if (data.IsTooLargeToCache(entry))
+            {
+                cluster.LargeKeys?.Announce(new KeyName(entry.Partition, entry.Name));
+            }
+        }
+
+        if (call.Flushes.HasAny)
+        {
+            context.Transactions.AddFlush(call.Dot);
+        }
     }
 
     /// <summary>FLUSHALL in memory: all shards are locked. What the same call wrote afterwards stays.</summary>

@@ -28,7 +28,7 @@ internal sealed class CallExpiry(
     public void ReapElements(KeyEntry entry, int atMost)
     {
         long through = Math.Min(call.Moment.Passed, context.ReapedThroughOf(entry));
-        if (entry.Elements!.NextDeadline > through)
+        if (entry.Elements!.NextDeadline > through || entry.IsDropped)
         {
             return;
         }

@@ -129,12 +129,12 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
 
     private bool TryFenceFlush()
     {
-        if (!call.Reach.IsFollowing || context.Presence.HasAll)
+        if (!call.Footprint.IsFollowing || context.Presence.HasAll)
         {
             return true;
         }
 
-        call.Reach.AddFlush();
+        call.Footprint.AddFlush();
         call.RequireFence();
         return call.Needs.IsEmpty;
     }

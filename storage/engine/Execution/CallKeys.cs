@@ -55,6 +55,10 @@ internal sealed class CallKeys(
             }
 
             leases.Require(key);
+            if (call.Footprint.Snapshot?.Find(key) is { } copy)
+            {
+                return Open(name, key, copy);
+            }
         }
 
         KeyEntry? entry = shard.Table.Find(hash, key.Name);
@@ -82,6 +86,12 @@ internal sealed class CallKeys(
             expiry.ReapElements(entry, ReapedPerCallMax);
         }
 
+        return Open(name, key, entry);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, KeyEntry entry)
+    {
         entry.IsHollow = entry.Elements is not null && expiry.IsAllDue(entry);
         bool exists = entry.HasContent && !call.Moment.IsPast(entry.Deadline) && !entry.IsHollow;
         if (call.IsReading)
@@ -197,7 +207,7 @@ internal sealed class CallKeys(
     private KeyHandle? OpenGlanced(Shard shard, scoped in KeyIdentity key, int space)
     {
         _glancedValue ??= new byte[Limits.GlancedBytesMax];
-        if (!call.Reach.IsFollowing || context.Presence.IsHere(key.Partition) ||
+        if (!call.Footprint.IsFollowing || context.Presence.IsHere(key.Partition) ||
             !call.Ticket!.Glances!.TryTake(shard, key, call.GlanceUse, call.Now, _glancedValue, out RecordState state) ||
             !MayGlance(call.GlanceUse))
         {
@@ -211,7 +221,7 @@ internal sealed class CallKeys(
             return TakeAbsent(key.Hash, key.Partition, space);
         }
 
-        call.Reach.Add(key.Partition, key.Hash);
+        call.Footprint.Add(key);
         if (call.IsReading && state.IsVisible)
         {
             Hits++;

@@ -6,7 +6,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>The keys of a call that lie elsewhere: each needs a copy that is current, or an owner to get one from.</summary>
-internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallReach reach, ColdNeeds needs)
+internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallFootprint footprint, ColdNeeds needs)
 {
     /// <summary>Keys that the running command has opened and for which no owner answers; null for none.</summary>
     private List<KeyName>? _outOfReach;
@@ -17,12 +17,12 @@ internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallR
     /// <summary>Notes a key that cannot be answered from here yet.</summary>
     public void Require(scoped in KeyIdentity used)
     {
-        if (reach.IsFollowing)
+        if (footprint.IsFollowing)
         {
-            reach.Add(used.Partition, used.Hash);
+            footprint.Add(used);
         }
 
-        if (context.Presence.IsHere(used.Partition, used.Name, reach.Mark))
+        if (context.Presence.IsHere(used.Partition, used.Name, footprint.Token))
         {
             return;
         }
@@ -35,6 +35,7 @@ internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallR
         else
         {
             needs.Add(key);
+            needs.ForwardTo ??= footprint.CanForward && context.Presence.IsLarge(used.Name) ? used.Partition : null;
         }
     }
 

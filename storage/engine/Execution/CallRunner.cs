@@ -1,5 +1,6 @@
 using System.Numerics;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
@@ -29,6 +30,9 @@ internal sealed class CallRunner(
 {
     private long _coldCalls;
     private long _fetchingCalls;
+
+    /// <summary>Copies the keys of a read that failed validation.</summary>
+    public required Func<CallFootprint, IReadValidation, IReadSnapshot> TakeSnapshot { private get; init; }
 
     /// <summary>Calls that had to be put aside because their data was not in memory.</summary>
     public long ColdCalls => Volatile.Read(ref _coldCalls);
@@ -299,6 +303,7 @@ internal sealed class CallRunner(
             commit.Conclude(call);
             call.Reads.Track(session, areWrittenLater: false);
             work.Track(session);
+            InvalidateSnapshot(call, ticket);
         }
         else
         {
@@ -313,6 +318,21 @@ internal sealed class CallRunner(
 
         ticket.Follow(reader, stream);
         return ExecuteOutcome.Streamed;
+    }
+
+    /// <summary>A client must not cache what it read from a snapshot: the keys may have changed before they were tracked.</summary>
+    private static void InvalidateSnapshot(EngineCall call, CallTicket ticket)
+    {
+        if (ticket.Peers is { Snapshot: not null } peers)
+        {
+            call.Notices.Begin();
+            foreach (KeyName key in peers.ReadKeys)
+            {
+                call.Notices.AddChange(key.Name);
+            }
+
+            call.Notices.Tell(by: null, hasFlushed: false);
+        }
     }
 
     /// <summary>Holds a write back that finds the data at its bound: it waits for the evictor, once, and is refused
@@ -342,6 +362,12 @@ internal sealed class CallRunner(
             return Refuse(PartOutOfReach, writer, ticket);
         }
 
+        if (ticket is { WantsBarrier: true, Retry: CallRetry.TimedOut })
+        {
+            ticket.WantsBarrier = false;
+            ticket.Peers?.Unlock();
+        }
+
         if (ticket.Peers?.Fence is { } fence)
         {
             if (!fence.IsDecided)
@@ -362,12 +388,22 @@ internal sealed class CallRunner(
                 return Refuse(TooSlow, writer, ticket);
             }
 
-            ticket.Mark = Math.Max(ticket.Mark, fence.Mark);
+            ticket.Peers.Token ??= (ticket.Token ?? new CausalToken()).With(fence);
+        }
+
+        if (ticket.Peers?.Snapshot?.TryComplete() == false)
+        {
+            ticket.Peers.Snapshot = null;
         }
 
         call.Needs.Clear();
-        call.Reach.Begin(ticket, work.Writes, work.RunsCommands, looks: (work.Flags & CommandFlags.RunsCommands) != 0);
+        call.Footprint.Begin(ticket, work.Writes, work.RunsCommands, reads: (work.Flags & CommandFlags.RunsCommands) != 0);
         call.GlanceUse = ticket.Glances is null ? GlanceUse.None : work.GlanceUse;
+        for (int i = 0; i < ticket.Peers?.ReadKeys.Count; i++)
+        {
+            call.RequireLease(ticket.Peers.ReadKeys[i].Name);
+        }
+
         work.RequireLeases(call, ticket.KeyIndexes);
         return call.Needs.IsEmpty ? null : ParkForNeeds(call, writer, ticket);
     }
@@ -400,7 +436,8 @@ internal sealed class CallRunner(
         where TWork : struct, ICallWork, allows ref struct
     {
         if (call.Needs.Unleased.Count is 0 or > Limits.KeysFetchedAheadMax || context.Cluster.Leases is not { Glances: true } ||
-            ticket.Peers is not null || ticket.Glances is { ConcernCall: true } || !call.Keys.MayGlance(work.GlanceUse))
+            ticket.Peers is not null || call.Needs.ForwardTo is not null || ticket.Glances is { ConcernCall: true } ||
+            !call.Keys.MayGlance(work.GlanceUse))
         {
             return false;
         }
@@ -413,11 +450,18 @@ internal sealed class CallRunner(
 
     private ExecuteOutcome ParkForPeers(EngineCall call, RespWriter writer, CallTicket ticket)
     {
+        if (call.Needs.ForwardTo is { } partition)
+        {
+            ticket.Finish();
+            ticket.ForwardPartition = partition;
+            return ExecuteOutcome.Forward;
+        }
+
         PeerWaits peers = ticket.Peers ??= new PeerWaits(context.Cluster.Fences!, ticket.Resume, time);
         if (call.Needs.Fence is { } kind)
         {
             ticket.Park();
-            peers.RaiseFence(kind, call.Reach.Partitions);
+            peers.Lock(kind, call.Footprint.Partitions, call.Footprint.KeysToLock);
             return ExecuteOutcome.Parked;
         }
 
@@ -433,15 +477,46 @@ internal sealed class CallRunner(
             return Refuse(TooSlow, writer, ticket);
         }
 
+        if (call.Needs.IsFractured)
+        {
+            return ParkForSnapshot(call, ticket, peers);
+        }
+
+        var options = new FetchOptions(call.Footprint.Access, ticket.CanForward, call.Footprint.Token?.Clone());
         ticket.Park();
         ticket.HasMissedCopies = peers.Fence is null;
         waits.Counts.AddParked(1);
         Interlocked.Increment(ref _fetchingCalls);
-        context.Presence.Bring([.. call.Needs.Unleased, .. peers.Surveys?.ListedBehind(call.Needs.Unleased[^1]) ?? []], () =>
+        context.Presence.Bring([.. call.Needs.Unleased, .. peers.Surveys?.ListedBehind(call.Needs.Unleased[^1]) ?? []], options, () =>
         {
             waits.Counts.AddParked(-1);
             ticket.Resume();
         });
+        return ExecuteOutcome.Parked;
+    }
+
+    private ExecuteOutcome ParkForSnapshot(EngineCall call, CallTicket ticket, PeerWaits peers)
+    {
+        UsedKeys keys = call.Footprint.Keys;
+        for (int i = 0; i < keys.Count; i++)
+        {
+            if (data.ShardOf(keys[i].Partition).IsCold(keys[i].Hash, keys[i].Name))
+            {
+                call.Needs.Add(new ColdKey(keys[i].Hash, keys[i].Partition, keys[i].Name.ToArray()));
+            }
+        }
+
+        // A call that has outgrown its snapshot starts again on the live keys.
+        bool hadSnapshot = peers.Snapshot is not null;
+        (peers.ReadKeys, peers.Snapshot) = (keys.ToArray(), null);
+        if (hadSnapshot || call.Needs.HasKeys || call.Footprint.Validation is not { } validation)
+        {
+            return ParkForData(call, ticket);
+        }
+
+        IReadSnapshot snapshot = TakeSnapshot(call.Footprint, validation);
+        ticket.Park();
+        peers.Repair(snapshot);
         return ExecuteOutcome.Parked;
     }
 
@@ -468,9 +543,18 @@ internal sealed class CallRunner(
     {
         var queues = new List<WaitQueue>();
         work.FindQueues(data, call, ticket.KeyIndexes, queues);
-        ticket.RunAgainAfter(time, call.AwaitedMilliseconds);
+
+        // Right after a barrier, only the next millisecond can make more entries safe to return.
+        bool hadBarrier = ticket.Peers?.Fence is not null;
+        bool wantsBarrier = ticket.WantsBarrier = call is { AwaitsArrivals: true, Footprint: { IsFollowing: true, Validation: not null } } &&
+            context.Cluster.UsesLocks;
+        ticket.RunAgainAfter(time, wantsBarrier && hadBarrier ? 1 : call.AwaitedMilliseconds);
         ticket.Block(waits.Counts, queues, time, wait, call.WaitState, call.Condition);
-        if (call.AwaitsArrivals)
+        if (wantsBarrier && !hadBarrier)
+        {
+            ticket.RunAgain();
+        }
+        else if (call.AwaitsArrivals && !wantsBarrier)
         {
             waits.Arrivals.Add(ticket);
             context.Cluster.AskWriters?.Invoke();

@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -23,6 +24,9 @@ public enum ExecuteOutcome
 
     /// <summary>Nothing happened, and nothing will: <see cref="CallTicket.Revoke"/> came first.</summary>
     Revoked,
+
+    /// <summary>Nothing happened: the call should run at an owner of <see cref="CallTicket.ForwardPartition"/>.</summary>
+    Forward,
 }
 
 /// <summary>
@@ -68,9 +72,17 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the client is another node's, which has sent the call here.</summary>
     public bool IsRouted { get; init; }
 
-    /// <summary>Writes at other nodes that the session has to find in copies: see
-    /// <see cref="Abstractions.Cluster.IKeyLeases.IsCurrent"/>.</summary>
-    internal long Mark { get; set; }
+    /// <summary>Whether the call could run at another node. If not, it fetches even large remote collections.</summary>
+    public bool CanForward { get; set; }
+
+    /// <summary>After <see cref="ExecuteOutcome.Forward"/>, the partition of the large remote collection.</summary>
+    public ushort ForwardPartition { get; internal set; }
+
+    /// <summary>The session's writes at other nodes, which cached keys must include; null for none.</summary>
+    internal CausalToken? Token { get; set; }
+
+    /// <summary>Whether the blocked call has stream entries that it cannot return until their writers have been asked.</summary>
+    internal bool WantsBarrier { get; set; }
 
     /// <summary>What the call has wanted of other nodes; null for nothing.</summary>
     internal PeerWaits? Peers { get; set; }
@@ -397,6 +409,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitedMilliseconds = 0;
         HasWaitedForMemory = false;
         HasWaitedForPeers = false;
+        WantsBarrier = false;
         HasRoom = null;
         TakesLong = false;
         Shards = 0;
@@ -418,7 +431,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         if (Peers is { } peers)
         {
             Peers = null;
-            peers.LiftFence();
+            peers.Unlock();
         }
     }
 

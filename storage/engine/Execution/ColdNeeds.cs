@@ -33,13 +33,19 @@ internal sealed class ColdNeeds
     /// <summary>The fence that the call has to wait for, or null.</summary>
     public FenceKind? Fence { get; set; }
 
+    /// <summary>Whether the call may have read part of a transaction.</summary>
+    public bool IsFractured { get; set; }
+
+    /// <summary>The partition of a large collection among <see cref="Unleased"/>, where the call should run instead; or null.</summary>
+    public ushort? ForwardTo { get; set; }
+
     /// <summary>What the call has to know of the keys of the cluster, or null.</summary>
     public KeyQuery? Survey { get; set; }
 
     public bool IsEmpty => Shards == 0 && !IsOfThread && HasNoData && !IsOfPeers;
 
     /// <summary>Whether other nodes have to be asked.</summary>
-    public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null;
+    public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null || IsFractured;
 
     /// <summary>Whether the store has all that is missing.</summary>
     public bool IsOfStore => Shards == 0 && !IsOfThread && !HasNoData && !IsOfPeers;
@@ -74,8 +80,9 @@ internal sealed class ColdNeeds
             KeyPage = null;
             Fence = null;
             Survey = null;
+            ForwardTo = null;
             Shards = 0;
-            IsOfThread = IsOutOfReach = false;
+            IsOfThread = IsOutOfReach = IsFractured = false;
         }
     }
 

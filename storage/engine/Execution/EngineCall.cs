@@ -68,7 +68,7 @@ internal sealed class EngineCall : KeyspaceCall
         WriteRefusals refusals, ShardLocks locks, Random random)
     {
         (_data, _context, _presence, _reader) = (data, context, context.Presence, reader);
-        Reach = new CallReach(context);
+        Footprint = new CallFootprint(context);
         (_refusals, _locks, _random) = (refusals, locks, random);
         _repeated = new RepeatedRandom(random);
         _types = data.Types;
@@ -78,7 +78,7 @@ internal sealed class EngineCall : KeyspaceCall
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
-        _leases = new CallLeases(data, context, Reach, Needs);
+        _leases = new CallLeases(data, context, Footprint, Needs);
         Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
         Keys = new CallKeys(this, data, context, _leases, Expiry, random);
         Names = new CallNames(data);
@@ -107,19 +107,8 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override bool IsAlone => _context.Cluster.IsAlone;
 
-    public override long ArrivedThrough
-    {
-        get
-        {
-            long arrived = _context.ArrivedThrough;
-            if (arrived != long.MaxValue)
-            {
-                Reach.RelyOnArrivals();
-            }
-
-            return arrived;
-        }
-    }
+    public override long ArrivedThrough =>
+        _context.ArrivedThrough is not long.MaxValue and long streamed ? Footprint.ArrivedThrough(streamed) : long.MaxValue;
 
     public override bool ArrivesSoon => _context.Cluster.AskWriters is not null;
 
@@ -221,9 +210,9 @@ internal sealed class EngineCall : KeyspaceCall
     public ColdNeeds Needs { get; } = new();
 
     /// <summary>Which partitions it uses, where nodes keep a part of the data.</summary>
-    public CallReach Reach { get; }
+    public CallFootprint Footprint { get; }
 
-    /// <summary>What the call that <see cref="Reach"/> follows does with the glances of its session.</summary>
+    /// <summary>What the call that <see cref="Footprint"/> follows does with the glances of its session.</summary>
     public GlanceUse GlanceUse { get; set; }
 
     public override bool IsNested => _depth > 0;
@@ -244,7 +233,7 @@ internal sealed class EngineCall : KeyspaceCall
         Session = session;
         _swapped = null;
         _leases.Begin();
-        Reach.KeepTo(ticket);
+        Footprint.KeepTo(ticket);
         Flushes.Begin();
         Database = session?.Database;
         _effects.Room = session is null ? null : _data.Room;
@@ -416,28 +405,29 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>The handler of a command has returned.</summary>
     public void EndCommand(CommandSpec command, CommandArgs args)
     {
-        if (!Reach.IsFollowing)
+        if (!Footprint.IsFollowing)
         {
             return;
         }
 
         _leases.EndCommand(command, args);
+        Footprint.AddGroupOf(command);
 
         // Who has found nothing to take, and waits or gives up, keeps nobody else from anything.
         if (_runsCommands || _effects.Records > 0 || !command.Has(CommandFlags.Blocking))
         {
-            Reach.Add(command, args);
+            Footprint.Add(command, args);
         }
 
         RequireFence();
     }
 
-    /// <summary>Notes a fence that the call lacks, once it has its data: others are not to wait for that.</summary>
+    /// <summary>Notes the coordination that the call lacks. Its data comes first, so that it holds no lock while fetching.</summary>
     public void RequireFence()
     {
         if (Needs.IsEmpty)
         {
-            Needs.Fence = Reach.FindMissing();
+            Footprint.FindMissing(Needs);
         }
     }
 

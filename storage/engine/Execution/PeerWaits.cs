@@ -1,41 +1,59 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
 
-/// <summary>What one call has wanted of other nodes over its runs: keys, surveys, and a fence.</summary>
-/// <param name="leases">Raises fences.</param>
+/// <summary>What one call has requested from other nodes over all its runs: keys, listings, a snapshot and a lock.</summary>
+/// <param name="leases">Sends the requests.</param>
 /// <param name="resume">Lets the call run again.</param>
 /// <param name="time">The clock.</param>
 internal sealed class PeerWaits(IKeyLeases leases, Action resume, TimeProvider time)
 {
-    /// <summary>A script may come upon other keys in each run; after so many fences it gets one around everything.
-    /// </summary>
-    private const int NarrowFencesMax = 3;
+    /// <summary>A script may discover other keys in each run. After this many locks it locks everything.</summary>
+    private const int NarrowLocksMax = 3;
 
-    /// <summary>A key may take longer than the limit to come, and is then brought up to date once more.</summary>
+    /// <summary>A key may take longer than the time limit to arrive, and is then refreshed once more.</summary>
     private const int FetchesLeast = 2;
 
     private long _since = time.GetTimestamp();
     private volatile Fence? _fence;
-    private ushort[] _fenced = [];
-    private int _fences;
+    private ushort[] _lockedPartitions = [];
+    private HashSet<byte[]>? _lockedKeys;
+    private int _locks;
     private int _fetches;
+    private int _snapshots;
 
     public Fence? Fence => _fence;
+
+    /// <summary>The session's token with the writes that precede the lock; null until a lock is acquired.</summary>
+    public CausalToken? Token { get; set; }
 
     /// <summary>Null while it has asked for none.</summary>
     public CallSurveys? Surveys { get; private set; }
 
-    public bool IsFencedIn(ushort partition) => _fenced.AsSpan().BinarySearch(partition) >= 0;
+    public IReadSnapshot? Snapshot { get; set; }
 
-    /// <summary>Whether the call may wait for keys once more. Each wait has its end, but one key may be lost again while
-    /// the next is brought.</summary>
+    /// <summary>The keys of the last run that failed validation. The next snapshot includes them.</summary>
+    public IReadOnlyList<KeyName> ReadKeys { get; set; } = [];
+
+    public bool HasExhaustedSnapshots => _snapshots >= Limits.SnapshotAttemptsMax && Snapshot is null;
+
+    /// <summary>The first fetch may have joined one that asked for no write permit.</summary>
+    public bool HasFetchedTwice => _fetches >= FetchesLeast;
+
+    public bool CoversEverything => _lockedKeys is null && _lockedPartitions.Length == Limits.Partitions;
+
+    /// <summary>Whether the call's lock includes a key.</summary>
+    public bool Covers(scoped in KeyIdentity key) =>
+        _lockedKeys?.Contains(key.Name.ToArray()) ?? _lockedPartitions.AsSpan().BinarySearch(key.Partition) >= 0;
+
+    /// <summary>Whether the call may wait for keys once more. Each wait is bounded, but one key may be lost again while the next is
+    /// fetched.</summary>
     public bool TryFetch() =>
         _fetches++ < FetchesLeast || time.GetElapsedTime(_since).TotalSeconds < Limits.FetchSecondsMax;
 
-    /// <summary>Resumes the parked call when a survey is over. The time that it took does not count against fetching.
-    /// </summary>
+    /// <summary>Resumes the parked call when a listing is complete. Its time does not count against fetching.</summary>
     public void Survey(KeyQuery query)
     {
         CallSurveys surveys = Surveys ??= new CallSurveys();
@@ -48,19 +66,36 @@ internal sealed class PeerWaits(IKeyLeases leases, Action resume, TimeProvider t
         });
     }
 
-    /// <summary>Raises a fence in place of the last one, and resumes the parked call when it is decided. To keep one
-    /// while waiting for another would let two calls wait for each other.</summary>
-    public void RaiseFence(FenceKind kind, IEnumerable<ushort> partitions)
+    /// <summary>Resumes the parked call when a snapshot has received its missing writes.</summary>
+    public void Repair(IReadSnapshot snapshot)
     {
-        kind = _fence?.Kind > kind ? _fence.Kind : kind;
-        LiftFence();
-        _fenced = _fences++ < NarrowFencesMax ? [.. _fenced.Union(partitions).Order()] : [.. PartitionSet.All.Members];
-        var fence = new Fence(kind, _fenced, Resume);
-        _fence = fence;
+        (Snapshot, _snapshots) = (snapshot, _snapshots + 1);
+        snapshot.Repair(resume);
+    }
+
+    /// <summary>Requests a lock in place of the last one, and resumes the parked call when it is decided. Holding one while waiting
+    /// for another could deadlock.</summary>
+    /// <param name="kind">The least that the call needs.</param>
+    /// <param name="partitions">The partitions of its keys.</param>
+    /// <param name="keys">Its keys, or null. A call that has outgrown a lock gets whole partitions instead.</param>
+    public void Lock(FenceKind kind, IEnumerable<ushort> partitions, KeyName[]? keys)
+    {
+        if (_fence?.Satisfies(kind) == true)
+        {
+            (kind, keys) = (_fence.Kind, null);
+        }
+
+        Unlock();
+        (_lockedPartitions, keys) = _locks++ < NarrowLocksMax
+            ? (_lockedPartitions.Union(partitions).Order().ToArray(), keys)
+            : ([.. PartitionSet.All.Members], null);
+        _lockedKeys = keys?.Select(static key => key.Name).ToHashSet(SuffixComparer.Instance);
+        var fence = new Fence(kind, _lockedPartitions, Resume) { Keys = keys };
+        (_fence, Token, Snapshot) = (fence, null, null);
         leases.RaiseFence(fence);
     }
 
-    public void LiftFence()
+    public void Unlock()
     {
         if (_fence is { } fence)
         {

@@ -24,7 +24,7 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
     private const string Strings = "string";
 
     private readonly List<KeyGlance> _glances = [];
-    private readonly long _mark = ticket.Mark;
+    private readonly long? _mark = ticket.Token?.Mark;
 
     // Those of the running call lie between the two.
     private int _from;
@@ -68,7 +68,7 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
         if (!IsAsked)
         {
             IsAsked = true;
-            context.Cluster.Leases!.Glance(_glances, _mark, Resume);
+            context.Cluster.Leases!.ReadUncached(_glances, ticket.Token, Resume);
             FetchKeys();
         }
     }
@@ -85,10 +85,24 @@ internal sealed class SessionGlances(KeyspaceData data, CausalContext context, C
         }
 
         state = record.IsEmpty ? default : RecordState.Read(record.Span, room);
-        bool isGood = glance.Replaces == (use == GlanceUse.Replace) && ticket.Mark == _mark && state.Deadline > now &&
-            !KnowsMore(shard, key, glance.Applied, state);
+        bool isGood = glance.Replaces == (use == GlanceUse.Replace) && ticket.Token?.Mark == _mark && state.Deadline > now &&
+            (!glance.Replaces || glance.WritableThrough >= context.Clock.Last) && !KnowsMore(shard, key, glance.Applied, state);
         _hasFailed |= !isGood;
         return isGood;
+    }
+
+    /// <summary>Whether the running call has received a write permit for a key.</summary>
+    public bool Permits(scoped in KeyIdentity key)
+    {
+        for (int i = _from; i < _to; i++)
+        {
+            if (_glances[i] is { Replaces: true, Record: not null } glance && key.Name.SequenceEqual(glance.Key.Name))
+            {
+                return glance.WritableThrough >= context.Clock.Last;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Whether the commands to come will probably do without a copy of a key.</summary>

@@ -75,19 +75,19 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
                 call.RequireLease(call.NameOf(args[index]));
             }
 
-            call.Reach.Add(transaction.CommandAt(i), args);
+            call.Footprint.Add(transaction.CommandAt(i), args);
         }
 
         foreach (KeyWatch watch in transaction.Watches)
         {
             call.RequireLease(watch.Name);
-            call.Reach.Look();
+            call.Footprint.AddRead();
         }
 
         foreach (ExpectedKey key in transaction.Expected)
         {
             call.RequireLease(key.Name);
-            call.Reach.Look();
+            call.Footprint.AddRead();
         }
 
         call.RequireFence();

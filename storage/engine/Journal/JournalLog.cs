@@ -285,13 +285,14 @@ internal sealed class JournalLog : IDisposable
     /// <param name="bytesMax">Bytes of entries to read; one that is longer is read alone. Positions do not tell them: they
     /// leap from segment to segment.</param>
     /// <param name="take">Receives each entry; false leaves it for later.</param>
+    /// <param name="to">Where to stop at the latest.</param>
     /// <returns>The position after the last entry taken; -1 when the position is no longer kept.</returns>
-    public long ReadWhile(long from, long bytesMax, EntryTaker take)
+    public long ReadWhile(long from, long bytesMax, EntryTaker take, long to = long.MaxValue)
     {
         // Files are not deleted meanwhile.
         lock (_fileLock)
         {
-            long end = End;
+            long end = Math.Min(End, to);
             JournalSegment[] segments = Snapshot();
             if (from < segments[0].First)
             {

@@ -304,6 +304,7 @@ internal sealed class ChunkJoins(
                 }
 
                 _joins.Put(entry, suffix, state);
+                TransactionTracking.AddRepaired(context, entry, state);
             }
 
             _joins.ConcludeLate(entry);

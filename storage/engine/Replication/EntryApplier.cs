@@ -219,6 +219,7 @@ internal sealed class EntryApplier(
     private void Join(in ReplicatedEntry entry)
     {
         var dot = new Dot(entry.Stamp, entry.Origin);
+        TransactionTracking.AddEntry(data, context, entry);
         _joins.BeginEntry();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())

@@ -86,6 +86,9 @@ internal sealed class JournalReader(
         return _lastRange;
     }
 
+    public JournalRange ReadFlagged(long from, int bytesMax, PartitionSet wanted, RecordWriter entries) =>
+        wanted.IsAll ? Read(from, bytesMax, wanted, entries) : ReadAnew(from, bytesMax, wanted, entries, flagsPartial: true);
+
     public void Beat() => context.Clock.Tick();
 
     public bool TellGrowth(long position, Action tell) => journal.TellGrowth(position, tell);
@@ -94,7 +97,7 @@ internal sealed class JournalReader(
 
     public void Throttle(long position) => backlog.Throttle(position);
 
-    private JournalRange ReadAnew(long from, int bytesMax, PartitionSet wanted, RecordWriter entries)
+    private JournalRange ReadAnew(long from, int bytesMax, PartitionSet wanted, RecordWriter entries, bool flagsPartial = false)
     {
         Origin own = context.Origin;
         Stamp closed = context.ClosedStamp();
@@ -129,7 +132,7 @@ internal sealed class JournalReader(
                 return true;
             }
 
-            ReplicatedEntry.Write(entries, entry, wanted);
+            ReplicatedEntry.Write(entries, entry, wanted, flagsPartial);
             lastClosed = Stamp.Max(lastClosed, JournalEntry.ClosedOf(entry));
             return true;
         });

@@ -144,6 +144,15 @@ internal sealed class KeyCopies(
 
     public ulong HashOf(ushort partition, ReadOnlySpan<byte> name) => chunks.HashOf(partition, name.ToArray());
 
+    public bool IsLarge(KeyName key)
+    {
+        Shard shard = data.ShardOf(key.Partition);
+        lock (shard.Lock)
+        {
+            return data.IsTooLargeToCache(shard.Table.Find(data.HashOf(key.Name), key.Name));
+        }
+    }
+
     public bool IsAwaited(ushort partition, ReadOnlySpan<byte> name)
     {
         Shard shard = data.ShardOf(partition);

@@ -11,8 +11,10 @@ namespace Marekvs.Storage.Engine.Replication;
 /// Joins deltas into what is resident: those of the journal after a start, and those of peers. The locks of the keys are
 /// held; who calls settles the keys touched.
 /// </summary>
+/// <remarks>With <c>snapshotDigests</c> it works on the private keys of a <see cref="ReadSnapshot"/> and changes nothing else.</remarks>
 internal sealed class RecordJoins(
-    KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones, ChangeCommit changes)
+    KeyspaceData data, CausalContext context, ColdReader reader, Tombstones tombstones, ChangeCommit changes,
+    PartitionTable? snapshotDigests = null)
 {
     private readonly RecordWriter _suffix = new(64);
     private readonly KeyRange _ranges = new(data, reader);
@@ -23,7 +25,10 @@ internal sealed class RecordJoins(
     private long _moment = long.MaxValue;
 
     /// <summary>What the joins of one entry changed.</summary>
-    public CallEffects Effects { get; } = new(data, tombstones);
+    public CallEffects Effects { get; } = new(data, tombstones, snapshotDigests);
+
+    /// <summary>The deletes that filter what is joined.</summary>
+    public PendingClears Clears { get; } = snapshotDigests is null ? context.Clears : new PendingClears();
 
     /// <summary>The records of another entry follow.</summary>
     /// <param name="isOfComparison">Whether they are what came of a comparison, and not what somebody wrote.</param>
@@ -142,7 +147,7 @@ internal sealed class RecordJoins(
     /// nobody else is there yet.</summary>
     public void ClearEverything(ClearVector clear, Stamp stamp)
     {
-        context.Clears.Add(new PendingClear(JournalEntry.EveryPartition, [], clear, stamp));
+        Clears.Add(new PendingClear(JournalEntry.EveryPartition, [], clear, stamp));
         if (_purge.Suits(clear))
         {
             _purge.Run(clear, Effects);
@@ -243,7 +248,7 @@ internal sealed class RecordJoins(
             VersionVector clear = VersionVector.Read(delta, out _);
             if (!context.Faults.HasFlag(ReplicationFault.ForgetClear))
             {
-                context.Clears.Add(new PendingClear(entry.Partition, entry.Name, new ClearVector(clear), stamp));
+                Clears.Add(new PendingClear(entry.Partition, entry.Name, new ClearVector(clear), stamp));
             }
 
             if (context.Faults.HasFlag(ReplicationFault.AdoptClears))
@@ -300,7 +305,7 @@ internal sealed class RecordJoins(
         out ReadOnlySpan<byte> payload)
     {
         if (!CellCodec.TryReadSimple(delta, out dot, out deadline, out payload) || !old.IsPlain ||
-            kind.Merge is not null || kind.IsAmendment is not null || !context.Clears.Spares(dot))
+            kind.Merge is not null || kind.IsAmendment is not null || !Clears.Spares(dot))
         {
             return false;
         }
@@ -319,7 +324,7 @@ internal sealed class RecordJoins(
             return Amended(old, dot, said, kind, partition);
         }
 
-        if (old.IsEmpty && context.Clears.IsEmpty)
+        if (old.IsEmpty && Clears.IsEmpty)
         {
             RecordState fresh = RecordState.Read(delta);
             if (fresh.Cell is null && (_isReplay || !(IsKnown(partition, fresh.Dot) ||
@@ -335,10 +340,14 @@ internal sealed class RecordJoins(
             brought.DropApplied(dot => context.IsApplied(partition, dot));
         }
 
-        context.Clears.Filter(partition, entry.Name, brought, isValue: kind is not null && ReferenceEquals(kind, data.Types.Single?.Kind));
+        Clears.Filter(partition, entry.Name, brought, isValue: kind is not null && ReferenceEquals(kind, data.Types.Single?.Kind));
         Cell cell = old.ToCell();
         cell.Join(brought);
-        context.Prune(cell, partition);
+        if (snapshotDigests is null)
+        {
+            context.Prune(cell, partition);
+        }
+
         RecordState state = RecordState.From(cell);
         return kind?.Merge is not null && old.Payload is not null && state.Payload is not null &&
             brought.TryGetVisible(out CellDot theirs) && (!_isOfComparison || MergedPayloads.IsLeft(old.ToCell(), cell))

@@ -14,13 +14,14 @@ namespace Marekvs.Storage.Engine.Replication;
 ///   4  stamp    8   the newest stamp in the entry
 ///  12  closed   8   every write of this origin stamped up to here is in this entry or before it
 ///  20  origin   4   who wrote
-///  24  records  4   how many follow
+///  24  records  4   how many follow; the highest bit says that records of other partitions were left out
 ///  28  body         see JournalEntry
 /// </code>
 /// </summary>
 internal readonly ref struct ReplicatedEntry
 {
     private const int HeaderBytes = 28;
+    private const uint PartialFlag = 1u << 31;
 
     private readonly ReadOnlySpan<byte> _bytes;
 
@@ -34,7 +35,10 @@ internal readonly ref struct ReplicatedEntry
 
     public Origin Origin => new(BinaryPrimitives.ReadUInt32LittleEndian(_bytes[20..]));
 
-    public int Count => (int)BinaryPrimitives.ReadUInt32LittleEndian(_bytes[24..]);
+    public int Count => (int)(BinaryPrimitives.ReadUInt32LittleEndian(_bytes[24..]) & ~PartialFlag);
+
+    /// <summary>Whether this is part of a write that also changed keys which this node does not store.</summary>
+    public bool IsPartial => (BinaryPrimitives.ReadUInt32LittleEndian(_bytes[24..]) & PartialFlag) != 0;
 
     public ReadOnlySpan<byte> Body => _bytes[HeaderBytes..];
 
@@ -42,7 +46,7 @@ internal readonly ref struct ReplicatedEntry
 
     /// <summary>Writes what an entry of the journal says of some partitions, and of all; nothing when that is nothing.
     /// It stays one unit. An entry without records says something of all: what is closed.</summary>
-    public static void Write(RecordWriter writer, ReadOnlySpan<byte> entry, PartitionSet wanted)
+    public static void Write(RecordWriter writer, ReadOnlySpan<byte> entry, PartitionSet wanted, bool flagsPartial = false)
     {
         if (wanted.IsAll)
         {
@@ -67,7 +71,7 @@ internal readonly ref struct ReplicatedEntry
             return;
         }
 
-        WriteHeader(writer, entry, bodyBytes, (uint)kept);
+        WriteHeader(writer, entry, bodyBytes, (uint)kept | (flagsPartial && kept < CountOf(entry) ? PartialFlag : 0));
         records = JournalEntry.Records(entry);
         while (records.MoveNext())
         {
@@ -84,6 +88,23 @@ internal readonly ref struct ReplicatedEntry
         ReadOnlySpan<byte> body = entry[JournalEntry.HeaderBytes..];
         WriteHeader(writer, entry, body.Length, CountOf(entry));
         writer.WriteBytes(body);
+    }
+
+    /// <summary>Begins an entry whose records the caller selects.</summary>
+    /// <returns>Its start, for <see cref="End"/>.</returns>
+    public static int Begin(RecordWriter writer, ReadOnlySpan<byte> entry)
+    {
+        WriteHeader(writer, entry, bodyBytes: 0, records: 0);
+        return writer.Length - HeaderBytes;
+    }
+
+    /// <summary>Completes such an entry, or discards it if it has no records.</summary>
+    public static void End(RecordWriter writer, int start, uint records)
+    {
+        Span<byte> header = writer.At(start, HeaderBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(header, writer.Length - start);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[24..], records);
+        writer.Truncate(records == 0 ? start : writer.Length);
     }
 
     private static uint CountOf(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadUInt32LittleEndian(entry[36..]);
@@ -116,7 +137,7 @@ internal readonly ref struct ReplicatedEntry
         }
 
         var entry = new ReplicatedEntry(entries[..(int)length]);
-        return entry.Count is >= 0 and <= Limits.RecordsPerEntryMax
+        return entry.Count <= Limits.RecordsPerEntryMax
             ? entry
             : throw new RecordFormatException("an entry claims too many records");
     }

@@ -86,6 +86,12 @@ internal sealed class KeyspaceData
     /// <summary>Elements up to which a collection is resident as a whole.</summary>
     public int ResidentElementsMax { get; }
 
+    /// <summary>Whether other nodes should send their commands to a key instead of caching it.</summary>
+    public bool IsTooLargeToCache(KeyEntry? entry) => entry?.Elements is { IsVisible: true } elements &&
+        (elements.Cost > Limits.CachedCollectionBytesMax ||
+            (elements.Counts.Total > Limits.CachedElementsMax && Types.TypeOf(entry) is { } type &&
+                elements.CountOf(type.Kind.Tag) > Limits.CachedElementsMax));
+
     /// <summary>Elements up to which a delete that no applied vector tells of leaves a tombstone for each. A larger one is
     /// remembered as a vector, which every record that is joined in its partition has to pass.</summary>
     public int NamedRemovalsMax => ResidentElementsMax / 16;

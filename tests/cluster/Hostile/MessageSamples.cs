@@ -117,7 +117,7 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 BeginTold(kind);
                 new FetchedMessage(1, Piece: 0, IsLast: true, sender.Replica.Applied).Write(_message, ChunkOf("h:1"));
                 break;
-            case MessageKind.Fresh or MessageKind.Refused:
+            case MessageKind.Fresh or MessageKind.Refused or MessageKind.TooLarge:
                 BeginTold(kind);
                 _message.WriteUInt32(1);
                 break;
@@ -132,7 +132,11 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 _message.WriteBytes(chunk);
                 break;
             case MessageKind.Update:
-                return new UpdateMessage(Mark: 1, [(sender.Replica.Origin.Node, sender.Replica.Copies.End)]).Write();
+                return new UpdateMessage(Id: 1, [(sender.Replica.Origin.Node, sender.Replica.Copies.End)])
+                {
+                    Cut = receiver.Replica.Applied,
+                    Keys = [new KeyPosition(HashKey.Name, Position: 0)],
+                }.Write();
             case MessageKind.Updated:
                 BeginTold(kind);
                 _message.WriteInt64(1);
@@ -142,9 +146,9 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Met:
                 return ExpectedPeers.Write([3, 4]);
             case MessageKind.Fence:
-                return new FenceClaim(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]).Write();
+                return new LockRequest(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]) { Keys = [1, 2] }.Write();
             case MessageKind.Fenced or MessageKind.Lift:
-                return new FenceSignal(Number: 1, sender.Replica.Copies.End).Write(kind);
+                return new LockSignal(Number: 1, sender.Replica.Copies.End) { Referrals = [3] }.Write(kind);
             case MessageKind.Survey:
                 return new SurveyMessage(Id: 1, new KeyQuery(Space: 0, PartitionSet.All, From: 0, Limit: 10, [(byte)'*']), [(1, 0)]).Write();
             case MessageKind.Surveyed:
@@ -157,8 +161,9 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Glance:
                 return GlanceMessages.Ask(id: 1, sender.Replica.Origin, [new(HashKey, replaces: false), new(new(0, [1]), replaces: true)]);
             case MessageKind.Glanced:
-                return GlanceMessages.AnswerFromMemory(Of(MessageKind.Glance), sender.Replica.Copies);
-            case MessageKind.Taken:
+                return GlanceMessages.AnswerFromMemory(
+                    Of(MessageKind.Glance), sender.Replica.Copies, new LockTable(sender.Replica.Copies, new ReadOptions { PermitSlots = 1 }, () => { }));
+            case MessageKind.Taken or MessageKind.LargeKeys:
                 _message.WriteByte((byte)kind);
                 _message.WriteUInt64(_told);
                 break;
@@ -198,6 +203,12 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 break;
             default:
                 return null;
+        }
+
+        if (kind is (>= MessageKind.Fetched and <= MessageKind.Changed) or MessageKind.Ended or MessageKind.Updated or MessageKind.TooLarge)
+        {
+            VersionVector applied = sender.Replica.Applied;
+            new LeaseNotes(applied.Newest, applied.Newest, new PushProgress(1, applied), [new KeyGroupNote(1, applied)]).Write(_message);
         }
 
         return _message.ToArray();

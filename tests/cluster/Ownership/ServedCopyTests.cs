@@ -37,7 +37,7 @@ public sealed class ServedCopyTests
         }
 
         node.Keyspace.Holdings.Detach([Partition]);
-        var fences = new FenceTable(node.Keyspace.Copies, wake: static () => { });
+        var fences = new LockTable(node.Keyspace.Copies, new ReadOptions(), wake: static () => { });
         var leases = new LeaseTable(new ReadOptions(), seed: 1, fences, wake: static () => { });
         leases.SetSeen(Partition, Stamp.Latest);
         node.Cluster.Leases = leases;

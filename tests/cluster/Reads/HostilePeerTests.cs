@@ -63,7 +63,7 @@ public sealed class HostilePeerTests
     {
         var random = new Random(seed);
         await using var sites = new Sites(new ReadOptions { LeaseMilliseconds = 500, RenewBeforeMilliseconds = 100 });
-        sites.Damages = (from, message) => from == 1 && message.Node == 3 && random.Next(3) == 0 &&
+        sites.Damages = (_, message) => message.Node == 3 && random.Next(3) == 0 &&
             message.Bytes[0] is >= (byte)MessageKind.Fetched and <= (byte)MessageKind.Ended
                 ? Mutation.Of(message.Bytes, random, from: random.Next(2) * 9)
                 : null;

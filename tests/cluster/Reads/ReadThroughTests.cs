@@ -330,12 +330,11 @@ public sealed class ReadThroughTests
     [TestMethod]
     public async Task Owner_ThatIsThereAndCannotAnswerYet_IsWaitedFor()
     {
-        const int HeaderBytes = 1 + sizeof(ulong) + sizeof(uint);
         await using var sites = new Sites();
         sites.First.Runner.Run("SET k v");
         sites.Advance(50);
         sites.Damages = (_, message) => message.Bytes[0] == (byte)MessageKind.Fetched
-            ? [(byte)MessageKind.Refused, .. message.Bytes.AsSpan(1, HeaderBytes - 1)]
+            ? [(byte)MessageKind.Refused, .. message.Bytes.AsSpan(1)]
             : null;
         Task<string> reply = sites.Copier.Runner.Connection.Start("GET k");
         sites.Advance(4000);

@@ -19,6 +19,7 @@ internal static class HastyReads
         PatienceMilliseconds = 300,
         RetryMilliseconds = 20,
         SweepPartitions = 1024,
+        PermitSlots = 1024,
         RecentKeysMax = 2,
         WholePartitionFrom = random.Next(3) == 0 ? 1 : 4096,
         ChunkBytes = random.Next(2) == 0 ? 60 : 128 * 1024,

@@ -47,8 +47,7 @@ public sealed class SeveralOwnersTests
 
     [TestMethod]
     [DataRow(nameof(ReadFault.None), true)]
-    [DataRow(nameof(ReadFault.SkipFence), false)]
-    [DataRow(nameof(ReadFault.WriteThroughFence), false)]
+    [DataRow(nameof(ReadFault.SkipValidation), false)]
     public void Transaction_WrittenWithoutPause_IsReadWhole(string fault, bool isWhole)
     {
         using var story = new Story(fault);
@@ -146,22 +145,25 @@ public sealed class SeveralOwnersTests
     {
         using var story = new Story();
         (string a, string b) = (story.KeyOf(1), story.KeyOf(2));
+        story.Run(3, $"EXISTS {b}");
         story.Cluster.Network.Holds = (from, _, bytes) => from == 3 && bytes[0] == (byte)MessageKind.Fenced;
         Assert.StartsWith("-TRYAGAIN", story.Run(1, $"MSETNX {a} 1 {b} 1").Text);
         Assert.AreEqual(1, story.Run(2, $"SETNX {b} 2").Number);
     }
 
     [TestMethod]
-    public void Fence_OfANodeThatDies_GoesWithIt()
+    [DataRow(nameof(ReadFault.None), false)]
+    [DataRow(nameof(ReadFault.WriteThroughFence), true)]
+    public void Fence_OfANodeThatDies_GoesWithIt(string fault, bool writesBefore)
     {
-        using var story = new Story();
+        using var story = new Story(fault);
         (string a, string b) = (story.KeyOf(1), story.KeyOf(2));
         story.Run(1, $"EXISTS {b}");
         SteppedClient fenced = story.Client(1).Send($"MSETNX {a} 1 {b} 1");
         story.Cluster.Run(100);
         SteppedClient writer = story.Client(2).Send($"SETNX {b} 2");
         story.Cluster.Run(100);
-        Assert.IsFalse(writer.GoOn());
+        Assert.AreEqual(writesBefore, writer.GoOn());
         story.Cluster.Kill(fenced.Node, backAfter: null);
         Assert.AreEqual(1, story.Finish(writer).Number);
     }

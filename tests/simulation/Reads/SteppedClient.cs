@@ -12,6 +12,9 @@ internal sealed class SteppedClient(SimulatedNode node)
     private readonly RespWriter _writer = new();
     private Func<ExecuteOutcome>? _execute;
 
+    /// <summary>Stands for the reply of a call that should run at another node.</summary>
+    public static ReplyText Forwarded { get; } = new("forwarded", []);
+
     public SimulatedNode Node => node;
 
     public int Database
@@ -78,7 +81,7 @@ internal sealed class SteppedClient(SimulatedNode node)
 
         if (outcome != ExecuteOutcome.Parked)
         {
-            (Reply, _execute) = (ReplyText.Read(Encoding.Latin1.GetString(_writer.Written)), null);
+            (Reply, _execute) = (outcome == ExecuteOutcome.Forward ? Forwarded : ReplyText.Read(Encoding.Latin1.GetString(_writer.Written)), null);
             _writer.Clear();
         }
     }

@@ -23,7 +23,7 @@ public sealed class StoredCopyTests : IDisposable
     {
         _node = _story.Client(3).Node;
         ((ReplicaProxy)_replica).Parts = (_node.Replica, _copies);
-        _table = new LeaseTable(_options, seed: 1, new FenceTable(_copies, static () => { }), static () => { });
+        _table = new LeaseTable(_options, seed: 1, new LockTable(_copies, _options, static () => { }), static () => { });
         var strays = new StrayCopies(_replica, _options, _node.Keeper, _node.Reader.Read);
         _keeper = new CopyKeeper(_replica, _options, _table, _node.Keeper, strays, static () => { });
     }
@@ -73,9 +73,9 @@ public sealed class StoredCopyTests : IDisposable
     public void Fetch_GoesOutWhenTheStoreHasAnswered_WithinTheSameMillisecond()
     {
         var outbox = new Queue<Outgoing>();
-        var sources = new LeaseSources(_replica, _options, _table, _node.Keeper);
+        var sources = new LeaseSources(_replica, _options, new ReplicaChoice(_options, _table), _node.Keeper);
         sources.Follow(_node.View);
-        sources.Of(1).Connect(now: 0, takesUpdates: true);
+        sources.Of(1).Connect(now: 0, MessageVersions.Own);
         var questions = new OwnerQuestions(_replica, _options, outbox, sources, _node.Keeper, static () => { })
         {
             GiveUp = static (_, _) => Assert.Fail("the owner is there"),

@@ -9,14 +9,14 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// have to wait are told once, as things are then.
 /// </summary>
 /// <remarks>A partition is frozen while its changes are gathered and read, and they go before any key of it. So all copies
-/// that the asker has of a partition from here are of one moment, and show no half of a command.</remarks>
-internal sealed class Asker(
-    ushort node, IReplica replica, ReadOptions options, Queue<Outgoing> outbox, Action readChanges, Action wake)
+/// that the subscriber has of a partition from here are of one moment, and show no half of a command.</remarks>
+internal sealed class Subscriber(
+    ushort node, byte version, IReplica replica, ReadOptions options, Queue<Outgoing> outbox, Action readChanges, Action wake)
 {
     private const int LifeShift = 32;
     private const int EndedTogether = 1024;
 
-    private readonly Queue<FetchMessage> _asked = new();
+    private readonly Queue<(FetchMessage Fetch, Stamp Permit)> _asked = new();
     private readonly Queue<ServedFetch> _served = new();
     private readonly List<ServedFetch> _coming = [];
     private readonly ChangedRecords _changes = new(options.ChangesMax, options.ChangesBytesMax);
@@ -24,15 +24,16 @@ internal sealed class Asker(
     private readonly RecordWriter _message = new();
     private readonly RecordWriter _chunk = new();
     private readonly ChangeWriter _told = new(replica, options);
-    private readonly List<UpdateMessage> _updates = [];
     private readonly List<KeyName> _doubted = [];
-    private (long Mark, long Served)? _updated;
+    private PushProgress? _unsentProgress;
     private ulong _number;
     private long _bytesUnderWay;
     private long _beatAt;
     private bool _isBehind;
 
     public ushort Node => node;
+
+    public RefreshQueue Refreshes { get; } = new(options);
 
     /// <summary>Partitions of which it is told everything, and until when.</summary>
     public Dictionary<ushort, long> Partitions { get; } = [];
@@ -60,11 +61,11 @@ internal sealed class Asker(
     }
 
     /// <summary>Queues a key to be sent.</summary>
-    public void Serve(in FetchMessage fetch)
+    public void Serve(in FetchMessage fetch, Stamp permit)
     {
         if (_asked.Count < options.FetchesMax)
         {
-            _asked.Enqueue(fetch);
+            _asked.Enqueue((fetch, permit));
         }
         else
         {
@@ -87,7 +88,7 @@ internal sealed class Asker(
 
     /// <summary>Answers without records.</summary>
     /// <exception cref="RecordFormatException">It asks and asks, and takes nothing.</exception>
-    public void Answer(MessageKind kind, uint id)
+    public void Answer(MessageKind kind, uint id, Stamp permit = default, KeyName? key = null)
     {
         if (_underWay.Count > 2 * options.FetchesMax)
         {
@@ -96,7 +97,7 @@ internal sealed class Asker(
 
         Begin(kind);
         _message.WriteUInt32(id);
-        Send();
+        Send(groups: key is null ? [] : [Describe(key.Value)], permit);
     }
 
     /// <summary>A record of a key that it has copied was changed.</summary>
@@ -105,30 +106,7 @@ internal sealed class Asker(
     /// <returns>False when more waits for it than may: it has to begin anew.</returns>
     public bool Note(ChangedKey key, ReadOnlySpan<byte> record) => _changes.Add(key, record);
 
-    /// <summary>It wants to be told of certain writes. The oldest question is kept, since a node that is behind might never
-    /// get to the newest, and the newest, since the oldest may name a journal that is no more.</summary>
-    public void Await(UpdateMessage update)
-    {
-        if (_updates.Count > 1)
-        {
-            _updates.RemoveAt(1);
-        }
-
-        _updates.Add(update);
-    }
-
-    /// <summary>All changes are noted: writes that are taken in are told with what stands in line now.</summary>
-    public void LookAtUpdates(PeerJournals journals)
-    {
-        for (int i = _updates.Count - 1; i >= 0 && _updated is null; i--)
-        {
-            if (journals.Await(_updates[i].Writes))
-            {
-                _updated = (_updates[i].Mark, _changes.Served + _changes.Count);
-                _updates.RemoveRange(0, i + 1);
-            }
-        }
-    }
+    public bool HasUnpushed(ushort partition) => _changes.Has(partition);
 
     public void End(IEnumerable<KeyName> keys)
     {
@@ -155,8 +133,12 @@ internal sealed class Asker(
     }
 
     /// <summary>Sends what there is to tell, as far as it keeps up.</summary>
-    public void Tick(long now)
+    /// <param name="now">Milliseconds.</param>
+    /// <param name="progress">How far changes have been noted; null if nobody has a lease.</param>
+    public void Tick(long now, PushProgress? progress)
     {
+        _unsentProgress = progress;
+        Refreshes.Enqueue(behind: _changes.Served + _changes.Count);
         BringIn();
         for (int i = 0; i < options.MessagesPerTurn && HasMore; i++)
         {
@@ -173,12 +155,9 @@ internal sealed class Asker(
         }
 
         EndDoubted();
-        if (_updated is var (mark, served) && _changes.Served >= served)
+        while (_bytesUnderWay < options.WindowBytes && Refreshes.TakeDue(_changes.Served) is { } refresh)
         {
-            _updated = null;
-            Begin(MessageKind.Updated);
-            _message.WriteInt64(mark);
-            Send();
+            AnswerRefresh(refresh);
         }
 
         if (_isBehind || ((HasLeases || _underWay.Count > 0) && now >= _beatAt))
@@ -189,6 +168,22 @@ internal sealed class Asker(
             _message.WriteUInt16(0);
             Send();
         }
+
+        _unsentProgress = null;
+    }
+
+    private void AnswerRefresh(UpdateMessage refresh)
+    {
+        byte[]? writes = refresh.Cut is null ? null : replica.History.ReadWrites(refresh.Keys, refresh.Cut);
+        Begin(MessageKind.Updated);
+        _message.WriteInt64(refresh.Id);
+        if (writes is not null)
+        {
+            _message.WriteByte(1);
+            _message.WriteBytes(writes);
+        }
+
+        Send();
     }
 
     private void EndDoubted()
@@ -209,9 +204,9 @@ internal sealed class Asker(
     private void BringIn()
     {
         _coming.RemoveAll(TryServe);
-        while (HasRoom && _asked.TryDequeue(out FetchMessage asked))
+        while (HasRoom && _asked.TryDequeue(out (FetchMessage Fetch, Stamp Permit) asked))
         {
-            var fetch = new ServedFetch(asked, replica.Copies.Keep(asked.Key.Partition, asked.Key.Name, wake));
+            var fetch = new ServedFetch(asked.Fetch, asked.Permit, replica.Copies.Keep(asked.Fetch.Key.Partition, asked.Fetch.Key.Name, wake));
             if (!TryServe(fetch))
             {
                 _coming.Add(fetch);
@@ -281,8 +276,9 @@ internal sealed class Asker(
     private void SendGathered()
     {
         Begin(MessageKind.Changed);
-        _told.MoveTo(_message);
-        Send();
+        _told.WriteTo(_message);
+        Send(_told.Notes);
+        _told.Clear();
     }
 
     /// <summary>Sends the next piece of a key; the others get their turn before the one after.</summary>
@@ -296,6 +292,13 @@ internal sealed class Asker(
             return;
         }
 
+        if (fetch is { Pieces: 0, Asked.SkipsLarge: true } && replica.Copies.IsLarge(fetch.Asked.Key))
+        {
+            fetch.Kept.Dispose();
+            Answer(MessageKind.TooLarge, fetch.Asked.Id);
+            return;
+        }
+
         using IDisposable? frozen = replica.Copies.Freeze(partition);
         if (!TryTellChangesOf(partition))
         {
@@ -306,7 +309,7 @@ internal sealed class Asker(
         if (fetch is { Pieces: 0, Asked.Scope: FetchScope.KeyUnlessSame } && replica.Copies.HashOf(partition, name) == fetch.Asked.Hash)
         {
             fetch.Kept.Dispose();
-            Answer(MessageKind.Fresh, fetch.Asked.Id);
+            Answer(MessageKind.Fresh, fetch.Asked.Id, fetch.Permit, fetch.Asked.Key);
             return;
         }
 
@@ -322,7 +325,7 @@ internal sealed class Asker(
         byte[]? next = replica.Partitions.ReadChunk(partition, name, fetch.From, options.ChunkBytes, _chunk);
         Begin(MessageKind.Fetched);
         new FetchedMessage(fetch.Asked.Id, fetch.Pieces++, next is null, applied).Write(_message, _chunk.Written);
-        Send(fetch);
+        Send([Describe(fetch.Asked.Key)], fetch.Permit, fetch);
         if (next is null)
         {
             fetch.Kept.Dispose();
@@ -340,8 +343,23 @@ internal sealed class Asker(
         _message.WriteUInt64(++_number);
     }
 
-    private void Send(ServedFetch? fetch = null)
+    /// <summary>The key's partition is frozen.</summary>
+    private KeyGroupNote Describe(KeyName key)
     {
+        var note = new KeyGroupNote(replica.Copies.End, new VersionVector());
+        replica.History.FindTransactions(key, note.Transactions);
+        return note;
+    }
+
+    private void Send(IReadOnlyList<KeyGroupNote>? groups = null, Stamp permit = default, ServedFetch? fetch = null)
+    {
+        if (version >= MessageVersions.WritePermits)
+        {
+            // Once per tick, with the first message that leaves no change unpushed.
+            PushProgress? progress = _changes.Count == 0 ? Interlocked.Exchange(ref _unsentProgress, null) : null;
+            new LeaseNotes(replica.History.Clock.Last, permit, progress, groups ?? []).Write(_message);
+        }
+
         byte[] bytes = _message.ToArray();
         _underWay.Enqueue((_number, bytes.Length, fetch));
         _bytesUnderWay += bytes.Length;
@@ -349,9 +367,11 @@ internal sealed class Asker(
     }
 
     /// <summary>A key on its way.</summary>
-    private sealed class ServedFetch(FetchMessage asked, KeptKey kept)
+    private sealed class ServedFetch(FetchMessage asked, Stamp permit, KeptKey kept)
     {
         public FetchMessage Asked => asked;
+
+        public Stamp Permit => permit;
 
         public KeptKey Kept => kept;
 

@@ -12,37 +12,39 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// same, removals included, whatever the holder has missed, and needs the holder to remember nothing.
 /// </para>
 /// </summary>
-internal sealed class LeaseGiver(
-    IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, PeerJournals journals, Action wake)
+internal sealed class LeaseGrantor(
+    IReplica replica, ReadOptions options, Queue<Outgoing> outbox, long seed, CausalBarrier barrier, RegionPeers peers,
+    DistributedLocks locks, WritePermits permits, Action wake)
 {
     private const int EndedAtOnce = 1024;
 
     private readonly LeaseRegistry _registry = new(seed);
-    private readonly SortedList<ushort, Asker> _askers = [];
-    private readonly HashSet<Asker> _overrun = [];
+    private readonly SortedList<ushort, Subscriber> _subscribers = [];
+    private readonly HashSet<Subscriber> _overrun = [];
     private PartitionSet _held = replica.Holdings.Held;
     private long _changesAt;
     private long _now;
 
     /// <summary>Leases given, on keys and on partitions.</summary>
-    public int Leases => _registry.Count + _askers.Values.Sum(asker => asker.Partitions.Count);
+    public int Leases => _registry.Count + _subscribers.Values.Sum(subscriber => subscriber.Partitions.Count);
 
     /// <summary>Whether there is more to send than one turn allows.</summary>
-    public bool HasMore => _askers.Values.Any(asker => asker.HasMore);
+    public bool HasMore => _subscribers.Values.Any(subscriber => subscriber.HasMore);
 
     /// <summary>Keys that were asked for.</summary>
     public long Fetches { get; private set; }
 
     private bool HasLeases => _registry.Count > 0 || Leases > 0;
 
-    public void Connect(ushort node) => _askers[node] = new Asker(node, replica, options, outbox, ReadChanges, wake);
+    public void Connect(ushort node, byte version) =>
+        _subscribers[node] = new Subscriber(node, version, replica, options, outbox, ReadChanges, wake);
 
     public void Disconnect(ushort node)
     {
-        if (_askers.Remove(node, out Asker? asker))
+        if (_subscribers.Remove(node, out Subscriber? subscriber))
         {
-            asker.Leave();
-            _overrun.Remove(asker);
+            subscriber.Leave();
+            _overrun.Remove(subscriber);
         }
 
         _registry.RemoveAll(node);
@@ -51,11 +53,11 @@ internal sealed class LeaseGiver(
     public void Take(ushort node, in FetchMessage fetch, long now)
     {
         Fetches++;
-        Asker asker = _askers[node];
+        Subscriber subscriber = _subscribers[node];
         ushort partition = fetch.Key.Partition;
         if (!replica.Holdings.IsHeld(partition))
         {
-            asker.Answer(MessageKind.Refused, fetch.Id);
+            subscriber.Answer(MessageKind.Refused, fetch.Id);
             return;
         }
 
@@ -66,15 +68,17 @@ internal sealed class LeaseGiver(
         }
 
         long until = now + options.LeaseMilliseconds;
+        var permit = Stamp.FromUnixMilliseconds(replica.History.Clock.NowMilliseconds + options.LeaseMilliseconds);
         if (fetch.Scope == FetchScope.Partition)
         {
-            asker.Partitions[partition] = until;
-            asker.Answer(MessageKind.Fresh, fetch.Id);
+            permits.Extend(node, partition, permit);
+            subscriber.Partitions[partition] = until;
+            subscriber.Answer(MessageKind.Fresh, fetch.Id, permit);
             return;
         }
 
         // First the lease, then the look: what happens in between is told as well.
-        if (!(asker.Partitions.TryGetValue(partition, out long told) && told >= until))
+        if (!(subscriber.Partitions.TryGetValue(partition, out long told) && told >= until))
         {
             _registry.Grant(fetch.Key, node, until);
         }
@@ -82,15 +86,23 @@ internal sealed class LeaseGiver(
         if (replica.Copies.ReadEarlyDeletes(partition, fetch.Key.Name).Count > 0)
         {
             // They travel with changes only, and those go before the key.
-            Note(asker, new ChangedKey(partition, fetch.Key.Name), record: default);
+            Note(subscriber, new ChangedKey(partition, fetch.Key.Name), record: default);
         }
 
-        asker.Serve(fetch);
+        bool mayWrite = !fetch.IsReadOnly && locks.TryPermit(node, WritePermits.IdOf(partition, fetch.Key.Name), permit);
+        subscriber.Serve(fetch, mayWrite ? permit : Stamp.Zero);
     }
 
-    public void Take(ushort node, UpdateMessage update) => _askers[node].Await(update);
+    public void Take(ushort node, UpdateMessage update, long now) => _subscribers[node].Refreshes.Add(update, now);
 
-    public void Taken(ushort node, ulong number) => _askers[node].Taken(number);
+    /// <summary>Whether a subscriber has yet to be sent changes in some partitions.</summary>
+    public bool HasUnpushed(ushort node, ushort[] partitions)
+    {
+        ReadChanges();
+        return _overrun.Contains(_subscribers[node]) || Array.Exists(partitions, _subscribers[node].HasUnpushed);
+    }
+
+    public void Taken(ushort node, ulong number) => _subscribers[node].Taken(number);
 
     public void Release(ushort node, KeyName[] keys)
     {
@@ -106,7 +118,7 @@ internal sealed class LeaseGiver(
         if (key.Partition >= Abstractions.Limits.Partitions)
         {
             // Everything was deleted.
-            _overrun.UnionWith(_askers.Values);
+            _overrun.UnionWith(_subscribers.Values);
             return;
         }
 
@@ -114,16 +126,16 @@ internal sealed class LeaseGiver(
         {
             if (node != origin.Node && until >= _now)
             {
-                Note(_askers[node], key, record);
+                Note(_subscribers[node], key, record);
             }
         }
 
-        foreach (Asker asker in _askers.Values)
+        foreach (Subscriber subscriber in _subscribers.Values)
         {
-            if (asker.Partitions.Count > 0 && asker.Node != origin.Node &&
-                asker.Partitions.TryGetValue(key.Partition, out long until) && until >= _now)
+            if (subscriber.Partitions.Count > 0 && subscriber.Node != origin.Node &&
+                subscriber.Partitions.TryGetValue(key.Partition, out long until) && until >= _now)
             {
-                Note(asker, key, record);
+                Note(subscriber, key, record);
             }
         }
     }
@@ -141,7 +153,7 @@ internal sealed class LeaseGiver(
         {
             foreach ((ushort node, _) in _registry.HoldersOf(key.Name))
             {
-                _askers[node].Doubt(key);
+                _subscribers[node].Doubt(key);
             }
         }
     }
@@ -150,20 +162,38 @@ internal sealed class LeaseGiver(
     {
         _now = now;
         FollowHoldings();
-        ReadChanges();
-        foreach (Asker asker in _overrun)
+        foreach (Subscriber subscriber in _subscribers.Values)
         {
-            Reset(asker);
+            subscriber.Refreshes.FindApplied(barrier, now);
+        }
+
+        // In this order: all that is known to be applied lies in the part of the journal that is read.
+        VersionVector? applied = HasLeases ? ReadApplied() : null;
+        ReadChanges();
+        PushProgress? progress = applied is null ? null : new PushProgress(_changesAt, applied);
+        foreach (Subscriber subscriber in _overrun)
+        {
+            Reset(subscriber);
         }
 
         _overrun.Clear();
         Forget(now);
-        foreach (Asker asker in _askers.Values)
+        foreach (Subscriber subscriber in _subscribers.Values)
         {
-            asker.HasLeases = _registry.CountOf(asker.Node) > 0 || asker.Partitions.Count > 0;
-            asker.LookAtUpdates(journals);
-            asker.Tick(now);
+            subscriber.HasLeases = _registry.CountOf(subscriber.Node) > 0 || subscriber.Partitions.Count > 0;
+            subscriber.Tick(now, progress);
         }
+    }
+
+    private VersionVector ReadApplied()
+    {
+        var applied = new VersionVector();
+        foreach (Origin writer in peers.Writers.Append(replica.Origin))
+        {
+            applied.Raise(writer, replica.History.AppliedOf(writer));
+        }
+
+        return applied;
     }
 
     /// <summary>Ends leases on what is held no more: no stream tells of its changes.</summary>
@@ -186,9 +216,9 @@ internal sealed class LeaseGiver(
     /// <summary>Whoever has a lease on the whole of such a partition begins anew: its keys are not known.</summary>
     private void ResetWhere(Func<ushort, bool> partition)
     {
-        foreach (Asker asker in _askers.Values.Where(asker => asker.Partitions.Keys.Any(partition)))
+        foreach (Subscriber subscriber in _subscribers.Values.Where(subscriber => subscriber.Partitions.Keys.Any(partition)))
         {
-            Reset(asker);
+            Reset(subscriber);
         }
     }
 
@@ -202,7 +232,7 @@ internal sealed class LeaseGiver(
             if (next < 0)
             {
                 // The journal has gone on without it.
-                _overrun.UnionWith(_askers.Values);
+                _overrun.UnionWith(_subscribers.Values);
             }
 
             _changesAt = next > _changesAt ? next : end;
@@ -211,11 +241,11 @@ internal sealed class LeaseGiver(
         _changesAt = Math.Max(_changesAt, end);
     }
 
-    private void Note(Asker asker, ChangedKey key, ReadOnlySpan<byte> record)
+    private void Note(Subscriber subscriber, ChangedKey key, ReadOnlySpan<byte> record)
     {
-        if (!asker.Note(key, record))
+        if (!subscriber.Note(key, record))
         {
-            _overrun.Add(asker);
+            _overrun.Add(subscriber);
         }
     }
 
@@ -233,13 +263,13 @@ internal sealed class LeaseGiver(
             End(_registry.Oldest!.Value.Key);
         }
 
-        foreach (Asker asker in _askers.Values.Where(asker => asker.Partitions.Count > 0))
+        foreach (Subscriber subscriber in _subscribers.Values.Where(subscriber => subscriber.Partitions.Count > 0))
         {
-            foreach ((ushort partition, long until) in asker.Partitions.ToArray())
+            foreach ((ushort partition, long until) in subscriber.Partitions.ToArray())
             {
                 if (until < now)
                 {
-                    asker.Partitions.Remove(partition);
+                    subscriber.Partitions.Remove(partition);
                 }
             }
         }
@@ -249,13 +279,13 @@ internal sealed class LeaseGiver(
     {
         foreach ((ushort node, _) in _registry.Remove(key.Name))
         {
-            _askers[node].End([key]);
+            _subscribers[node].End([key]);
         }
     }
 
-    private void Reset(Asker asker)
+    private void Reset(Subscriber subscriber)
     {
-        asker.Reset();
-        _registry.RemoveAll(asker.Node);
+        subscriber.Reset();
+        _registry.RemoveAll(subscriber.Node);
     }
 }

@@ -1,0 +1,135 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Wire;
+
+namespace Marekvs.Cluster.Gossip.Reads;
+
+/// <summary>
+/// A request for a lock or a barrier. Older nodes send and read only the first line.
+/// <code>
+/// kind u8 | number i64 | is exclusive u8 | n u16 x partition u16 |
+/// barrier u64 | m u16 x key u64        m = 0: all keys of the partitions
+/// </code>
+/// </summary>
+/// <param name="Node">The requester.</param>
+/// <param name="Number">Larger than that of any request which that node had received.</param>
+/// <param name="IsExclusive">Whether its call may write.</param>
+/// <param name="Partitions">In ascending order. Writes are blocked by partition.</param>
+internal sealed record LockRequest(ushort Node, long Number, bool IsExclusive, ushort[] Partitions)
+{
+    private const long NumberMax = long.MaxValue / 2;
+
+    /// <summary>They decide who takes part; see <see cref="WritePermits.IdOf"/>. Null for all keys of the partitions.</summary>
+    public ulong[]? Keys { get; init; }
+
+    /// <summary>For a barrier, the timestamp that participants close; zero for a lock.</summary>
+    public Stamp Barrier { get; init; }
+
+    public bool IsBarrier => Barrier > Stamp.Zero;
+
+    public bool IsBefore(LockRequest other) => (Number, Node).CompareTo((other.Number, other.Node)) < 0;
+
+    public bool Covers(ulong key) => Keys?.AsSpan().Contains(key) ?? Partitions.AsSpan().BinarySearch(WritePermits.PartitionOf(key)) >= 0;
+
+    /// <summary>Whether they share a partition, and one of them may write.</summary>
+    public bool ConflictsWith(LockRequest other)
+    {
+        if (!IsExclusive && !other.IsExclusive)
+        {
+            return false;
+        }
+
+        foreach (ushort partition in Partitions)
+        {
+            if (other.Partitions.AsSpan().BinarySearch(partition) >= 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    public byte[] Write()
+    {
+        var writer = new RecordWriter(64);
+        writer.WriteByte((byte)MessageKind.Fence);
+        writer.WriteInt64(Number);
+        writer.WriteByte(IsExclusive ? (byte)1 : (byte)0);
+        PartitionCodec.WritePartitions(writer, Partitions);
+        writer.WriteUInt64(Barrier.Value);
+        writer.WriteUInt16((ushort)(Keys?.Length ?? 0));
+        Array.ForEach(Keys ?? [], writer.WriteUInt64);
+        return writer.ToArray();
+    }
+
+    public static LockRequest Read(ushort node, ref RecordReader reader)
+    {
+        var request = new LockRequest(node, reader.ReadInt64(), reader.ReadByte() != 0, PartitionCodec.Partitions(ref reader))
+        {
+            Barrier = reader.Remaining == 0 ? Stamp.Zero : new Stamp(reader.ReadUInt64()),
+            Keys = reader.Remaining == 0 ? null : ReadKeys(ref reader),
+        };
+        bool isValid = request is { Number: > 0 and < NumberMax, Keys: not { Length: > Limits.LockedKeysMax } };
+        for (int i = 1; i < request.Partitions.Length; i++)
+        {
+            isValid &= request.Partitions[i - 1] < request.Partitions[i];
+        }
+
+        return isValid ? request : throw new RecordFormatException("invalid distributed lock request");
+    }
+
+    private static ulong[]? ReadKeys(ref RecordReader reader)
+    {
+        ulong[] keys = new ulong[reader.ReadUInt16()];
+        for (int i = 0; i < keys.Length; i++)
+        {
+            keys[i] = reader.ReadUInt64();
+        }
+
+        return keys.Length == 0 ? null : keys;
+    }
+}
+
+/// <summary>A grant or a release: <c>kind u8 | number i64 | written i64 | clock u64 | { node u16 }</c>. Older nodes end after
+/// <c>written</c>.</summary>
+/// <param name="Number">The request.</param>
+/// <param name="Written">The end of the sender's last write to those partitions, in its journal.</param>
+internal sealed record LockSignal(long Number, long Written)
+{
+    public Stamp Clock { get; init; }
+
+    /// <summary>In a grant, other nodes that the requester has to ask.</summary>
+    public IReadOnlyCollection<ushort> Referrals { get; init; } = [];
+
+    public byte[] Write(MessageKind kind)
+    {
+        var writer = new RecordWriter(64);
+        writer.WriteByte((byte)kind);
+        writer.WriteInt64(Number);
+        writer.WriteInt64(Written);
+        writer.WriteUInt64(Clock.Value);
+        foreach (ushort node in Referrals)
+        {
+            writer.WriteUInt16(node);
+        }
+
+        return writer.ToArray();
+    }
+
+    public static LockSignal Read(ref RecordReader reader)
+    {
+        HashSet<ushort> referrals = [];
+        var signal = new LockSignal(reader.ReadInt64(), reader.ReadInt64())
+        {
+            Clock = reader.Remaining == 0 ? Stamp.Zero : new Stamp(reader.ReadUInt64()),
+            Referrals = referrals,
+        };
+        while (reader.Remaining > 0)
+        {
+            referrals.Add(reader.ReadUInt16());
+        }
+
+        return signal;
+    }
+}

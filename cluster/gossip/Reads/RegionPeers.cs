@@ -1,0 +1,65 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Wire;
+
+namespace Marekvs.Cluster.Gossip.Reads;
+
+/// <summary>The connected peers in this node's region: the only ones that reads and locks wait for.</summary>
+internal sealed class RegionPeers(PartitionKeeper partitions)
+{
+    private readonly Dictionary<ushort, byte> _versions = [];
+    private volatile Origin[] _writers = [];
+
+    public ClusterView? View { get; private set; }
+
+    public PeerHoldings[] All { get; private set; } = [];
+
+    /// <summary>Their origins, as far as they have reported. Any thread may read it.</summary>
+    public IReadOnlyList<Origin> Writers => _writers;
+
+    /// <summary>Whether all of them support write permits, barriers and read validation.</summary>
+    public bool AreCurrent { get; private set; } = true;
+
+    public bool Knows(ushort node, MessageKind kind) => _versions.GetValueOrDefault(node) >= MessageVersions.Of(kind);
+
+    public void Follow(ClusterView view)
+    {
+        View = view;
+        Update();
+    }
+
+    public void Connect(ushort node, byte version)
+    {
+        _versions[node] = version;
+        Update();
+    }
+
+    public void Disconnect(ushort node)
+    {
+        _versions.Remove(node);
+        Update();
+    }
+
+    public void Tick()
+    {
+        int count = 0;
+        bool isSame = true;
+        foreach (PeerHoldings peer in All)
+        {
+            isSame &= peer.Origin is not { } origin || (count++ < _writers.Length && _writers[count - 1] == origin);
+        }
+
+        if (!isSame || count != _writers.Length)
+        {
+            _writers = [.. All.Select(static peer => peer.Origin).OfType<Origin>()];
+        }
+    }
+
+    private void Update()
+    {
+        All = [.. partitions.Peers.Where(peer => _versions.ContainsKey(peer.Node) && View?.IsInOtherRegion(peer.Node) != true)];
+        AreCurrent = Array.TrueForAll(All, peer => _versions[peer.Node] >= MessageVersions.WritePermits);
+        Tick();
+    }
+}
