@@ -10,6 +10,14 @@ partial: auto
 # Whether empty nodes may found a cluster: true, false, or auto (true until an upgrade finds a ready pod).
 newCluster: auto
 
+# Makes this release one region of a larger cluster; see "Several regions" in docs/kubernetes.md.
+region: {}
+#  index: 1                        # unique per region; node IDs start at 1000 * index + 1
+#  name: us
+#  seeds: [nodes.eu.example.com]
+#  domain: nodes.us.example.com    # nodes advertise POD.DOMAIN; default: their pod's IP address
+#  clusterName: marekvs            # the same in all regions; default: the name of this release
+
 image:
   repository: marekvs
   # The chart's appVersion if empty.
@@ -54,6 +62,8 @@ networkPolicy:
     - podSelector: {}
   monitors:
     - podSelector: {}
+  # The pods of other regions, such as "- ipBlock: {cidr: 10.2.0.0/16}". They may use the gossip and mesh ports.
+  regions: []
 
 # Needs the Prometheus Operator; add its namespace to networkPolicy.monitors.
 serviceMonitor:

@@ -42,6 +42,10 @@ spec:
                   message: partial cannot be changed, only false can be removed
                 - {rule: has(self.tlsSecretName) == has(oldSelf.tlsSecretName), message: TLS cannot be switched on or off}
                 - {rule: "has(oldSelf.restore) || !has(self.restore)", message: only a new cluster can be restored}
+                - {rule: "self.?region.?index.orValue(0) == oldSelf.?region.?index.orValue(0)", message: region.index cannot be changed}
+                - {rule: "self.?region.?name.orValue('') == oldSelf.?region.?name.orValue('')", message: region.name cannot be changed}
+                - rule: self.?region.?clusterName.orValue('') == oldSelf.?region.?clusterName.orValue('')
+                  message: region.clusterName cannot be changed
               properties:
                 size: {type: integer, default: 3, minimum: 1, maximum: 1000, description: "Number of nodes; the minimum when autoscaling."}
                 replicas: {type: integer, default: 3, minimum: 1, maximum: 16, description: Number of replicas of each partition.}
@@ -61,6 +65,28 @@ spec:
                     className: {type: string, maxLength: 253}
                 secretName: {type: string, minLength: 1, description: "A Secret with password, cluster-secret and, optionally, users."}
                 tlsSecretName: {type: string, minLength: 1, description: "A Secret with tls.crt, tls.key and ca.crt."}
+                region:
+                  type: object
+                  description: Makes this resource one region of a cluster that spans several Kubernetes clusters.
+                  required: [index]
+                  x-kubernetes-validations:
+                    - {rule: self.index == 0 || has(self.name), message: only region 0 may have no name}
+                  properties:
+                    index: {type: integer, minimum: 0, maximum: 64, description: Unique per region. Node IDs start at 1000 * index + 1.}
+                    name: {type: string, maxLength: 64, pattern: "^[-_.A-Za-z0-9]+$", description: Unique per region.}
+                    seeds:
+                      type: array
+                      items: {type: string, pattern: "^[^, ]+$"}
+                      description: Nodes of other regions, as host or host:port.
+                    domain:
+                      type: string
+                      pattern: "^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$"
+                      description: Nodes advertise POD.DOMAIN instead of their pod's IP address.
+                    clusterName:
+                      type: string
+                      maxLength: 64
+                      pattern: "^[-_.A-Za-z0-9]+$"
+                      description: The same in all regions. Defaults to the name of the resource.
                 autoscaling:
                   type: object
                   description: Targets for the average per node; the one that needs the most nodes decides.

@@ -7,7 +7,7 @@ internal sealed class TransferCommands(TimeProvider time)
 {
     private readonly Option<string> _name = Required<string>("--name", "The name of the backup.");
     private readonly Option<string> _layout = Required<string>("--layout", "The cluster layout, which a restore must match.");
-    private readonly Option<int> _node = Required<int>("--node", "The node ID.");
+    private readonly Option<int> _node = Required<int>("--node", "The node's position in its region, from 1.");
     private readonly Option<string> _data = Required<string>("--data", "The node's data directory.");
     private readonly Option<string> _store = Required<string>("--store", "A folder, or the URL of a bucket.");
     private readonly Option<string> _s3Secret = new("--s3-secret") { Description = "A folder with the S3 credentials." };

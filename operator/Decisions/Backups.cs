@@ -64,9 +64,9 @@ internal static class Backups
     public static Decision? Advance(Observation seen) => Status(seen).Running switch
     {
         null => Request(seen) is string request && request != Status(seen).Last?.Request ? Begin(seen) : null,
-        var running when seen.Job is not null => new(Phase.BackingUp, Doing(running)),
-        var running when Unmet(seen, running.Done + 1) is string why => Fail(seen, why),
-        var running => new(Phase.BackingUp, Doing(running), new Step.Create(WantedJob(seen)!)),
+        var running when seen.Job is not null => new(Phase.BackingUp, Doing(seen, running)),
+        var running when Unmet(seen, seen.NextNode(running)) is string why => Fail(seen, why),
+        var running => new(Phase.BackingUp, Doing(seen, running), new Step.Create(WantedJob(seen)!)),
     };
 
     /// <summary>For a cluster with nothing else to do, as a backup may take longer than the time between two.</summary>
@@ -100,9 +100,9 @@ internal static class Backups
 
     private static BackupsStatus Status(Observation seen) => seen.Cluster.Status?.Backups ?? new();
 
-    private static string Doing(Transfer running) => $"Backing up node {running.Done + 1} to {running.Name}";
+    private static string Doing(Observation seen, Transfer running) => $"Backing up node {seen.NextNode(running)} to {running.Name}";
 
-    private static Decision Proceed(Observation seen, Transfer running) => Note(Doing(running), Status(seen) with { Running = running });
+    private static Decision Proceed(Observation seen, Transfer running) => Note(Doing(seen, running), Status(seen) with { Running = running });
 
     private static Decision Complete(Transfer backup) => backup.Warning is null
         ? Note($"The backup {backup.Name} is complete", new(Last: backup))

@@ -46,6 +46,6 @@ internal static class Bootstrap
     /// IDs ignores it, and after an upgrade empty nodes would wait for an ID that nobody has.</summary>
     private static string? RestoreLabel(Observation seen, string? current) =>
         Restores.IsUnderWay(seen) ? seen.Cluster.Uid()
-        : seen.Cluster.Status?.Restore is { Done: > 0 } && (seen.Set is null || Health.Trouble(seen, seen.Size) is not null) ? current
+        : seen.Cluster.Status?.Restore is { Done: > 0 } && (seen.Set is null || Health.Trouble(seen, seen.Last) is not null) ? current
         : null;
 }

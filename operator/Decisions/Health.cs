@@ -10,26 +10,26 @@ internal static class Health
     /// <summary>Under load something is always on its way; this much is taken in well within a node's time to stop.</summary>
     public const long LagBytesMax = 16 << 20;
 
-    /// <summary>The first thing that is wrong with the nodes from 1 to a number, or null.</summary>
+    /// <summary>The first thing that is wrong with the nodes of this region up to an ID, or null.</summary>
     public static string? Trouble(Observation seen, int through)
     {
-        IEnumerable<int> ids = Enumerable.Range(1, through);
+        IEnumerable<int> ids = seen.IdsThrough(through);
         return ids.Select(id => OfNode(id, seen.Node(id)))
-            .Concat(ids.Select(id => OfLinks(seen.Node(id)!.Report!, through)))
+            .Concat(ids.Select(id => OfLinks(seen.Node(id)!.Report!, ids)))
             .Concat(ids.Select(id => OfCopies(seen.Node(id)!.Report!, seen)))
             .FirstOrDefault(trouble => trouble is not null);
     }
 
     /// <summary>Whether all nodes but the last serve together, and none of them is connected to that.</summary>
-    public static bool IsApartFromTheLast(Observation seen) => Enumerable.Range(1, seen.Size - 1).All(id =>
-        OfNode(id, seen.Node(id)) is null && seen.Node(id)!.Report is { } report && OfLinks(report, seen.Size - 1) is null &&
-        !report.Cluster.Members.Any(member => member.Node == seen.Size && member.Connected == 1));
+    public static bool IsApartFromTheLast(Observation seen) => seen.IdsThrough(seen.Last - 1).All(id =>
+        OfNode(id, seen.Node(id)) is null && seen.Node(id)!.Report is { } report && OfLinks(report, seen.IdsThrough(seen.Last - 1)) is null &&
+        !report.Cluster.Members.Any(member => member.Node == seen.Last && member.Connected == 1));
 
-    /// <summary>What keeps a node from passing its writes to the nodes from 1 to a number, or null.</summary>
-    public static string? OfLinks(NodeReport report, int through)
+    /// <summary>What keeps a node from passing its writes to these peers, or null.</summary>
+    public static string? OfLinks(NodeReport report, IEnumerable<int> peers)
     {
         int self = report.Node.Id;
-        return Enumerable.Range(1, through).Where(peer => peer != self)
+        return peers.Where(peer => peer != self)
             .Select(peer => report.Cluster.Members.FirstOrDefault(member => member.Node == peer) switch
             {
                 null or { Connected: 0 } => $"node {self} is not connected to node {peer}",
@@ -55,7 +55,8 @@ internal static class Health
 
     private static string? OfCopies(NodeReport report, Observation seen)
     {
-        if (report.Cluster.Members.FirstOrDefault(member => member.Node > seen.Size && member.Connected == 1) is { } removed)
+        IEnumerable<MemberFacts> region = report.Cluster.Members.Where(member => member.Region == (seen.Spec.Region?.Name ?? ""));
+        if (region.FirstOrDefault(member => (member.Node < seen.First || member.Node > seen.Last) && member.Connected == 1) is { } removed)
         {
             return $"node {report.Node.Id} still counts node {removed.Node} as a member";
         }

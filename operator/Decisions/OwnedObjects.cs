@@ -39,9 +39,9 @@ internal static class OwnedObjects
             return null;
         }
 
-        int size = Volumes.LastInUse(seen) is > 0 and int earlier ? Math.Max(earlier, seen.Spec.Replicas) : seen.Spec.Size;
+        int size = Volumes.LastInUse(seen) is > 0 and int earlier ? Math.Max(seen.SizeThrough(earlier), seen.Spec.Replicas) : seen.Spec.Size;
         V1StatefulSet set = ClusterObjects.StatefulSet(seen.Cluster, size, Template(seen));
-        return Restores.RefuseVolumes(seen) ?? Volumes.RefuseStale(seen, size) ??
+        return Restores.RefuseVolumes(seen) ?? Volumes.RefuseStale(seen, seen.First + size - 1) ??
             new(Phase.Creating, $"Creating a StatefulSet of size {size}", new Step.Create(set));
     }
 

@@ -29,7 +29,7 @@ internal static class Planner
         RestartIdle(seen) ??
         RestartIsolated(seen) ??
         FinishRemoval(seen) ??
-        Await(Health.Trouble(seen, seen.Size)) ??
+        Await(Health.Trouble(seen, seen.Last)) ??
         Volumes.Retire(seen) ??
         Backups.Advance(seen) ??
         Roll(seen) ??
@@ -53,7 +53,7 @@ internal static class Planner
 
     private static Decision? AwaitKubernetes(Observation seen) => Await(
         seen.Set!.Status?.ObservedGeneration != seen.Set.Generation() ? "Kubernetes has not yet acted on the StatefulSet"
-        : seen.Nodes.FirstOrDefault(node => node.IsTerminating || node.Id > seen.Size) is { } node ? $"node {node.Id} is stopping"
+        : seen.Nodes.FirstOrDefault(node => node.IsTerminating || node.Id > seen.Last) is { } node ? $"node {node.Id} is stopping"
         : null);
 
     /// <summary>Brings back nodes that somebody removed without a drain; their partitions could not heal without them.</summary>
@@ -65,8 +65,8 @@ internal static class Planner
     /// <summary>Brings back the node that was just removed if some partition has no copy without it: its drain may have been
     /// confirmed during a cut that no round saw, or those who took over may be lost.</summary>
     private static Decision? Recall(Observation seen) =>
-        Volumes.LastInUse(seen) is int last && last > seen.Size && seen.Nodes.Any(node => node.Report?.Cluster.EffectiveReplicasMin == 0)
-            ? new(Phase.ScalingUp, $"Bringing node {last} back: it may have the only replica of a partition", new Step.Scale(last))
+        Volumes.LastInUse(seen) is int last && last > seen.Last && seen.Nodes.Any(node => node.Report?.Cluster.EffectiveReplicasMin == 0)
+            ? new(Phase.ScalingUp, $"Bringing node {last} back: it may have the only replica of a partition", new Step.Scale(seen.SizeThrough(last)))
             : null;
 
     /// <summary>Clears away a Job that has done its part or is no longer wanted, so later rules see the wanted one or none.</summary>
@@ -108,13 +108,13 @@ internal static class Planner
     /// cluster cannot get healthy before that node is replaced.</summary>
     private static Decision? RestartIsolated(Observation seen) =>
         seen.Size > 1 && seen.Nodes.Where(node => !Revision.IsCurrent(node.Pod, seen.Set!)).ToArray() is [var outdated] &&
-        outdated.Id == seen.Size && Health.IsApartFromTheLast(seen)
+        outdated.Id == seen.Last && Health.IsApartFromTheLast(seen)
             ? new(Phase.Rolling, $"Replacing node {outdated.Id}, which is outdated and disconnected", new Step.Restart(outdated))
             : null;
 
     private static Decision? FinishRemoval(Observation seen)
     {
-        int last = seen.Size;
+        int last = seen.Last;
         if (!IsToGo(seen, last))
         {
             return null;
@@ -123,7 +123,7 @@ internal static class Planner
         ObservedNode? node = seen.Node(last);
         if (node?.Report is null && !Volumes.WasBound(seen.Volumes.GetValueOrDefault(last)))
         {
-            return new(Phase.ScalingDown, $"Removing node {last}, which has no volume", new Step.Scale(last - 1));
+            return new(Phase.ScalingDown, $"Removing node {last}, which has no volume", new Step.Scale(seen.Size - 1));
         }
 
         if (node is not { IsDraining: true, Report: { } report })
@@ -132,10 +132,10 @@ internal static class Planner
         }
 
         // A drain is confirmed by the peers that are connected, so all must be.
-        return Await(Health.Trouble(seen, last - 1) ?? Health.OfLinks(report, last - 1)) ?? report.Drain switch
+        return Await(Health.Trouble(seen, last - 1) ?? Health.OfLinks(report, seen.IdsThrough(last - 1))) ?? report.Drain switch
         {
             { Checkpoint: "done", Confirmed: true } =>
-                new(Phase.ScalingDown, $"Removing node {last}: the others have taken over", new Step.Scale(last - 1)),
+                new(Phase.ScalingDown, $"Removing node {last}: the others have taken over", new Step.Scale(seen.Size - 1)),
             { Checkpoint: "running" } => Drain(node) with { Step = null },
             _ => Drain(node),
         };
@@ -148,11 +148,11 @@ internal static class Planner
 
     private static Decision? Scale(Observation seen)
     {
-        int next = seen.Size + 1;
+        int next = seen.Last + 1;
         return (Autoscaler.WantedSize(seen.Cluster) - seen.Size) switch
         {
-            > 0 => Volumes.RefuseStale(seen, next) ?? new(Phase.ScalingUp, $"Adding node {next}", new Step.Scale(next)),
-            < 0 => Drain(seen.Node(seen.Size)!),
+            > 0 => Volumes.RefuseStale(seen, next) ?? new(Phase.ScalingUp, $"Adding node {next}", new Step.Scale(seen.Size + 1)),
+            < 0 => Drain(seen.Node(seen.Last)!),
             _ => null,
         };
     }
@@ -161,5 +161,5 @@ internal static class Planner
 
     private static Decision? Await(string? trouble) => trouble is null ? null : new(Phase.Waiting, $"Waiting because {trouble}");
 
-    private static bool IsToGo(Observation seen, int id) => id == seen.Size && id > Autoscaler.WantedSize(seen.Cluster);
+    private static bool IsToGo(Observation seen, int id) => id == seen.Last && seen.Size > Autoscaler.WantedSize(seen.Cluster);
 }

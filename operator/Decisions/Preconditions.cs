@@ -11,6 +11,7 @@ internal static class Preconditions
     /// <summary>The first that is not met, or null.</summary>
     public static string? Unmet(Observation seen) =>
         OfSpec(seen.Cluster) ??
+        OfRegion(seen) ??
         OfSecret(seen, seen.Spec.SecretName, Names.PasswordKey, Names.ClusterSecretKey) ??
         OfSecret(seen, seen.Spec.TlsSecretName, "tls.crt", "tls.key", Names.AuthoritiesKey) ??
         OfAuthorities(seen, seen.Spec.TlsSecretName);
@@ -30,10 +31,19 @@ internal static class Preconditions
             "Autoscaling by memory or disk needs sharding, but spec.partial is false",
         var spec when NodeVariables.Reserved(cluster).Find(own => spec.Settings.ContainsKey(own.Name)) is { } variable =>
             $"spec.settings may not have {variable.Name}: the operator sets it",
+        var spec when spec.Settings.ContainsKey("MAREKVS_REGION") => "spec.settings may not have MAREKVS_REGION: use spec.region",
         { Backups: not null } spec when spec.Settings.ContainsKey("MAREKVS_BACKUP_DIR") =>
             "spec.settings may not have MAREKVS_BACKUP_DIR together with spec.backups",
         _ => null,
     };
+
+    /// <summary>The index is immutable, but a recreated resource can meet the volumes of one that had another.</summary>
+    private static string? OfRegion(Observation seen) =>
+        seen.Volumes.FirstOrDefault(volume => seen.SizeThrough(volume.Key) is < 1 or > RegionSpec.NodesMax).Value is { } foreign
+            ? $"{foreign.Name()} belongs to another spec.region.index"
+        : Restores.IsUnderWay(seen) && seen.Spec.Region?.Seeds is [_, ..]
+            ? "A restore founds a new cluster, which cannot join running regions: remove spec.restore or spec.region.seeds"
+        : null;
 
     private static string? OfSecret(Observation seen, string? name, params string[] keys) =>
         name is null ? null

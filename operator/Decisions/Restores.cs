@@ -38,7 +38,7 @@ internal static class Restores
         }
 
         Transfer restore = Progress(seen);
-        string doing = $"Restoring node {restore.Done + 1} from {restore.Name}";
+        string doing = $"Restoring node {seen.NextNode(restore)} from {restore.Name}";
         return seen.Job switch
         {
             _ when restore != seen.Cluster.Status?.Restore => new(Phase.Restoring, doing, new Step.NoteRestore(restore)),
@@ -52,10 +52,10 @@ internal static class Restores
         };
     }
 
-    /// <summary>Nodes that got no data start after node 1, or they would serve as an empty cluster.</summary>
+    /// <summary>Nodes that got no data start after the first, or they would serve as an empty cluster.</summary>
     private static Decision? Release(Observation seen) =>
         seen.Nodes.FirstOrDefault(node => NodePod.IsHeld(node.Pod.Spec)) is { } held &&
-        (held.Id <= seen.NodesWithAllData || Health.OfNode(1, seen.Node(1)) is null)
+        (seen.SizeThrough(held.Id) <= seen.NodesWithAllData || Health.OfNode(seen.First, seen.Node(seen.First)) is null)
             ? new(Phase.Restoring, $"Starting node {held.Id}", new Step.Restart(held))
             : null;
 

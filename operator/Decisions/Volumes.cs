@@ -37,7 +37,7 @@ internal static class Volumes
 
     /// <summary>Marks the volume of a removed node; for a cluster that is healthy without it.</summary>
     public static Decision? Retire(Observation seen) =>
-        LastInUse(seen) is int last && last > seen.Size
+        LastInUse(seen) is int last && last > seen.Last
             ? new Decision(
                 Phase.ScalingDown, $"Every partition has all its replicas without node {last}; {seen.Volumes[last].Name()} is kept",
                 new Step.Mark(seen.Volumes[last], seen.Now))
@@ -56,7 +56,7 @@ internal static class Volumes
     }
 
     private static IEnumerable<V1PersistentVolumeClaim> OfMembers(Observation seen) =>
-        seen.Volumes.Where(volume => volume.Key <= seen.Size).OrderBy(volume => volume.Key).Select(volume => volume.Value);
+        seen.Volumes.Where(volume => volume.Key <= seen.Last).OrderBy(volume => volume.Key).Select(volume => volume.Value);
 
     private static decimal Requested(V1PersistentVolumeClaim volume) => volume.Spec.Resources.Requests["storage"].ToDecimal();
 

@@ -22,6 +22,8 @@ internal sealed record ClusterSpec
 
     public string? TlsSecretName { get; init; }
 
+    public RegionSpec? Region { get; init; }
+
     public AutoscalingSpec? Autoscaling { get; init; }
 
     public BackupsSpec? Backups { get; init; }
@@ -49,6 +51,20 @@ internal sealed record ClusterSpec
 
 /// <summary>The volume of each node.</summary>
 internal sealed record StorageSpec(ResourceQuantity Size, string? ClassName = null);
+
+/// <summary>Makes the resource one region of a cluster that spans several Kubernetes clusters.</summary>
+/// <param name="Index">Selects the region's block of node IDs. Only region 0 has node 1, so no other can found a cluster.</param>
+/// <param name="Name">Null for the default region.</param>
+/// <param name="Seeds">Nodes of other regions.</param>
+/// <param name="Domain">Nodes advertise <c>POD.DOMAIN</c>; without it, their pod's IP address.</param>
+/// <param name="ClusterName">The same in all regions; by default the name of the resource.</param>
+internal sealed record RegionSpec(int Index, string? Name = null, List<string>? Seeds = null, string? Domain = null, string? ClusterName = null)
+{
+    /// <summary>Node IDs per region, and the largest size that the resource definition allows.</summary>
+    public const int NodesMax = 1000;
+
+    public static int FirstNode(RegionSpec? region) => ((region?.Index ?? 0) * NodesMax) + 1;
+}
 
 /// <summary>The identity that nodes and Jobs run with.</summary>
 /// <param name="User">The ID of user and group.</param>

@@ -9,7 +9,7 @@ internal sealed record NodeFacts(int Id, string State, long UptimeSeconds, strin
 
 internal sealed record ClusterFacts(int UnderreplicatedPartitions, int EffectiveReplicasMin, IReadOnlyList<MemberFacts> Members);
 
-internal sealed record MemberFacts(int Node, string State, int Connected = 0, long LagBytes = 0);
+internal sealed record MemberFacts(int Node, string State, int Connected = 0, long LagBytes = 0, string Region = "");
 
 internal sealed record DrainFacts(string Checkpoint, bool Confirmed);
 

@@ -19,16 +19,28 @@ internal sealed record Observation(
 {
     public ClusterSpec Spec => Cluster.Spec;
 
-    /// <summary>The StatefulSet runs the nodes from 1 to this.</summary>
+    /// <summary>The number of nodes that the StatefulSet runs, with the IDs <see cref="First"/> to <see cref="Last"/>.</summary>
     public int Size => Set?.Spec.Replicas ?? 0;
+
+    public int First => RegionSpec.FirstNode(Spec.Region);
+
+    public int Last => First + Size - 1;
 
     /// <summary>Whether a node may lack some of the data.</summary>
     public bool IsPartial => Spec.Partial ?? Size > Spec.Replicas;
 
-    /// <summary>The nodes from 1 to this have all data between them.</summary>
+    /// <summary>This many nodes, counted from the first, have all data between them.</summary>
     public int NodesWithAllData => IsPartial ? Size : 1;
 
     public bool OwnsSet => Set?.GetController()?.Uid == Cluster.Uid();
+
+    /// <summary>The size at which a node is the last.</summary>
+    public int SizeThrough(int id) => id - First + 1;
+
+    public IEnumerable<int> IdsThrough(int id) => Enumerable.Range(First, SizeThrough(id));
+
+    /// <summary>The node that a backup or restore handles next.</summary>
+    public int NextNode(Transfer transfer) => First + transfer.Done;
 
     public ObservedNode? Node(int id) => Nodes.FirstOrDefault(node => node.Id == id);
 }

@@ -46,7 +46,7 @@ internal static class ClusterObjects
         {
             Replicas = size,
             ServiceName = Names.HeadlessService(cluster),
-            Ordinals = new() { Start = 1 },
+            Ordinals = new() { Start = RegionSpec.FirstNode(cluster.Spec.Region) },
             PodManagementPolicy = "Parallel",
             UpdateStrategy = new() { Type = "OnDelete" },
             Selector = new() { MatchLabels = Names.Labels(cluster) },

@@ -36,11 +36,14 @@ internal static class NodeVariables
             Secret("MAREKVS_CLUSTER_SECRET", spec, Names.ClusterSecretKey),
             Secret("MAREKVS_USERS", spec, "users", isOptional: true),
             Value("MAREKVS_CLUSTER", "gossip"),
-            Value("MAREKVS_CLUSTER_NAME", cluster.Name()),
+            Value("MAREKVS_CLUSTER_NAME", spec.Region?.ClusterName ?? cluster.Name()),
             Value("MAREKVS_REPLICAS", spec.Replicas.ToString(CultureInfo.InvariantCulture)),
             Value("MAREKVS_PARTIAL", spec.Partial switch { true => "true", false => "false", null => "auto" }),
-            Value("MAREKVS_SEEDS", domain),
-            Value("MAREKVS_ADVERTISE", $"$(POD_NAME).{domain}"),
+            Value("MAREKVS_SEEDS", string.Join(',', (spec.Region?.Seeds ?? []).Prepend(domain))),
+            spec.Region is { Domain: null }
+                ? Field("MAREKVS_ADVERTISE", "status.podIP")
+                : Value("MAREKVS_ADVERTISE", $"$(POD_NAME).{spec.Region?.Domain ?? domain}"),
+            .. spec.Region?.Name is string region ? new[] { Value("MAREKVS_REGION", region) } : [],
             Value(Fallback + "MAREKVS_CLUSTER_ALONE_MS", "35000"),
             Value("MAREKVS_DATA_DIR", "/data"),
             .. NodePod.Ports.Select(port => Value($"MAREKVS_{port.Name.ToUpperInvariant()}_ADDR", $"*:{port.ContainerPort}")),

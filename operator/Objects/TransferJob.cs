@@ -12,7 +12,7 @@ internal static class TransferJob
     {
         MarekvsCluster cluster = seen.Cluster;
         V1PodSpec pod = Pod(seen, backup, backups.To, isRestore: false);
-        Pass(pod, "host", $"{cluster.Name()}-{backup.Done + 1}.{Names.HeadlessService(cluster)}.{cluster.Namespace()}.svc");
+        Pass(pod, "host", $"{cluster.Name()}-{seen.NextNode(backup)}.{Names.HeadlessService(cluster)}.{cluster.Namespace()}.svc");
         Pass(pod, "port", $"{NodePod.Resp.ContainerPort}");
         Mount(pod, Secret("secret", seen.Spec.SecretName));
         if (seen.Spec.TlsSecretName is string tls)
@@ -47,7 +47,7 @@ internal static class TransferJob
 
     private static V1PodSpec Pod(Observation seen, Transfer transfer, StoreSpec store, bool isRestore)
     {
-        int node = transfer.Done + 1;
+        int node = seen.NextNode(transfer);
         V1PodSpec pod = NodePod.Confined(
             seen.Spec, Container(seen.OperatorImage, isRestore ? "restore" : "backup", ContainerResources.OfJob(seen.Spec)));
 
@@ -56,8 +56,8 @@ internal static class TransferJob
         pod.RestartPolicy = "Never";
         pod.Affinity = Beside(seen.Cluster, node);
         Pass(pod, "name", transfer.Name);
-        Pass(pod, "node", $"{node}");
-        Pass(pod, "layout", seen.IsPartial ? $"partial: true, size: {transfer.Nodes}, replicas: {seen.Spec.Replicas}" : "partial: false");
+        Pass(pod, "node", $"{transfer.Done + 1}");
+        Pass(pod, "layout", Layout(seen, transfer));
         Mount(pod, Claim(Names.DataVolume, $"{Names.DataVolume}-{seen.Cluster.Name()}-{node}"), isWritten: isRestore);
         if (store.S3 is { } s3)
         {
@@ -74,6 +74,11 @@ internal static class TransferJob
 
         return pod;
     }
+
+    /// <summary>The settings that a restored cluster must share with the original. A data directory belongs to one node ID.</summary>
+    private static string Layout(Observation seen, Transfer transfer) =>
+        (seen.IsPartial ? $"partial: true, size: {transfer.Nodes}, replicas: {seen.Spec.Replicas}" : "partial: false") +
+        (seen.Spec.Region is { Index: > 0 } region ? $", region.index: {region.Index}" : "");
 
     /// <summary>Runs a command of the operator's program.</summary>
     public static V1Container Container(string image, string command, V1ResourceRequirements resources) => new()

@@ -77,6 +77,24 @@ public sealed class ManifestTests
         Deploy.Parse(await HelmAsync("template marekvs --set security.assignedByPlatform=true")));
 
     [TestMethod]
+    [DataRow(null, "fieldPath: status.podIP")]
+    [DataRow("us.example.com", "$(POD_NAME).us.example.com")]
+    public async Task Chart_ForARegion_HasThePodsOfTheOperator(string? domain, string advertised)
+    {
+        string yaml = await HelmAsync(
+            "template marekvs --set region.index=2,region.name=us,region.seeds={eu.example.com,10.1.0.7:7946},region.clusterName=shop," +
+            "networkPolicy.regions[0].ipBlock.cidr=10.1.0.0/16" + (domain is null ? "" : $",region.domain={domain}"));
+        List<object> objects = Deploy.Parse(yaml);
+
+        var region = new RegionSpec(2, "us", ["eu.example.com", "10.1.0.7:7946"], domain, "shop");
+        AssertSame(Example with { Spec = Example.Spec with { Region = region } }, objects);
+        Assert.Contains(advertised, yaml);
+        Assert.Contains(".svc,eu.example.com,10.1.0.7:7946", yaml);
+        Assert.AreEqual(2001, objects.OfType<V1StatefulSet>().Single().Spec.Ordinals.Start);
+        Assert.AreEqual("10.1.0.0/16", objects.OfType<V1NetworkPolicy>().Single().Spec.Ingress[0].FromProperty[1].IpBlock.Cidr);
+    }
+
+    [TestMethod]
     public async Task Chart_WithTheValuesOfASubchart_TakesNoNameFromTheRelease()
     {
         const string Options = "--set serviceMonitor.enabled=true,tlsSecretName=tls";
@@ -89,6 +107,11 @@ public sealed class ManifestTests
     [DataRow("serviceMonitor.enabled=true", "targetLabel: instance")]
     [DataRow("newCluster=null", "FOUNDER: \"1\"")]
     [DataRow("newCluster=false", "FOUNDER: \"none\"")]
+    [DataRow("region=null", "start: 1\n")]
+    [DataRow("region.index=0", "status.podIP")]
+    [DataRow("region.name=us", "region.index is required")]
+    [DataRow("region.index=1", "region.name is required")]
+    [DataRow("region.index=0,region.seeds={us.example.com}", "networkPolicy.regions is empty")]
     [DataRow("size=2", "size is less than replicas")]
     [DataRow("sise=5", "sise")]
     [DataRow("settings.MAREKVS_DATA_DIR=/tmp", "the chart sets it")]

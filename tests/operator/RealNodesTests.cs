@@ -68,6 +68,24 @@ public sealed class RealNodesTests
         Assert.AreNotEqual(ClusterId(kubelet.Nodes[1]), ClusterId(others.Nodes[2]));
     }
 
+    [TestMethod]
+    public async Task SecondRegion_JoinsTheFirst_AndScalesAfterThatIsLost()
+    {
+        using var authority = new TestAuthority();
+        using var east = new ProcessKubelet(TlsSecret(authority));
+        using var west = new ProcessKubelet(TlsSecret(authority));
+        ClusterSpec usual = OneCopy with { Settings = new(OneCopy.Settings) { ["MAREKVS_CLUSTER_DOWN_MS"] = "5000" } };
+        await using World first = await CreateAsync(east, authority, usual with { Region = new(0) });
+        await WriteAsync(east.Nodes[1], "east");
+        await using World second = await CreateAsync(west, authority, usual with { Size = 2, Region = new(1, "west", [east.GossipAddress(1)]) });
+        Assert.AreEqual(ClusterId(east.Nodes[1]), ClusterId(west.Nodes[1001]));
+
+        east.Nodes[1].Kill();
+        await WriteAsync(west.Nodes[1002], "west");
+        await ReachAsync(second, spec => spec with { Size = 1 });
+        await AssertHasAsync(west.Nodes[1001], _acknowledged);
+    }
+
     private static string ClusterId(NodeProcess node)
     {
         using RespClient client = LogIn(node);

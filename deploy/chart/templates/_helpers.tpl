@@ -9,6 +9,8 @@ app.kubernetes.io/instance: {{ include "marekvs.name" . | quote }}
 
 {{/* The variables that make a pod a member. */}}
 {{- define "marekvs.env" -}}
+{{- $region := .Values.region | default dict -}}
+{{- $domain := print (include "marekvs.name" .) "-nodes.$(POD_NAMESPACE).svc" -}}
 {{- $secret := .Values.secretName | default (include "marekvs.name" .) | quote -}}
 - name: POD_NAME
   valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -27,11 +29,20 @@ app.kubernetes.io/instance: {{ include "marekvs.name" . | quote }}
 - name: MAREKVS_USERS
   valueFrom: {secretKeyRef: {name: {{ $secret }}, key: users, optional: true}}
 - {name: MAREKVS_CLUSTER, value: gossip}
-- {name: MAREKVS_CLUSTER_NAME, value: {{ include "marekvs.name" . | quote }}}
+- {name: MAREKVS_CLUSTER_NAME, value: {{ $region.clusterName | default (include "marekvs.name" .) | quote }}}
 - {name: MAREKVS_REPLICAS, value: {{ .Values.replicas | quote }}}
 - {name: MAREKVS_PARTIAL, value: {{ .Values.partial | quote }}}
-- {name: MAREKVS_SEEDS, value: "{{ include "marekvs.name" . }}-nodes.$(POD_NAMESPACE).svc"}
-- {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).{{ include "marekvs.name" . }}-nodes.$(POD_NAMESPACE).svc"}
+- {name: MAREKVS_SEEDS, value: {{ prepend ($region.seeds | default list) $domain | join "," | quote }}}
+{{- if and $region (not $region.domain) }}
+# Names under .svc do not resolve in another Kubernetes cluster.
+- name: MAREKVS_ADVERTISE
+  valueFrom: {fieldRef: {fieldPath: status.podIP}}
+{{- else }}
+- {name: MAREKVS_ADVERTISE, value: "$(POD_NAME).{{ $region.domain | default $domain }}"}
+{{- end }}
+{{- with $region.name }}
+- {name: MAREKVS_REGION, value: {{ quote . }}}
+{{- end }}
 # Longer than the 30 s for which cluster DNS commonly caches an answer.
 - {name: FALLBACK_MAREKVS_CLUSTER_ALONE_MS, value: "35000"}
 - {name: MAREKVS_DATA_DIR, value: /data}

@@ -15,6 +15,9 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "marekvs.labels" . | nindent 14 }}
+        {{- with .Values.networkPolicy.regions }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       ports:
         - {port: 7373}
         - {port: 7946, protocol: UDP}

@@ -6,6 +6,20 @@
 {{- fail (printf "settings may not have %s: the chart sets it" .name) }}
 {{- end }}
 {{- end }}
+{{- with .Values.region }}
+{{- if not (hasKey . "index") }}
+{{- fail "region.index is required: 0 for the first region, and another number for each further one" }}
+{{- else if and (int .index) (not .name) }}
+{{- fail "region.name is required: only region 0 may have no name" }}
+{{- else if and .seeds $.Values.networkPolicy.enabled (not $.Values.networkPolicy.regions) }}
+{{- fail "networkPolicy.regions is empty, so the nodes of other regions could not connect" }}
+{{- end }}
+{{- end }}
+{{- $firstNode := (.Values.region).index | int | mul 1000 | add1 }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "marekvs.name" .) }}
+{{- if ne (dig "spec" "ordinals" "start" $firstNode $installed | int64) $firstNode }}
+{{- fail "region.index cannot be changed: every node would be replaced by an empty one" }}
+{{- end }}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tlsSecretName) -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -18,7 +32,7 @@ spec:
   serviceName: {{ include "marekvs.name" . }}-nodes
   # The ordinal is the node's number, and there is no node 0.
   ordinals:
-    start: 1
+    start: {{ $firstNode }}
   # After an outage no node waits for another that cannot start.
   podManagementPolicy: Parallel
   minReadySeconds: 10

@@ -27,8 +27,10 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
             variables[name] = Address(name, id);
         }
 
-        IEnumerable<int> pods = Enumerable.Range(1, store.All<V1StatefulSet>().Single().Spec.Replicas!.Value);
-        variables["MAREKVS_SEEDS"] = string.Join(',', pods.Select(seed => Address("MAREKVS_GOSSIP_ADDR", seed)));
+        // The first seed is the headless Service.
+        V1StatefulSetSpec set = store.All<V1StatefulSet>().Single().Spec;
+        IEnumerable<string> pods = Enumerable.Range(set.Ordinals.Start!.Value, set.Replicas!.Value).Select(GossipAddress);
+        variables["MAREKVS_SEEDS"] = string.Join(',', pods.Concat(variables["MAREKVS_SEEDS"].Split(',').Skip(1)));
         variables["MAREKVS_ADVERTISE"] = "127.0.0.1";
         variables["MAREKVS_PORT_TLS"] = TlsPort(id);
         variables["MAREKVS_PLAIN"] = "true";
@@ -80,6 +82,8 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
             .InvokeAsync(new() { Error = output, ProcessTerminationTimeout = null });
         return status == 0 ? null : output.ToString();
     }
+
+    public string GossipAddress(int id) => Address("MAREKVS_GOSSIP_ADDR", id);
 
     public HttpMessageHandler Connect(V1Secret? tls) => NodeClient.Sockets(tls);
 
