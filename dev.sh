@@ -17,6 +17,7 @@ usage: ./dev.sh COMMAND [ARGUMENT...]
   compat [UNIT]    run units of Redis's own test suite, all or those named; tests/compat/README.md says more
   sim [SEED [KEY]] simulate whole clusters: many seeds, those from FIRST-LAST, or one with its trace, and that of a key
   soak MINUTES     five real nodes under load and faults, with a checker (as root); without MINUTES it says more
+  upgrade COMMIT   upgrade real clusters from that commit node by node under load, with the same checker
   docs             regenerate docs/commands.md and docs/settings.md
   pack             make packages, archives and the image; lists what there is
   bench            run a benchmark, such as "bench sustained" or "bench cluster"; without a name, list them
@@ -117,7 +118,7 @@ case "$command" in
     fi
     ;;
   demo) dotnet run -c Release --project tests/cluster -- demo ;;
-  soak) dotnet run -c Release --project tests/cluster -- soak "$@" ;;
+  soak | upgrade) dotnet run -c Release --project tests/cluster -- "$command" "$@" ;;
   docs) dotnet run -c Release --project tests/compat -- docs ;;
   pack) packaging/pack.sh "$@" ;;
   bench) dotnet run -c Release --project tests/benchmarks -- "$@" ;;

@@ -6,6 +6,7 @@ using Marekvs.Benchmarks.Export;
 using Marekvs.Benchmarks.Import;
 using Marekvs.Benchmarks.Large;
 using Marekvs.Benchmarks.Micro;
+using Marekvs.Benchmarks.Regions;
 using Marekvs.Benchmarks.Size;
 using Marekvs.Benchmarks.Sustained;
 
@@ -62,6 +63,10 @@ const string Usage = """
                   --keys 80000           100-byte values for the pipelined steps; other steps use fewer
                   --pipeline 50          pipeline depth
                   --from memory|store    store unloads the keys from memory before the first read
+      regions   two sites over a delayed link, with and without region names: latency, lag and WAN traffic (needs root)
+                  --nodes 3              nodes per site; above 3, each region is sharded
+                  --rtt 60               round-trip time between the sites in ms
+                  --seconds 2            approximate time limit of each step
       micro     microbenchmarks, with BenchmarkDotNet
                   --filter keyspace      run only classes whose name contains this text
 
@@ -114,6 +119,9 @@ try
         case "copies":
             await CopiesRun.RunAsync(options);
             return 0;
+        case "regions":
+            await RegionsRun.RunAsync(options);
+            return 0;
         case "micro":
             MicroBenchmarks.Run(options);
             return 0;
@@ -122,7 +130,7 @@ try
             return args.Length == 0 || args[0] is "--help" or "-h" ? 0 : 2;
     }
 }
-catch (OptionException mistake)
+catch (Exception mistake) when (mistake is OptionException or AssertInconclusiveException)
 {
     Console.Error.WriteLine(mistake.Message);
     return 2;

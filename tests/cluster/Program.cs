@@ -5,15 +5,15 @@ using Microsoft.Testing.Platform.Builder;
 
 namespace Marekvs.Cluster.Tests;
 
-/// <summary>The tests of this folder, or the tools <c>soak</c> and <c>demo</c>.</summary>
+/// <summary>The tests of this folder, or the tools <c>soak</c>, <c>upgrade</c> and <c>demo</c>.</summary>
 internal static class Program
 {
     private static async Task<int> Main(string[] args)
     {
-        if (args is ["soak", .. string[] rest])
+        if (args is ["soak" or "upgrade", .. string[] rest])
         {
             NodeRuntime.CompileQuickly();
-            return await SoakTool.RunAsync(rest);
+            return await (args[0] == "soak" ? SoakTool.RunAsync(rest) : UpgradeRun.RunAsync(rest));
         }
 
         if (args is ["demo"])

@@ -1,18 +1,37 @@
 using System.Net.Sockets;
+using Marekvs.Cluster.Tests.Histories;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
 namespace Marekvs.Cluster.Tests.Soak;
 
-/// <summary>What the nodes say of themselves. It tells when a round may begin and which promises held in it, never whether
-/// they were kept.</summary>
-internal sealed class ClusterWatch(ProcessCluster cluster)
+/// <summary>Queries all nodes. Their own status decides only when a round may begin and which guarantees apply to it, never
+/// whether those were kept.</summary>
+internal sealed class ClusterWatch(ProcessCluster cluster, SoakLayout layout)
 {
     /// <summary>Says when what has to come is given up: far beyond what an overloaded machine needs.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ShowFrom = TimeSpan.FromSeconds(5);
+
+    public static T At<T>(NodeProcess node, Func<RespClient, T> ask)
+    {
+        using RespClient client = node.Connect();
+        return ask(client);
+    }
+
+    public string? FindAtAny(Func<RespClient, string?> complaint) => cluster.Nodes
+        .Select((node, i) => At(node, complaint) is { } found ? $"node {i + 1}: {found}" : null)
+        .FirstOrDefault(found => found is not null);
+
+    /// <summary>Null if all nodes have the same data for a round, and that fits its history.</summary>
+    public string? FindDisagreement(Round round, out ObservedState state)
+    {
+        ObservedState first = state = At(cluster.Nodes[0], round.Observe);
+        return SoakCheck.OfState([.. round.History], first).FirstOrDefault() ??
+            FindAtAny(client => round.Observe(client).DifferenceTo(first) is { } place ? $"{place} is not as at node 1" : null);
+    }
 
     /// <summary>Asks until there is no complaint, or a node has ended. One that lasts is shown meanwhile.</summary>
     /// <returns>Null, or the last complaint.</returns>
@@ -60,6 +79,18 @@ internal sealed class ClusterWatch(ProcessCluster cluster)
     /// <summary>Whether all nodes answer, and <see cref="ReadLinks"/> is as it was.</summary>
     public bool HasKept(string? links) => Ask(ReadLinks) == links;
 
+    /// <summary>A text that stays the same as long as no connection within a region breaks.</summary>
+    /// <exception cref="IOException">A node does not answer.</exception>
+    public string ReadRegionLinks() => string.Join(' ', layout.Regions.SelectMany(region =>
+    {
+        NodeProcess[] nodes = [.. layout.NodesIn(region).Select(id => cluster.Nodes[id - 1])];
+        string[] ids = [.. nodes.Select(node => At(node, client => client.Demand("CLUSTER", "MYID").Text))];
+        return nodes.Select(node => At(node, client => string.Join(',', LinksOf(client, ids))));
+    }));
+
+    /// <summary>Whether all nodes answer, and <see cref="ReadRegionLinks"/> is as it was.</summary>
+    public bool HasKeptInRegions(string? links) => Ask(ReadRegionLinks) == links;
+
     private static string? Ask(Func<string?> question)
     {
         try
@@ -72,8 +103,10 @@ internal sealed class ClusterWatch(ProcessCluster cluster)
         }
     }
 
-    private static IEnumerable<long> LinksOf(RespClient client) => client.Demand("CLUSTER", "LINKS").Items
-        .Select(link => link.Items.SkipWhile(item => item.Text != "create-time").ElementAt(1).Integer).Order();
+    private static IEnumerable<long> LinksOf(RespClient client, string[]? peers = null) => client.Demand("CLUSTER", "LINKS").Items
+        .Where(link => peers?.Contains(FieldOf(link, "node").Text) ?? true).Select(link => FieldOf(link, "create-time").Integer).Order();
+
+    private static RespReply FieldOf(RespReply map, string name) => map.Items.SkipWhile(item => item.Text != name).ElementAt(1);
 
     private static Dictionary<string, string> Figures(RespClient client, params string[] command) =>
         client.Demand(command).Text.Split("\r\n").Select(line => line.Split(':', 2)).Where(parts => parts.Length == 2)

@@ -7,13 +7,15 @@ using Marekvs.Testing;
 namespace Marekvs.Cluster.Tests.Soak;
 
 /// <summary>The keys of one round, what clients did to them, and how they are read in the end.</summary>
-internal sealed class Round(int number)
+internal sealed class Round(int number, SoakLayout layout)
 {
     public const string Group = "workers";
 
     private const int LongBytes = 5 * 1024 * 1024;
 
     public int Number => number;
+
+    public SoakLayout Layout => layout;
 
     public ConcurrentQueue<Operation> History { get; } = new();
 
@@ -34,9 +36,13 @@ internal sealed class Round(int number)
 
     public string Jobs => Key("jobs");
 
-    public string Lock => Key("lock");
+    /// <summary>A stream that all regions append to.</summary>
+    public string Log => Key("log");
 
-    public string Stream => Key("stream");
+    /// <summary>A lock that is unique across regions.</summary>
+    public string GlobalLock => SoakLayout.GlobalPrefix + Key("lock");
+
+    private IEnumerable<string> Streams => layout.Regions.Select(Stream).Append(Log);
 
     private static IEnumerable<int> Clients => Enumerable.Range(0, SoakRun.Clients);
 
@@ -60,21 +66,34 @@ internal sealed class Round(int number)
     /// <summary>Two registers that a client writes together.</summary>
     public string[] Pair(int client) => [Key($"left:{client}"), Key($"right:{client}")];
 
-    /// <summary>Two keys in which a script counts.</summary>
-    public string[] Tickets => [Key("ticket"), Key("stub")];
+    /// <summary>Per region, because a write from another region could replace it.</summary>
+    public string Lock(string region) => Key($"lock:{region}");
+
+    /// <summary>Per region, because a reader can skip the entries of another region.</summary>
+    public string Stream(string region) => Key($"stream:{region}");
+
+    /// <summary>Two keys in which a script counts; per region, like the lock.</summary>
+    public string[] Tickets(string region) => [Key($"ticket:{region}"), Key($"stub:{region}")];
 
     public string[] AllKeys =>
     [
-        Counter, Register, Long, Set, Hash, Zset, Jobs, Lock, Stream, .. Tickets, .. Clients.Select(Work),
-        .. Clients.SelectMany(Pair), .. AddedTo(Loose),
+        Counter, Register, Long, Set, Hash, Zset, Jobs, GlobalLock, .. Streams, .. layout.Regions.Select(Lock),
+        .. layout.Regions.SelectMany(Tickets), .. Clients.Select(Work), .. Clients.SelectMany(Pair), .. AddedTo(Loose),
     ];
 
     public string[] AddedTo(string place) => [.. History.Where(o => o.Place == place && o.Verb == Verb.Add).Select(o => o.Value)];
 
+    /// <returns>Null once the client's node has the consumer groups.</returns>
+    public string? CreateGroups(RespClient client) => layout.Regions.Select(Stream).All(stream =>
+    {
+        client.Call("XGROUP", "CREATE", stream, Group, "0", "MKSTREAM");
+        return client.Demand("XINFO", "GROUPS", stream).Items.Count == 1;
+    }) ? null : "a group is missing";
+
     public ObservedState Observe(RespClient client)
     {
         var values = new Dictionary<string, string>();
-        foreach (string key in (string[])[Counter, Register, Long, .. Tickets, .. Clients.SelectMany(Pair)])
+        foreach (string key in (string[])[Counter, Register, Long, .. layout.Regions.SelectMany(Tickets), .. Clients.SelectMany(Pair)])
         {
             if (client.Demand("GET", key).TextOrNull is { } value)
             {
@@ -84,7 +103,7 @@ internal sealed class Round(int number)
 
         string[] added = ["nobody", .. AddedTo(LastingData.LargeSet)];
         string[] areThere = client.DemandAll(["SMISMEMBER", LastingData.LargeSet, .. added]);
-        return new ObservedState(values, new Dictionary<string, IReadOnlyList<string>>
+        return new ObservedState(values, new Dictionary<string, IReadOnlyList<string>>(Streams.ToDictionary(key => key, EntriesOf))
         {
             [Set] = [.. client.DemandAll("SMEMBERS", Set).Order(StringComparer.Ordinal)],
             [Hash] = [.. client.DemandAll("HVALS", Hash).Order(StringComparer.Ordinal)],
@@ -92,7 +111,9 @@ internal sealed class Round(int number)
             [Loose] = client.DemandAll(["MGET", Loose, .. AddedTo(Loose)]),
             [LastingData.LargeSet] = [.. added.Where((_, i) => areThere[i] == "1")],
             [Jobs] = [.. Clients.Select(Work).Prepend(Jobs).SelectMany(list => client.DemandAll("LRANGE", list, "0", "-1"))],
-            [Stream] = [.. client.Demand("XRANGE", Stream, "-", "+").Items.Select(entry => entry.Items[1].Items[1].Text)],
         });
+
+        IReadOnlyList<string> EntriesOf(string stream) =>
+            [.. client.Demand("XRANGE", stream, "-", "+").Items.Select(entry => entry.Items[1].Items[1].Text)];
     }
 }

@@ -67,6 +67,23 @@ internal static class SoakCheck
         ];
     }
 
+    /// <summary>The same within each region. The global lock is unique only while the regions are connected; while they are not,
+    /// all other calls must still succeed.</summary>
+    public static IEnumerable<string> OfRegions(Round round, ObservedState state, bool wereConnected)
+    {
+        ILookup<bool, Operation> byIsGlobal = round.History.ToLookup(o => o.Place == round.GlobalLock);
+        return byIsGlobal[false].GroupBy(o => round.Layout.RegionOfClient(o.Client)).SelectMany(region => OfConnected([.. region], state))
+            .Concat(wereConnected ? OfConnected([.. byIsGlobal[true]], state) : OfAvailability(byIsGlobal[false]));
+    }
+
+    /// <summary>Calls that did not succeed.</summary>
+    public static IEnumerable<string> OfAvailability(IEnumerable<Operation> history) =>
+        history.Where(o => o.Outcome != Outcome.Acknowledged).Select(o => $"client {o.Client} got {o.Answer ?? "no reply"} for {o.Place}");
+
+    public static string? FindUnserved(IEnumerable<Operation> calls) => Enumerable.Range(0, SoakRun.Clients)
+        .Except(calls.Where(o => o is { Outcome: Outcome.Acknowledged, Answer: not null }).Select(o => o.Client))
+        .Select(client => $"client {client} is not served").FirstOrDefault();
+
     private static IEnumerable<string> GivenTwice(IEnumerable<Operation> takes) =>
         takes.Where(o => o is { Outcome: Outcome.Acknowledged, Answer: not null }).CountBy(o => (o.Place, o.Answer))
             .Where(given => given.Value > 1).Select(given => $"{given.Key.Place} gave {given.Key.Answer} out {given.Value} times");

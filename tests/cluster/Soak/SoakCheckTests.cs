@@ -44,6 +44,20 @@ public sealed class SoakCheckTests
         Assert.Contains(complaint, SoakCheck.OfState(History(calls), State(wrong)).Single());
     }
 
+    /// <summary>Clients 1 and 2 are in one region, and 3 is in the other.</summary>
+    [TestMethod]
+    [DataRow("1 Take - a, 3 Take - a", false, true, 0)]
+    [DataRow("1 Take - a, 2 Take - a", false, false, 1)]
+    [DataRow("1 Lock x OK, 3 Lock y OK", true, true, 1)]
+    [DataRow("1 Lock x OK, 3 Lock y OK, 2 Lock z ?", true, false, 0)]
+    [DataRow("1 Take - -TRYAGAIN", false, false, 1)]
+    public void Answers_InTwoRegions(string calls, bool isGlobal, bool wereConnected, int violations)
+    {
+        var round = new Round(1, SoakLayout.TwoRegions);
+        Array.ForEach(History(calls), call => round.History.Enqueue(isGlobal ? call with { Place = round.GlobalLock } : call));
+        Assert.HasCount(violations, SoakCheck.OfRegions(round, State("a"), wereConnected));
+    }
+
     [TestMethod]
     public void LongValue_ThatIsCutShort_IsNoticed()
     {

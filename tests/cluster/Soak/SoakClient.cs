@@ -14,23 +14,26 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
     private const string DrawTicket =
         "local n = (redis.call('GET', KEYS[1]) or 0) + 1 redis.call('MSET', KEYS[1], n, KEYS[2], n) return n";
 
-    /// <summary>All clients set out at the same beat and with the same kind of work, so that few calls still meet.</summary>
-    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(200);
-
+    private readonly string _region = round.Layout.RegionOfClient(number);
     private RespClient _client = null!;
     private string _followed = "0";
     private int _session;
     private int _made;
     private bool _hasWrittenLong;
 
+    /// <summary>All clients start the same kind of work at each beat, so that even few calls contend.</summary>
+    public TimeSpan Beat { get; init; } = TimeSpan.FromMilliseconds(200);
+
     /// <summary>How long each call took.</summary>
     public List<(TimeSpan Took, Operation Call)> Waits { get; } = [];
+
+    private int[] Neighbours => round.Layout.ClientsIn(_region);
 
     /// <summary>Works on a thread of its own until it is stopped.</summary>
     public Task RunAsync(CancellationToken stop) => Task.Factory.StartNew(
         () => Run(stop), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static bool AwaitBeat(CancellationToken stop, out long beat)
+    private bool AwaitBeat(CancellationToken stop, out long beat)
     {
         (beat, long passed) = Math.DivRem(TimeProvider.System.GetUtcNow().UtcTicks, Beat.Ticks);
         return !stop.WaitHandle.WaitOne(Beat - TimeSpan.FromTicks(passed) + TimeSpan.FromMilliseconds(1));
@@ -41,7 +44,7 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
 
     private void Run(CancellationToken stop)
     {
-        Action[] works = [Count, UseRegister, UseCollections, WorkOnJob, HoldLock, UseStream, UsePairs, Draw, ReadLasting, UseLong];
+        Action[] works = [Count, UseRegister, UseCollections, WorkOnJob, HoldLocks, UseStream, UsePairs, Draw, ReadLasting, UseLong];
         while (AwaitBeat(stop, out _))
         {
             try
@@ -84,7 +87,7 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
         }
     }
 
-    private void Draw() => Do(Verb.Take, round.Tickets[0], "", ["EVAL", DrawTicket, "2", .. round.Tickets]);
+    private void Draw() => Do(Verb.Take, round.Tickets(_region)[0], "", ["EVAL", DrawTicket, "2", .. round.Tickets(_region)]);
 
     private void UseRegister()
     {
@@ -122,36 +125,46 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
         }
     }
 
-    private void HoldLock()
+    private void HoldLocks()
+    {
+        HoldLock(round.Lock(_region));
+        if (round.Layout.HasRegions)
+        {
+            HoldLock(round.GlobalLock);
+        }
+    }
+
+    private void HoldLock(string key)
     {
         // It has no time to live, for no verdict may hang on time.
         string token = $"{number}";
-        if (Do(Verb.Lock, round.Lock, token, "SET", round.Lock, token, "NX") is not null)
+        if (Do(Verb.Lock, key, token, "SET", key, token, "NX") is not null)
         {
             Count();
         }
 
-        round.History.Enqueue(new Operation(number, _session, Verb.Unlock, round.Lock, token, Outcome.Acknowledged, null));
-        Do(Verb.Expect, round.Lock, "1", "EVAL", Unlock, "1", round.Lock, token);
+        round.History.Enqueue(new Operation(number, _session, Verb.Unlock, key, token, Outcome.Acknowledged, null));
+        Do(Verb.Expect, key, "1", "EVAL", Unlock, "1", key, token);
     }
 
     private void UseStream()
     {
-        (string value, string pending) = (Fresh(), round.Key("pending"));
-        Do(Verb.Add, round.Stream, value, "XADD", round.Stream, "*", "v", value);
-        string[] take = ["XREADGROUP", "GROUP", Round.Group, $"{number}", "COUNT", "1", "STREAMS", round.Stream, ">"];
+        (string value, string pending) = (Fresh(), round.Key($"pending:{_region}"));
+        Do(Verb.Add, round.Log, value, "XADD", round.Log, "*", "v", value);
+        Do(Verb.Add, round.Stream(_region), value, "XADD", round.Stream(_region), "*", "v", value);
+        string[] take = ["XREADGROUP", "GROUP", Round.Group, $"{number}", "COUNT", "1", "STREAMS", round.Stream(_region), ">"];
         if (Do(Verb.Take, pending, "", () => _client.Call(take), reply => EntryIn(reply)?.Items[0].Text) is { } id)
         {
-            Do(Verb.Remove, pending, id, "XACK", round.Stream, Round.Group, id);
+            Do(Verb.Remove, pending, id, "XACK", round.Stream(_region), Round.Group, id);
         }
 
-        while (number == round.Number % SoakRun.Clients && Follow())
+        while (number == Neighbours[round.Number % Neighbours.Length] && Follow())
         {
         }
     }
 
     private bool Follow() => Do(
-        Verb.Follow, round.Stream, "", () => _client.Call("XREAD", "COUNT", "1", "STREAMS", round.Stream, _followed), reply =>
+        Verb.Follow, round.Stream(_region), "", () => _client.Call("XREAD", "COUNT", "1", "STREAMS", round.Stream(_region), _followed), reply =>
         {
             _followed = EntryIn(reply)?.Items[0].Text ?? _followed;
             return EntryIn(reply)?.Items[1].Items[1].Text;
@@ -159,10 +172,13 @@ internal sealed class SoakClient(NodeProcess node, int number, Round round, Rand
 
     private void UsePairs()
     {
-        (string value, string[] own, string[] any) = (Fresh(), round.Pair(number), round.Pair(random.Next(SoakRun.Clients)));
-        Do(Verb.Write, own, value, () => Transact(["SET", own[0], value], ["SET", own[1], value]), _ => "OK");
-        Do(Verb.ReadBoth, any[0], "", () => Transact(["GET", any[0]], ["GET", any[1]]),
-            reply => string.Join(' ', reply.Items.Select(item => item.TextOrNull)));
+        (string value, string[] own, string[] any) = (Fresh(), round.Pair(number), round.Pair(Neighbours[random.Next(Neighbours.Length)]));
+        Func<RespReply> write = random.Next(2) == 0
+            ? () => Transact(["SET", own[0], value], ["SET", own[1], value])
+            : () => _client.Call("MSET", own[0], value, own[1], value);
+        Func<RespReply> read = random.Next(2) == 0 ? () => Transact(["GET", any[0]], ["GET", any[1]]) : () => _client.Call(["MGET", .. any]);
+        Do(Verb.Write, own, value, write, _ => "OK");
+        Do(Verb.ReadBoth, any[0], "", read, reply => string.Join(' ', reply.Items.Select(item => item.TextOrNull)));
     }
 
     private void ReadLasting()

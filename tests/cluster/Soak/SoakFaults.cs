@@ -5,12 +5,17 @@ namespace Marekvs.Cluster.Tests.Soak;
 
 /// <summary>What happens to the nodes in a round. None loses an acknowledged write by right: a disk is wiped only before
 /// the clients begin, when others have all that is on it.</summary>
-internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Random random)
+internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, SoakLayout layout, Random random)
 {
     public const string None = "none";
 
     public static readonly IReadOnlyList<string> Names =
         ["kill", "kill-two", "kill-all", "restart", "in-a-row", "wipe", "pause", "isolate", "split", "one-way", "loss"];
+
+    /// <summary>Network partitions between regions, in both directions and in one. Each region must go on as if there were none.</summary>
+    public static readonly IReadOnlyList<string> WanCuts = ["wan", "wan-half"];
+
+    public static readonly IReadOnlyList<string> NamesWithRegions = [.. Names, .. WanCuts, "blackout"];
 
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan BeforeAndAfter = TimeSpan.FromSeconds(3);
@@ -23,6 +28,7 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
         int[] numbers = [.. Enumerable.Range(1, cluster.Nodes.Count)];
         random.Shuffle(numbers);
         NodeProcess[] nodes = [.. numbers.Select(number => cluster.Nodes[number - 1])];
+        int[] region = layout.NodesIn(layout.RegionByNode[numbers[0] - 1]);
         if (fault == "wipe")
         {
             // Not the first seed, which begins an empty cluster when the others are slow to find it.
@@ -44,9 +50,12 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
             "wipe" => StartAsync(nodes[0]),
             "pause" => PauseAsync(nodes[0]),
             "isolate" => DisturbAsync(() => network.Isolate(numbers[0])),
-            "split" => DisturbAsync(() => Split(numbers[..2], numbers[2..])),
+            "split" => DisturbAsync(() => Split(numbers[..2], numbers[2..], network.Cut)),
             "one-way" => DisturbAsync(() => network.CutOneWay(numbers[0], numbers[1])),
             "loss" => DisturbAsync(() => network.Lose(0.05)),
+            "wan" => DisturbAsync(() => Split(region, [.. numbers.Except(region)], network.Cut)),
+            "wan-half" => DisturbAsync(() => Split(region, [.. numbers.Except(region)], network.CutOneWay)),
+            "blackout" => KillAsync([.. region.Select(number => cluster.Nodes[number - 1])]),
             _ => throw new ArgumentOutOfRangeException(nameof(fault), fault, "no such fault"),
         });
         await PassAsync(BeforeAndAfter);
@@ -101,5 +110,5 @@ internal sealed class SoakFaults(ProcessCluster cluster, NodeNetwork network, Ra
         network.Heal();
     }
 
-    private void Split(int[] one, int[] other) => Array.ForEach(one, a => Array.ForEach(other, b => network.Cut(a, b)));
+    private static void Split(int[] one, int[] other, Action<int, int> cut) => Array.ForEach(one, a => Array.ForEach(other, b => cut(a, b)));
 }

@@ -18,8 +18,8 @@ internal sealed class SoakReport(ProcessCluster cluster, TextWriter output)
     private int _connected;
 
     public void Begin() => output.WriteLine(
-        "Times are in seconds. Agreed: from the last call until all nodes showed the same. As one: no connection broke,\n" +
-        "so that all promises were checked. Memory and disk: megabytes of the largest node.\n\n" +
+        "Times are in seconds. Agreed: from the last call until all nodes showed the same. As one: no connection broke\n" +
+        "(within a region, if the fault is a wan one), so that all guarantees were checked. Memory and disk: megabytes of the largest node.\n\n" +
         " time round fault    as one calls    p50    p99   most agreed memory  disk errors");
 
     public void Add(Round round, string fault, bool wasConnected, IReadOnlyList<(TimeSpan Took, Operation Call)> waits, TimeSpan agreed)
@@ -52,6 +52,12 @@ internal sealed class SoakReport(ProcessCluster cluster, TextWriter output)
         output.WriteLine(
             $"\n{_agreements.Count} rounds, {_connected} of them as one; {_calls} calls; errors: {Count(_errors)}\n" +
             $"Agreed after {agreed[agreed.Length / 2].TotalSeconds:F1} s in the median, {agreed[^1].TotalSeconds:F1} s at most");
+        Conclude(violations, last);
+    }
+
+    /// <summary>Writes the verdict.</summary>
+    public void Conclude(IReadOnlyList<string> violations, IEnumerable<Round> last)
+    {
         if (violations.Count == 0)
         {
             output.WriteLine("No violation");

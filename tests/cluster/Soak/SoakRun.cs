@@ -9,7 +9,7 @@ namespace Marekvs.Cluster.Tests.Soak;
 /// the same, and that has to fit what the clients were told. The keys of a round must last through the next fault, are
 /// deleted then, and must stay away through another. It ends with the first round in which a promise is broken.
 /// </summary>
-internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Random random, TextWriter output)
+internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, SoakLayout layout, Random random, TextWriter output)
 {
     public const int Nodes = 5;
     public const int Clients = 2 * Nodes;
@@ -17,8 +17,8 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     private const int RoundsKept = 2;
     private const int FaultFreeAttempts = 3;
 
-    private readonly ClusterWatch _watch = new(cluster);
-    private readonly SoakFaults _faults = new(cluster, network, random);
+    private readonly ClusterWatch _watch = new(cluster, layout);
+    private readonly SoakFaults _faults = new(cluster, network, layout, random);
     private readonly SoakReport _report = new(cluster, output);
     private readonly Queue<Round> _kept = [];
     private readonly Queue<Round> _deleted = [];
@@ -28,27 +28,22 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     /// <summary>Starts nodes, and plays a round for each fault.</summary>
     /// <returns>The promises that were broken.</returns>
     public static async Task<IReadOnlyList<string>> RunAsync(
-        NodeNetwork network, IEnumerable<string> faults, Random random, TextWriter output)
+        NodeNetwork network, SoakLayout layout, IEnumerable<string> faults, Random random, TextWriter output)
     {
+        if (layout.HasRegions)
+        {
+            network.DelayBetween(layout.RegionByNode, SoakLayout.RoundTrip);
+        }
+
         var settings = new Dictionary<string, string>(ProcessCluster.Partial)
         {
             ["MAREKVS_MEMORY_MAX"] = "128mb",
             ["MAREKVS_DROP_SECONDS"] = "8",
         };
         using ProcessCluster cluster = await ProcessCluster.StartAsync(0, secret: "hush", settings, network, showsLogs: false);
-        await Task.WhenAll(Enumerable.Range(0, Nodes).Select(_ => cluster.AddAsync(within: ClusterWatch.Patience)));
-        return await new SoakRun(cluster, network, random, output).PlayAllAsync(faults);
+        await Task.WhenAll(layout.RegionByNode.Select(region => cluster.AddAsync(layout.SettingsIn(region), ClusterWatch.Patience)));
+        return await new SoakRun(cluster, network, layout, random, output).PlayAllAsync(faults);
     }
-
-    private static T At<T>(NodeProcess node, Func<RespClient, T> ask)
-    {
-        using RespClient client = node.Connect();
-        return ask(client);
-    }
-
-    private static string? FindUnserved(IEnumerable<Operation> calls) => Enumerable.Range(0, Clients)
-        .Except(calls.Where(o => o is { Outcome: Outcome.Acknowledged, Answer: not null }).Select(o => o.Client))
-        .Select(client => $"client {client} is not served").FirstOrDefault();
 
     private static string? FindReturned(Round round, RespClient client) =>
         client.Demand(["EXISTS", .. round.AllKeys]).Integer == 0 ? null
@@ -65,7 +60,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
             await PlayUntilCheckedAsync(fault);
         }
 
-        await RequireAtOnceAsync(() => FindAtAny(LastingData.FindLoss));
+        await RequireAtOnceAsync(() => _watch.FindAtAny(LastingData.FindLoss));
         _report.End(_violations, _deleted.Concat(_kept));
         return _violations;
     }
@@ -76,7 +71,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     {
         for (int attempt = 0; attempt < FaultFreeAttempts; attempt++)
         {
-            bool wasChecked = await PlayAsync(new Round(++_rounds), fault);
+            bool wasChecked = await PlayAsync(new Round(++_rounds, layout), fault);
             await LookBackAsync();
             if (wasChecked || fault != SoakFaults.None || _violations.Count > 0)
             {
@@ -91,29 +86,26 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     private async Task<bool> PlayAsync(Round round, string fault)
     {
         _kept.Enqueue(round);
-        await RequireOfAllAsync(client =>
-        {
-            client.Call("XGROUP", "CREATE", round.Stream, Round.Group, "0", "MKSTREAM");
-            return client.Demand("XINFO", "GROUPS", round.Stream).Items.Count == 1 ? null : "a group is missing";
-        });
+        await RequireOfAllAsync(round.CreateGroups);
 
+        bool isWanCut = SoakFaults.WanCuts.Contains(fault);
         string? links = null;
         await RequireAsync(() =>
         {
             // Read first: what breaks after the look at the nodes is noticed then.
-            links = _watch.ReadLinks();
+            links = isWanCut ? _watch.ReadRegionLinks() : _watch.ReadLinks();
             return _watch.FindUnrest();
         });
         SoakClient[] clients = await WorkAsync(round, fault);
         long ended = TimeProvider.System.GetTimestamp();
 
         // A call that its client gave up may still run, behind later ones.
-        bool wasConnected = fault is SoakFaults.None or "loss" && _watch.HasKept(links) &&
+        bool wasConnected = isWanCut ? _watch.HasKeptInRegions(links) : fault is SoakFaults.None or "loss" && _watch.HasKept(links) &&
             !round.History.Any(o => o is { Outcome: Outcome.Indeterminate, Answer: null });
         ObservedState? state = await AgreeAsync(round);
         _report.Add(round, fault, wasConnected, [.. clients.SelectMany(c => c.Waits)], TimeProvider.System.GetElapsedTime(ended));
         _violations.AddRange(SoakCheck.OfAnswers([.. round.History]));
-        _violations.AddRange(wasConnected && state is not null ? SoakCheck.OfConnected([.. round.History], state) : []);
+        _violations.AddRange(wasConnected && state is not null ? SoakCheck.OfRegions(round, state, wereConnected: !isWanCut) : []);
         return wasConnected;
     }
 
@@ -127,7 +119,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
         {
             await _faults.InflictAsync(fault, () => running = Task.WhenAll(clients.Select(c => c.RunAsync(stop.Token))));
             int before = round.History.Count;
-            await RequireAsync(() => FindUnserved(round.History.Skip(before)));
+            await RequireAsync(() => SoakCheck.FindUnserved(round.History.Skip(before)));
         }
         catch (TimeoutException e)
         {
@@ -147,7 +139,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     {
         await RequireAsync(_watch.FindUnrest);
         NodeProcess any = cluster.Nodes[random.Next(Nodes)];
-        await RequireAtOnceAsync(() => At(any, LastingData.FindLoss));
+        await RequireAtOnceAsync(() => ClusterWatch.At(any, LastingData.FindLoss));
         if (_kept.Count <= RoundsKept)
         {
             return;
@@ -168,12 +160,7 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     private async Task<ObservedState?> AgreeAsync(Round round)
     {
         ObservedState? first = null;
-        await RequireAsync(() =>
-        {
-            first = At(cluster.Nodes[0], round.Observe);
-            return SoakCheck.OfState([.. round.History], first).FirstOrDefault() ?? FindAtAny(client =>
-                round.Observe(client).DifferenceTo(first) is { } place ? $"{place} is not as at node 1" : null);
-        });
+        await RequireAsync(() => _watch.FindDisagreement(round, out first));
         return first;
     }
 
@@ -181,18 +168,14 @@ internal sealed class SoakRun(ProcessCluster cluster, NodeNetwork network, Rando
     private Task DoAsync(Action<RespClient> action)
     {
         NodeProcess node = cluster.Nodes[random.Next(Nodes)];
-        return RequireAsync(() => At<string?>(node, client =>
+        return RequireAsync(() => ClusterWatch.At<string?>(node, client =>
         {
             action(client);
             return null;
         }));
     }
 
-    private string? FindAtAny(Func<RespClient, string?> complaint) => cluster.Nodes
-        .Select((node, i) => At(node, complaint) is { } found ? $"node {i + 1}: {found}" : null)
-        .FirstOrDefault(found => found is not null);
-
-    private Task RequireOfAllAsync(Func<RespClient, string?> complaint) => RequireAsync(() => FindAtAny(complaint));
+    private Task RequireOfAllAsync(Func<RespClient, string?> complaint) => RequireAsync(() => _watch.FindAtAny(complaint));
 
     /// <summary>Waits for an answer, but not for a better one.</summary>
     private Task RequireAtOnceAsync(Func<string?> complaint) => RequireAsync(() =>

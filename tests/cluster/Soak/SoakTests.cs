@@ -16,7 +16,7 @@ public sealed class SoakTests
         using NodeNetwork network = FaultRun.MakeNetwork(SoakRun.Nodes);
         string[] faults = TestSize.Of<string[]>(
             [SoakFaults.None, "split", "wipe"], whenLong: [SoakFaults.None, "kill", "split", "kill-two", "wipe"]);
-        IReadOnlyList<string> violations = await SoakRun.RunAsync(network, faults, new Random(1), Console.Out);
+        IReadOnlyList<string> violations = await SoakRun.RunAsync(network, SoakLayout.OneRegion, faults, new Random(1), Console.Out);
         Assert.IsEmpty(violations, HistoryCheck.Describe(violations));
     }
 }

@@ -8,19 +8,26 @@ namespace Marekvs.Cluster.Tests.Soak;
 internal static class SoakTool
 {
     private static readonly string Usage = $"""
-        usage: ./dev.sh soak MINUTES [SEED [FAULT...]]
+        usage: ./dev.sh soak [regions] MINUTES [SEED [FAULT...]]
 
         Five nodes with two copies of each key, in network namespaces (as root). Rounds without a fault and with one take
         turns. The exit code is 1 when a promise was broken, and the logs of the nodes are kept then, as after a slow round.
         Faults: {string.Join(", ", SoakFaults.Names)}; all unless some are named.
+
+        With "regions", three sharded and two fully replicated nodes are {SoakLayout.RoundTrip.TotalMilliseconds} ms apart.
+        Further faults: wan and wan-half cut the link between the regions in both directions or one; blackout kills a region.
         """;
 
-    public static async Task<int> RunAsync(string[] args)
+    public static Task<int> RunAsync(string[] args) => args is ["regions", .. string[] rest]
+        ? RunAsync(rest, SoakLayout.TwoRegions, SoakFaults.NamesWithRegions)
+        : RunAsync(args, SoakLayout.OneRegion, SoakFaults.Names);
+
+    private static async Task<int> RunAsync(string[] args, SoakLayout layout, IReadOnlyList<string> known)
     {
         int seed = 1;
-        string[] faults = args.Length > 2 ? args[2..] : [.. SoakFaults.Names];
+        string[] faults = args.Length > 2 ? args[2..] : [.. known];
         if (args.Length == 0 || !TryRead(args[0], out int minutes) || (args.Length > 1 && !TryRead(args[1], out seed)) ||
-            faults.Except(SoakFaults.Names).Any())
+            faults.Except(known).Any())
         {
             Console.Error.WriteLine(Usage);
             return 2;
@@ -40,7 +47,7 @@ internal static class SoakTool
         });
         var random = new Random(seed);
         IEnumerable<string> rounds = InTurns(faults, random).TakeWhile((_, round) => round == 0 || !end.IsCancellationRequested);
-        return await SoakRun.RunAsync(network, rounds, random, Console.Out) is [] ? 0 : 1;
+        return await SoakRun.RunAsync(network, layout, rounds, random, Console.Out) is [] ? 0 : 1;
     }
 
     /// <summary>Each fault happens once, in an order of chance, before any happens again.</summary>

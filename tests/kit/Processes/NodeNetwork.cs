@@ -17,6 +17,7 @@ public sealed class NodeNetwork : IDisposable
     private readonly string _name;
     private readonly string _subnet;
     private readonly int _count;
+    private DelayLine? _delayLine;
 
     private NodeNetwork(int count)
     {
@@ -115,6 +116,28 @@ public sealed class NodeNetwork : IDisposable
         }
     }
 
+    /// <summary>Delays all packets between nodes at different sites, for good. Cuts and packet loss apply to them too.</summary>
+    /// <param name="sites">The site of each node.</param>
+    /// <param name="roundTrip">Twice the delay.</param>
+    public void DelayBetween(IReadOnlyList<string> sites, TimeSpan roundTrip)
+    {
+        _delayLine = new DelayLine(Numbers.Select(DeviceOf), roundTrip / 2);
+        foreach (int node in Numbers)
+        {
+            Run("ip", "link", "set", DeviceOf(node), "netns", NamespaceOf(node));
+            Inside(node, "ip", "link", "set", DeviceOf(node), "mtu", $"{DelayLine.Mtu}", "txqueuelen", "10000", "up");
+            foreach (int remote in Numbers.Where(other => sites[other - 1] != sites[node - 1]))
+            {
+                Inside(node, "ip", "route", "add", $"{AddressOf(remote)}", "dev", DeviceOf(node), "src", $"{AddressOf(node)}");
+            }
+        }
+
+        string DeviceOf(int node) => $"{_name}t{node}";
+    }
+
+    /// <summary>Bytes that have passed between sites in either direction, including IP headers.</summary>
+    public long DelayedBytes => _delayLine?.Bytes ?? 0;
+
     /// <summary>How many packets were dropped, doubled or delayed so far.</summary>
     public long Disturbed => Numbers.Sum(node => Inside(node, "iptables", "-t", "mangle", "-nvxL", "POSTROUTING")
         .Concat(Inside(node, "iptables", "-nvxL", "INPUT"))
@@ -139,6 +162,7 @@ public sealed class NodeNetwork : IDisposable
 
     public void Dispose()
     {
+        _delayLine?.Dispose();
         foreach (int node in Numbers)
         {
             TryRun("ip", "netns", "del", NamespaceOf(node));
