@@ -74,6 +74,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Node {{ $labels.peer }} is {{ $value | humanize1024 }}B behind {{ $labels.instance }}."
+      - alert: MarekvsRegionUnreachable
+        expr: min by (job, peer_region) (marekvs_cluster_region_members_connected) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Nodes of {{ $labels.job }} cannot reach region {{ $labels.peer_region }}."
+      - alert: MarekvsRegionBehind
+        expr: max by (job, peer_region) (marekvs_cluster_region_lag_seconds and marekvs_cluster_region_members_connected > 0) > 30
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Region {{ $labels.peer_region }} is {{ $value | humanizeDuration }} behind {{ $labels.job }}."
       - alert: MarekvsClockWrong
         expr: abs(marekvs_cluster_peer_clock_ahead_seconds) > 1
         for: 5m

@@ -71,6 +71,7 @@ spec:
                   required: [index]
                   x-kubernetes-validations:
                     - {rule: self.index == 0 || has(self.name), message: only region 0 may have no name}
+                    - {rule: "!has(self.name) || self.name != 'default'", message: the name default is reserved}
                   properties:
                     index: {type: integer, minimum: 0, maximum: 64, description: Unique per region. Node IDs start at 1000 * index + 1.}
                     name: {type: string, maxLength: 64, pattern: "^[-_.A-Za-z0-9]+$", description: Unique per region.}

@@ -18,6 +18,10 @@ internal sealed record ClusterStatus(
     /// <summary>See <see cref="ICluster.Id"/>.</summary>
     public string? Id { get; init; }
 
+    /// <summary>The figures of each region, by its name; empty in a cluster without region names.</summary>
+    public IEnumerable<IGrouping<string, ClusterFigure>> Regions =>
+        Figures.Where(figure => figure.Region is not null).GroupBy(figure => figure.Region!);
+
     /// <summary>Looks at a cluster.</summary>
     public static ClusterStatus Of(ICluster cluster)
     {

@@ -44,6 +44,7 @@ internal static class StatusDocument
                 ["id"] = status.Cluster.Id,
                 ["replicas"] = view.Replicas,
                 ["members"] = new JsonArray([.. view.Members.Select(member => Describe(member, status.Cluster))]),
+                ["regions"] = new JsonArray([.. status.Cluster.Regions.Select(Describe)]),
             },
         };
         foreach ((StatusFact fact, double value) in status.Values)
@@ -83,8 +84,16 @@ internal static class StatusDocument
             ["compatible"] = member.IsCompatible,
             ["address"] = string.Create(CultureInfo.InvariantCulture, $"{member.Host}:{member.RespPort}"),
             ["zone"] = member.Zone,
+            ["region"] = member.Region,
         };
-        foreach (ClusterFigure figure in cluster.Figures.Where(figure => figure.Peer == member.Origin.Node))
+        return WithFigures(described, cluster.Figures.Where(figure => figure.Peer == member.Origin.Node));
+    }
+
+    private static JsonObject Describe(IGrouping<string, ClusterFigure> region) => WithFigures(new() { ["name"] = region.Key }, region);
+
+    private static JsonObject WithFigures(JsonObject described, IEnumerable<ClusterFigure> figures)
+    {
+        foreach (ClusterFigure figure in figures)
         {
             described[NameOf(figure)] = Number(figure.Value);
         }
@@ -94,7 +103,7 @@ internal static class StatusDocument
 
     private static string NameOf(ClusterFigure figure)
     {
-        string[] words = [.. figure.Name.Split('_').Where(word => word is not ("peer" or "total"))];
+        string[] words = [.. figure.Name.Split('_').Where(word => word is not ("peer" or "region" or "total"))];
         return words[0] + string.Concat(words.Skip(1).Select(word => char.ToUpperInvariant(word[0]) + word[1..]));
     }
 

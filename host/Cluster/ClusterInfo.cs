@@ -31,7 +31,14 @@ internal static class ClusterInfo
                 $"id={member.Id},address={member.Host}:{member.RespPort},mesh_port={member.MeshPort}," +
                 $"gossip_port={member.GossipPort}," +
                 $"state={member.State.ToString().ToLowerInvariant()},zone={member.Zone}," +
-                $"incarnation={member.Origin.Incarnation},self={(member.IsSelf ? 1 : 0)}{string.Concat(told)}");
+                $"incarnation={member.Origin.Incarnation},self={(member.IsSelf ? 1 : 0)}{string.Concat(told)}" +
+                (member.Region.Length == 0 ? "" : $",region={member.Region}"));
+        }
+
+        foreach ((int index, IGrouping<string, ClusterFigure> region) in cluster.Regions.Index())
+        {
+            IEnumerable<string> fields = region.Select(f => $",{f.Name.Replace("region_", "", StringComparison.Ordinal)}={Text(f.Value)}");
+            text.Add($"region{index}", $"name={region.Key}{string.Concat(fields)}");
         }
     }
 
@@ -55,7 +62,7 @@ internal static class ClusterInfo
             text.Add("cluster_write_refusal", writeRefusal);
         }
 
-        foreach (ClusterFigure figure in cluster.Figures.Where(f => f.Peer is null))
+        foreach (ClusterFigure figure in cluster.Figures.Where(f => f is { Peer: null, Region: null }))
         {
             text.Add("cluster_" + figure.Name, Text(figure.Value));
         }

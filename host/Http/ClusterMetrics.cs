@@ -10,18 +10,18 @@ namespace Marekvs.Host.Http;
 /// <param name="counters">Raises counters.</param>
 internal sealed class ClusterMetrics(MetricFactory factory, FollowedCounters counters)
 {
-    private readonly Dictionary<(string Name, string Peer), Action> _removals = [];
+    private readonly Dictionary<(string Name, string Label), Action> _removals = [];
 
-    /// <summary>Shows figures, and no other peer's.</summary>
+    /// <summary>Shows figures, and no other peer's or region's.</summary>
     /// <param name="figures">All there are now.</param>
     public void Show(IReadOnlyList<ClusterFigure> figures)
     {
-        HashSet<(string Name, string Peer)> shown = [];
+        HashSet<(string Name, string Label)> shown = [];
         foreach (ClusterFigure figure in figures)
         {
-            string peer = figure.Peer?.ToString(CultureInfo.InvariantCulture) ?? "";
-            Show(figure, peer);
-            shown.Add((figure.Name, peer));
+            string label = figure.Peer?.ToString(CultureInfo.InvariantCulture) ?? figure.Region ?? "";
+            Show(figure, label);
+            shown.Add((figure.Name, label));
         }
 
         foreach (((string, string) gone, Action remove) in _removals.Where(peer => !shown.Contains(peer.Key)).ToArray())
@@ -31,27 +31,29 @@ internal sealed class ClusterMetrics(MetricFactory factory, FollowedCounters cou
         }
     }
 
-    private void Show(ClusterFigure figure, string peer)
+    private void Show(ClusterFigure figure, string label)
     {
         string name = "marekvs_cluster_" + figure.Name;
-        string[] labels = peer.Length == 0 ? [] : ["peer"];
+
+        // Not "region", which scrape configurations commonly set to the target's own.
+        string[] labels = label.Length == 0 ? [] : [figure.Peer is null ? "peer_region" : "peer"];
         Action remove;
         if (figure.IsCounter)
         {
             Counter counter = factory.CreateCounter(name, figure.Meaning, labels);
-            counters.Raise(counter, peer, figure.Value);
-            remove = () => counters.Remove(counter, peer);
+            counters.Raise(counter, label, figure.Value);
+            remove = () => counters.Remove(counter, label);
         }
         else
         {
             Gauge gauge = factory.CreateGauge(name, figure.Meaning, labels);
-            (peer.Length == 0 ? (IGauge)gauge : gauge.WithLabels(peer)).Set(figure.Value);
-            remove = () => gauge.RemoveLabelled(peer);
+            (label.Length == 0 ? (IGauge)gauge : gauge.WithLabels(label)).Set(figure.Value);
+            remove = () => gauge.RemoveLabelled(label);
         }
 
-        if (peer.Length > 0)
+        if (label.Length > 0)
         {
-            _removals.TryAdd((figure.Name, peer), remove);
+            _removals.TryAdd((figure.Name, label), remove);
         }
     }
 }

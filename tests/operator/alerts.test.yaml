@@ -51,3 +51,20 @@ tests:
       - expr: *firing
         eval_time: 8m
         exp_samples: [{labels: '{alertname="MarekvsClusterIdMismatch", instance="db-1"}', value: 1}]
+  - name: one region is cut off though it still sees itself, one is behind, and one catches up
+    interval: 1m
+    input_series:
+      - {series: 'marekvs_cluster_region_members_connected{instance="db-1", peer_region="us"}', values: 0x10}
+      - {series: 'marekvs_cluster_region_members_connected{instance="db-2", peer_region="us"}', values: 0x10}
+      - {series: 'marekvs_cluster_region_members_connected{instance="db-1001", peer_region="us"}', values: 3x10}
+      - {series: 'marekvs_cluster_region_lag_seconds{instance="db-1", peer_region="us"}', values: 0+60x10}
+      - {series: 'marekvs_cluster_region_members_connected{instance="db-1", peer_region="asia"}', values: 3x10}
+      - {series: 'marekvs_cluster_region_lag_seconds{instance="db-1", peer_region="asia"}', values: 45x10}
+      - {series: 'marekvs_cluster_region_members_connected{instance="db-1", peer_region="africa"}', values: 2x10}
+      - {series: 'marekvs_cluster_region_lag_seconds{instance="db-1", peer_region="africa"}', values: 0x5 90 60 45 0}
+    promql_expr_test:
+      - expr: count by (alertname, peer_region) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="MarekvsRegionUnreachable", peer_region="us"}', value: 1}
+          - {labels: '{alertname="MarekvsRegionBehind", peer_region="asia"}', value: 1}

@@ -2,7 +2,10 @@
 import { count, duration, size } from './format.js';
 
 const LAG_BYTES_MAX = 16 << 20;
+const REGION_LAG_SECONDS_MAX = 30;
 const CLOCK_SECONDS_MAX = 1;
+
+export const regionOf = member => member.region || 'default';
 
 export const isAbsent = member => member.state === 'down' || (member.state !== 'left' && member.connected === 0);
 
@@ -15,8 +18,13 @@ function* faults({ node, journal, store, cluster }) {
 
 function* doubts({ node, cluster, clients }) {
   yield node.state !== 'serving' && `This node is ${node.state}.`;
+  const lost = cluster.regions.filter(region => region.membersConnected === 0).map(region => region.name);
+  for (const { name, lagSeconds } of cluster.regions) {
+    yield lost.includes(name) ? `Region ${name} cannot be reached.`
+      : lagSeconds > REGION_LAG_SECONDS_MAX && `Region ${name} is ${duration(lagSeconds)} behind.`;
+  }
   for (const member of cluster.members.filter(member => !member.self && member.state !== 'left')) {
-    yield isAbsent(member) && `Node ${member.node} cannot be reached.`;
+    yield isAbsent(member) && !lost.includes(regionOf(member)) && `Node ${member.node} cannot be reached.`;
     yield !member.compatible && `Node ${member.node} has incompatible modules.`;
     yield member.lagBytes > LAG_BYTES_MAX && `Node ${member.node} is ${size(member.lagBytes)} behind.`;
     yield Math.abs(member.clockAheadSeconds) > CLOCK_SECONDS_MAX &&

@@ -2,7 +2,7 @@
 import { chart } from './chart.js';
 import { element, find, note, show, table } from './elements.js';
 import { count, duration, size, time } from './format.js';
-import { isAbsent, judge } from './health.js';
+import { isAbsent, judge, regionOf } from './health.js';
 
 const read = async path => (await fetch(path)).json();
 
@@ -17,8 +17,12 @@ export async function showOverview() {
     chart(`Data in memory (max ${size(memory.maxBytes)})`, history, 'memoryBytes', size),
     chart('Data on disk', history, 'storeBytes', size),
   ]);
+  const hasRegions = cluster.regions.length > 0;
+  find('regions-card').hidden = !hasRegions;
+  show('regions', table(['Region', 'Connected nodes', 'Replication lag', 'Round trip'], cluster.regions.map(describeRegion), ''));
   show('members',
-    table(['Node', 'State', 'Address', 'Zone', 'Replication lag', 'Last seen'], cluster.members.map(describe), 'None yet.'),
+    table(['Node', 'State', 'Address', ...hasRegions ? ['Region'] : [], 'Zone', 'Replication lag', 'Last seen'],
+      cluster.members.map(member => describe(member, hasRegions)), 'None yet.'),
     note(`This node has ${count(status.data.keys)} keys and ${count(status.clients.connected)} clients.`));
   show('warnings', table(['Time', 'Message'], errors.map(error => [time(error.at), error.message]), 'None.'));
 }
@@ -30,12 +34,24 @@ function showHealth(status) {
     element('ul', { hidden: findings.length === 0 }, ...findings.map(finding => element('li', {}, finding))));
 }
 
-function describe(member) {
+function describeRegion(region) {
+  const isRemote = 'lagSeconds' in region;
+  const tone = region.membersConnected === region.members ? 'good' : region.membersConnected === 0 ? 'bad' : 'doubtful';
+  return [
+    `${region.name}${isRemote ? '' : ' (this region)'}`,
+    element('span', { className: tone }, `${region.membersConnected} of ${region.members}`),
+    isRemote ? `${duration(region.lagSeconds)}, ${size(region.lagBytes)}` : '–',
+    region.roundTripSeconds ? duration(region.roundTripSeconds) : '–',
+  ];
+}
+
+function describe(member, hasRegions) {
   const [tone, state] = isAbsent(member) ? ['bad', 'unreachable'] : [member.state === 'active' ? 'good' : 'doubtful', member.state];
   return [
     `${member.node}${member.self ? ' (this node)' : ''}`,
     element('span', { className: tone }, state),
     member.address,
+    ...hasRegions ? [regionOf(member)] : [],
     member.zone || '–',
     member.connected ? size(member.lagBytes ?? 0) : '–',
     'silenceSeconds' in member ? `${duration(member.silenceSeconds)} ago` : '–',

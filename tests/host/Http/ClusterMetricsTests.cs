@@ -37,6 +37,19 @@ public sealed class ClusterMetricsTests
         Assert.Contains("marekvs_cluster_peer_sent_total{peer=\"2\"} 12\n", await ReadAsync());
     }
 
+    [TestMethod]
+    public async Task Regions_HaveOneSeriesEach_UntilTheyAreRemoved()
+    {
+        var metrics = new ClusterMetrics(Metrics.WithCustomRegistry(_registry), new FollowedCounters());
+        var lag = new ClusterFigure("region_lag_seconds", "Lag.", 2) { Region = "us" };
+        metrics.Show([lag, lag with { Region = "a\"b", Value = 3 }]);
+        Assert.Contains("marekvs_cluster_region_lag_seconds{peer_region=\"us\"} 2\n", await ReadAsync());
+        Assert.Contains("{peer_region=\"a\\\"b\"} 3\n", await ReadAsync());
+
+        metrics.Show([]);
+        Assert.DoesNotContain("peer_region", await ReadAsync());
+    }
+
     private static ClusterFigure Ahead(ushort peer, double seconds) =>
         new("peer_clock_ahead_seconds", "How far.", seconds) { Peer = peer };
 

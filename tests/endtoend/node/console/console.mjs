@@ -32,6 +32,20 @@ await sees('hot', /Tracking…|Tracked at/);
 await press('button', 'Scan 5,000 keys');
 await sees('large', 'In memorylong0');
 
+assert.equal(await page.locator('#regions').isVisible(), false);
+await page.route('**/status', async route => {
+  const json = await (await route.fetch()).json();
+  json.cluster.members.push({ node: 2, state: 'down', compatible: true, address: 'far:6379', region: '<b>us</b>' });
+  json.cluster.regions.push(
+    { name: '<b>us</b>', members: 1, membersConnected: 0, lagSeconds: 50, lagBytes: 2048 },
+    { name: 'asia', members: 2, membersConnected: 2, lagSeconds: 40, lagBytes: 1024, roundTripSeconds: 0.06 });
+  await route.fulfill({ json });
+});
+await sees('health', /Region <b>us<\/b> cannot be reached.Region asia is 40 s behind.$/);
+await sees('regions', '<b>us</b>0 of 150 s, 2 KiB–asia2 of 240 s, 1 KiB60 ms');
+await sees('members', 'far:6379<b>us</b>');
+await page.unrouteAll({ behavior: 'wait' });
+
 await press('link', 'Keys');
 for (const [key, text] of [
   ['<b>key</b>', '<img src=x onerror=alert(1)>'], ['\\xff\\x00', 'é'], ['long', '…'], ['hash', 'fieldvalue'], ['set', 'member'],
