@@ -42,9 +42,17 @@ spec:
                   message: partial cannot be changed, only false can be removed
                 - {rule: has(self.tlsSecretName) == has(oldSelf.tlsSecretName), message: TLS cannot be switched on or off}
                 - {rule: "has(oldSelf.restore) || !has(self.restore)", message: only a new cluster can be restored}
-                - {rule: "self.?region.?index.orValue(0) == oldSelf.?region.?index.orValue(0)", message: region.index cannot be changed}
-                - {rule: "self.?region.?name.orValue('') == oldSelf.?region.?name.orValue('')", message: region.name cannot be changed}
-                - rule: self.?region.?clusterName.orValue('') == oldSelf.?region.?clusterName.orValue('')
+                - rule: "(has(self.region) ? self.region.index : 0) == (has(oldSelf.region) ? oldSelf.region.index : 0)"
+                  message: region.index cannot be changed
+                - rule: >-
+                    has(oldSelf.region) && has(oldSelf.region.name)
+                    ? has(self.region) && has(self.region.name) && self.region.name == oldSelf.region.name
+                    : !(has(self.region) && has(self.region.name))
+                  message: region.name cannot be changed
+                - rule: >-
+                    has(oldSelf.region) && has(oldSelf.region.clusterName)
+                    ? has(self.region) && has(self.region.clusterName) && self.region.clusterName == oldSelf.region.clusterName
+                    : !(has(self.region) && has(self.region.clusterName))
                   message: region.clusterName cannot be changed
               properties:
                 size: {type: integer, default: 3, minimum: 1, maximum: 1000, description: "Number of nodes; the minimum when autoscaling."}
