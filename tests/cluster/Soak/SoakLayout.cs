@@ -28,6 +28,6 @@ internal sealed record SoakLayout(IReadOnlyList<string> RegionByNode)
     {
         ["MAREKVS_REGION"] = region,
         ["MAREKVS_PARTIAL"] = "auto",
-        ["MAREKVS_GLOBAL_PREFIXES"] = GlobalPrefix,
+        ["MAREKVS_ROUTING_GLOBAL"] = GlobalPrefix,
     };
 }
