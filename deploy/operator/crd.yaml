@@ -45,9 +45,8 @@ spec:
                 - rule: "(has(self.region) ? self.region.index : 0) == (has(oldSelf.region) ? oldSelf.region.index : 0)"
                   message: region.index cannot be changed
                 - rule: >-
-                    has(oldSelf.region) && has(oldSelf.region.name)
-                    ? has(self.region) && has(self.region.name) && self.region.name == oldSelf.region.name
-                    : !(has(self.region) && has(self.region.name))
+                    !(has(oldSelf.region) && has(oldSelf.region.name))
+                    || (has(self.region) && has(self.region.name) && self.region.name == oldSelf.region.name)
                   message: region.name cannot be changed
                 - rule: >-
                     has(oldSelf.region) && has(oldSelf.region.clusterName)

@@ -55,7 +55,9 @@ internal static class Health
 
     private static string? OfCopies(NodeReport report, Observation seen)
     {
-        IEnumerable<MemberFacts> region = report.Cluster.Members.Where(member => member.Region == (seen.Spec.Region?.Name ?? ""));
+        // Not the name in the spec, which takes effect only when all nodes have restarted with it.
+        string? own = report.Cluster.Members.FirstOrDefault(member => member.Node == report.Node.Id)?.Region;
+        IEnumerable<MemberFacts> region = report.Cluster.Members.Where(member => member.Region == own);
         if (region.FirstOrDefault(member => (member.Node < seen.First || member.Node > seen.Last) && member.Connected == 1) is { } removed)
         {
             return $"node {report.Node.Id} still counts node {removed.Node} as a member";

@@ -79,6 +79,9 @@ public sealed class RealNodesTests
         await WriteAsync(east.Nodes[1], "east");
         await using World second = await CreateAsync(west, authority, usual with { Size = 2, Region = new(1, "west", [east.GossipAddress(1)]) });
         Assert.AreEqual(ClusterId(east.Nodes[1]), ClusterId(west.Nodes[1001]));
+        using RespClient client = LogIn(west.Nodes[1001]);
+        await Eventually.HoldsAsync("INFO has the first region", () =>
+            client.Call("INFO", "replication").Text.Contains(":name=default,members=1,members_connected=1,", StringComparison.Ordinal));
 
         east.Nodes[1].Kill();
         await WriteAsync(west.Nodes[1002], "west");
