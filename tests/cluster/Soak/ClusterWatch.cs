@@ -65,7 +65,10 @@ internal sealed class ClusterWatch(ProcessCluster cluster, SoakLayout layout)
     }
 
     /// <summary>Null when all nodes are in step and keep what they own, and nothing else; else what is not so.</summary>
-    public string? FindUnrest() => cluster.Nodes.Select(FindUnrestAt).FirstOrDefault(found => found is not null);
+    public string? FindUnrest() => FindUnrest(["owned", "held", "kept"]);
+
+    /// <summary>The same while clients write, when nodes also keep partitions for writes that they have yet to hand off.</summary>
+    public string? FindUnrestUnderLoad() => FindUnrest(["owned", "held"]);
 
     /// <summary>A text that stays the same as long as no connection between nodes breaks, and none changes its mind about
     /// another.</summary>
@@ -112,16 +115,19 @@ internal sealed class ClusterWatch(ProcessCluster cluster, SoakLayout layout)
         client.Demand(command).Text.Split("\r\n").Select(line => line.Split(':', 2)).Where(parts => parts.Length == 2)
             .DistinctBy(parts => parts[0]).ToDictionary(parts => parts[0], parts => parts[1]);
 
-    private string? FindUnrestAt(NodeProcess node, int index)
+    private string? FindUnrest(string[] equalCounts) =>
+        cluster.Nodes.Select((node, index) => FindUnrestAt(node, index, equalCounts)).FirstOrDefault(found => found is not null);
+
+    private string? FindUnrestAt(NodeProcess node, int index, string[] equalCounts)
     {
         using RespClient client = node.Connect();
         Dictionary<string, string> info = Figures(client, "INFO", "cluster");
-        string?[] partitions = [.. new[] { "owned", "held", "kept" }.Select(w => info.GetValueOrDefault("cluster_partitions_" + w))];
+        string?[] partitions = [.. equalCounts.Select(w => info.GetValueOrDefault("cluster_partitions_" + w))];
         string? members = info.GetValueOrDefault("cluster_members_in_step");
         int links = LinksOf(client).Count();
         return members == $"{cluster.Nodes.Count}" && links == 2 * (cluster.Nodes.Count - 1) &&
             partitions[0] is not (null or "0") && partitions.Distinct().Count() == 1
             ? null
-            : $"node {index + 1} is in step with {members} members over {links} links; owned, held, kept: {string.Join(", ", partitions)}";
+            : $"node {index + 1} is in step with {members} members over {links} links; {string.Join(", ", equalCounts.Zip(partitions))}";
     }
 }

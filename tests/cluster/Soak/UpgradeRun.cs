@@ -120,7 +120,7 @@ internal sealed class UpgradeRun(ProcessCluster cluster, TextWriter output)
     /// <summary>Waits until the cluster has settled, and has then served every client in this mix of versions.</summary>
     private async Task WorkAsync(int upgraded)
     {
-        await RequireAsync(_watch.FindUnrest);
+        await RequireAsync(_watch.FindUnrestUnderLoad);
         int before = _round.History.Count;
         await Eventually.HoldsAsync($"{CallsPerStage} more calls", ClusterWatch.Patience, () => _round.History.Count >= before + CallsPerStage);
         await RequireAsync(() => SoakCheck.FindUnserved(_round.History.Skip(before)));
