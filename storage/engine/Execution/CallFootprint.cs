@@ -32,6 +32,7 @@ internal sealed class CallFootprint
     private bool _reliesOnArrivals;
     private bool _flushes;
     private bool _meetsLock;
+    private bool _lacksPermit;
     private bool _exceedsOwnLock;
     private bool _exceedsSnapshot;
 
@@ -57,8 +58,9 @@ internal sealed class CallFootprint
     /// <summary>The keys to name in a lock request; null for all keys of the partitions.</summary>
     public KeyName[]? KeysToLock => _flushes || Keys.Count > Limits.LockedKeysMax ? null : Keys.ToArray();
 
-    /// <summary>A stream's consumers take no write permit, so that they do not wait for each other.</summary>
-    public KeyAccess Access => _writes ? KeyAccess.Write : _usesStreams ? KeyAccess.ReadOnly : KeyAccess.Read;
+    /// <summary>A stream's consumers take no write permit, so that they do not wait for each other. The holder of a lock must not
+    /// insist on one: it is withheld while a competing request waits for that very lock.</summary>
+    public KeyAccess Access => _lacksPermit ? KeyAccess.Write : _usesStreams ? KeyAccess.ReadOnly : KeyAccess.Read;
 
     /// <summary>Null while a connected node is too old for barriers and validation: reads then take a shared lock.</summary>
     public IReadValidation? Validation => _context.Cluster.Fences?.Validation;
@@ -79,7 +81,7 @@ internal sealed class CallFootprint
         Keys.Clear();
         Cut.Clear();
         (_ticket, _writes, _runsCommands, _reads, _keysWithPermit) = (ticket, writes, runsCommands, reads, 0);
-        _hasCachedKey = _usesStreams = _reliesOnArrivals = _flushes = _meetsLock = _exceedsOwnLock = _exceedsSnapshot = false;
+        _hasCachedKey = _usesStreams = _reliesOnArrivals = _flushes = _meetsLock = _lacksPermit = _exceedsOwnLock = _exceedsSnapshot = false;
     }
 
     /// <summary>A handler is about to run: tracking ends unless it belongs to the call that began.</summary>
@@ -201,11 +203,12 @@ internal sealed class CallFootprint
                 continue;
             }
 
-            if (_ticket.Peers is { HasFetchedTwice: true })
+            if (_ticket.Peers is { HasAskedForPermit: true } or { Fence.Kind: FenceKind.Exclusive })
             {
                 return false;
             }
 
+            _lacksPermit = true;
             needs.Add(new KeyName(key.Partition, key.Name.ToArray()));
         }
 

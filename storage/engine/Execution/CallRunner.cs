@@ -483,6 +483,7 @@ internal sealed class CallRunner(
         }
 
         var options = new FetchOptions(call.Footprint.Access, ticket.CanForward, call.Footprint.Token?.Clone());
+        peers.HasAskedForPermit |= options.Access == KeyAccess.Write;
         ticket.Park();
         ticket.HasMissedCopies = peers.Fence is null;
         waits.Counts.AddParked(1);

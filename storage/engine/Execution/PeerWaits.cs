@@ -39,8 +39,8 @@ internal sealed class PeerWaits(IKeyLeases leases, Action resume, TimeProvider t
 
     public bool HasExhaustedSnapshots => _snapshots >= Limits.SnapshotAttemptsMax && Snapshot is null;
 
-    /// <summary>The first fetch may have joined one that asked for no write permit.</summary>
-    public bool HasFetchedTwice => _fetches >= FetchesLeast;
+    /// <summary>Whether it has fetched a key again only to get its write permit.</summary>
+    public bool HasAskedForPermit { get; set; }
 
     public bool CoversEverything => _lockedKeys is null && _lockedPartitions.Length == Limits.Partitions;
 

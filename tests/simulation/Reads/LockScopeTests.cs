@@ -14,7 +14,7 @@ public sealed class LockScopeTests
     [TestMethod]
     public void ManySeeds_OverlappingScripts_NeverCountTwice()
     {
-        List<string> faults = Seeds.RunNamed("MAREKVS_LOCK_SEED", "MAREKVS_LOCK_SEEDS", TestSize.Of(4, 300), seed => (Count(seed), []));
+        List<string> faults = Seeds.RunNamed("MAREKVS_LOCK_SEED", "MAREKVS_LOCK_SEEDS", TestSize.Of(5, 300), seed => (Count(seed), []));
 
         Assert.IsEmpty(faults, string.Join('\n', faults));
     }
@@ -119,7 +119,8 @@ public sealed class LockScopeTests
             if (!Array.TrueForAll(calls, call => call.Client.Reply is { IsError: false } reply &&
                 call.Keys.Zip(reply.Parts.Select(part => part.Number)).All(counted.Add)))
             {
-                return $"in round {round} a script failed or repeated a number";
+                return $"in round {round} a script failed or repeated a number: " +
+                    string.Join(", ", calls.Select(call => call.Client.Reply?.Text ?? string.Join(' ', call.Client.Reply?.Texts ?? ["none"])));
             }
         }
 
