@@ -104,6 +104,12 @@ public static class Limits
     /// <summary>Journal bytes that a connected peer may fall behind before writes of clients wait for it.</summary>
     public const int BacklogBytesMax = 32 * 1024 * 1024;
 
+    /// <summary>Unacknowledged journal bytes on their way to one node in another region.</summary>
+    public const long RegionWindowBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>The windows of all streams from other regions to one node grow only up to this sum.</summary>
+    public const long RegionWindowsBytesMax = 128 * 1024 * 1024;
+
     /// <summary>Journal bytes that are kept for peers which are behind.</summary>
     public const long RetainedBytesMax = 1024 * 1024 * 1024;
 

@@ -48,7 +48,7 @@ public interface ICluster : IAsyncDisposable
     /// nothing has expired before.</summary>
     long ClocksBehind => 0;
 
-    /// <summary>The origins under which the nodes write that are connected to this one now, and whose journals it
+    /// <summary>The origins under which the nodes of this region write that are connected to this one now, and whose journals it
     /// takes in.</summary>
     IReadOnlyList<Origin> ConnectedWriters => [];
 

@@ -82,9 +82,9 @@ internal sealed class ClusterCommands(ServerContext server)
         text.Add("cluster_slots_pfail", 0);
         text.Add("cluster_slots_fail", 0);
         text.Add("cluster_nodes_pfail", 0);
-        text.Add("cluster_nodes_fail", view.Members.Count(m => m.State == MemberState.Down));
-        text.Add("cluster_known_nodes", view.Members.Count(IsKnown));
-        text.Add("cluster_size", view.Members.Count(m => m.State == MemberState.Active));
+        text.Add("cluster_nodes_fail", view.RegionMembers.Count(m => m.State == MemberState.Down));
+        text.Add("cluster_known_nodes", view.RegionMembers.Count(IsKnown));
+        text.Add("cluster_size", view.RegionMembers.Count(m => m.State == MemberState.Active));
         text.Add("cluster_current_epoch", view.Number);
         text.Add("cluster_my_epoch", view.Number);
         text.Add("cluster_stats_messages_sent", Figure(cluster, "gossip_sent_total"));
@@ -101,7 +101,7 @@ internal sealed class ClusterCommands(ServerContext server)
         ClusterView view = server.ViewFor(call.Session);
         ILookup<ushort, SlotRange> slots = SlotRanges.ByOwner(view);
         var text = new StringBuilder();
-        foreach (ClusterMember member in view.Members.Where(IsKnown))
+        foreach (ClusterMember member in view.RegionMembers.Where(IsKnown))
         {
             bool isDown = member.State == MemberState.Down;
             text.Append(

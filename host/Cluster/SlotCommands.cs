@@ -38,7 +38,7 @@ internal sealed class SlotCommands(ServerContext server)
     {
         RespWriter writer = call.Writer;
         ClusterView view = server.ViewFor(call.Session);
-        List<ClusterMember> shards = [.. view.Members.Where(m => m.State != MemberState.Left)];
+        List<ClusterMember> shards = [.. view.RegionMembers.Where(m => m.State != MemberState.Left)];
         ILookup<ushort, SlotRange> slots = SlotRanges.ByOwner(view);
         bool isLong = server.Live.HasLongReplies;
         writer.Array(shards.Count);

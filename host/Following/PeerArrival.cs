@@ -19,10 +19,14 @@ internal static class PeerArrival
 
         long position = server.Figures.JournalBytes;
         for (Task grown = witnesses.WhenGrown();
-            witnesses.Count(position, partition: null).Having < server.Cluster.ConnectedWriters.Count;
+            witnesses.Count(position, partition: null).Having < CountPeers(server.Cluster);
             grown = witnesses.WhenGrown())
         {
             await await Task.WhenAny(grown, Task.Delay(LookEvery, server.Time, cancellation));
         }
     }
+
+    /// <summary>Other regions count too: their nodes must not accept a client's write before they have the master's last.</summary>
+    private static int CountPeers(ICluster cluster) =>
+        cluster.ConnectedWriters.Count + cluster.Links.Select(link => link.Node).Distinct().Count(cluster.View.IsInOtherRegion);
 }

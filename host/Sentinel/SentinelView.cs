@@ -19,8 +19,8 @@ internal sealed class SentinelView(ServerContext server, MessageHub messages)
     /// <summary>The names under which clients ask for the master.</summary>
     public IReadOnlyList<string> Names { get; } = server.Settings.Get(SettingTable.SentinelNames);
 
-    /// <summary>The members that clients could reach, this node first.</summary>
-    public IEnumerable<ClusterMember> Members => server.Cluster.View.Members
+    /// <summary>The members of this region that clients could reach, this node first.</summary>
+    public IEnumerable<ClusterMember> Members => server.Cluster.View.RegionMembers
         .Where(member => member.IsSelf || (member.State != MemberState.Left && member.RespPort > 0))
         .OrderByDescending(member => member.IsSelf);
 

@@ -24,6 +24,9 @@ internal sealed class SimulatedNetwork(Random random)
     /// <summary>How long a connection is silent before it counts as broken, on average.</summary>
     public int Silence { get; set; } = 500;
 
+    /// <summary>The chance per step that two nodes which can connect do so.</summary>
+    public int ConnectPercent { get; set; } = 20;
+
     public int DelayMax { get; set; } = 5;
 
     /// <summary>Which messages, from a node to another, are put aside until <see cref="Release"/>.</summary>
@@ -187,7 +190,7 @@ internal sealed class SimulatedNetwork(Random random)
                 _connections[pair] = connection with { BreaksAt = now + random.Next(Silence * 2 / 5, Silence * 8 / 5) };
             }
         }
-        else if (works && a.Knows(b) && b.Knows(a) && random.Next(100) < 20)
+        else if (works && a.Knows(b) && b.Knows(a) && random.Next(100) < ConnectPercent)
         {
             _connections[pair] = new Connection(++_number, a.Life, b.Life, now + Silence);
             byte version = Math.Min(a.Version, b.Version);

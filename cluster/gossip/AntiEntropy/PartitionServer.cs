@@ -31,6 +31,9 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     private Task _reading = Task.CompletedTask;
     private long _silentSince;
 
+    /// <summary>See <see cref="ReplicationOptions.WindowScale"/>.</summary>
+    public int WindowScale { get; set; } = 1;
+
     /// <summary>The job that calls <see cref="Answer"/> once the tombstones are in memory. Applies are paused meanwhile: otherwise a
     /// tombstone could be collected that the vector in the answer does not cover yet.</summary>
     public ApplyJob Prepare(RootsMessage roots, Action<long> answer)
@@ -210,7 +213,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         }
 
         _silentSince = now;
-        while (_reading.IsCompleted && _inFlightBytes < options.BulkWindowBytes && _served.TryPeek(out ServedPartition? served))
+        while (_reading.IsCompleted && _inFlightBytes < WindowScale * options.BulkWindowBytes && _served.TryPeek(out ServedPartition? served))
         {
             if (!IsStill(served.Partition) || served.State == ReadState.Reading)
             {

@@ -18,6 +18,9 @@ internal sealed record ReplicationOptions
     /// <summary>Journal bytes a peer may be behind before its stream waits for it.</summary>
     public long WindowBytes { get; init; } = 4 * 1024 * 1024;
 
+    /// <summary>The round-trip time that the windows are sized for. Between regions they grow in proportion beyond it.</summary>
+    public long WindowRoundTripMilliseconds { get; init; } = 30;
+
     /// <summary>Journal bytes a peer may be behind before writes of clients wait for it.</summary>
     public long BacklogBytes { get; init; } = Limits.BacklogBytesMax;
 
@@ -85,4 +88,10 @@ internal sealed record ReplicationOptions
 
     /// <summary>A mistake that a test plants.</summary>
     public ExchangeFault Fault { get; init; }
+
+    /// <summary>The factor by which the windows to a peer in another region grow.</summary>
+    /// <param name="roundTrip">Milliseconds.</param>
+    /// <param name="senders">Nodes outside that peer's region, which share its receive queue.</param>
+    public int WindowScale(long roundTrip, int senders) => (int)Math.Max(1, Math.Min(
+        roundTrip / WindowRoundTripMilliseconds, Math.Min(Limits.RegionWindowBytesMax, Limits.RegionWindowsBytesMax / senders) / WindowBytes));
 }

@@ -19,9 +19,13 @@ internal sealed class Contacts(
     /// <param name="live">Live nodes.</param>
     /// <param name="down">Nodes that are down.</param>
     /// <param name="urgent">Addresses that must not be left to chance.</param>
-    public HashSet<PeerAddress> Choose(List<PeerAddress> live, List<PeerAddress> down, IReadOnlyList<PeerAddress> urgent)
+    /// <param name="distant">The live nodes of other regions. They are drawn separately: otherwise, after the loss of a large region,
+    /// the nodes of a small one would contact each other too rarely to stay up.</param>
+    public HashSet<PeerAddress> Choose(List<PeerAddress> live, List<PeerAddress> down, IReadOnlyList<PeerAddress> urgent, List<PeerAddress> distant)
     {
-        HashSet<PeerAddress> chosen = [.. Some(live, LivePerRound), .. Some(urgent, WhenAlone)];
+        List<PeerAddress> near = live.FindAll(address => !distant.Contains(address));
+        HashSet<PeerAddress> chosen =
+            [.. Some(near, LivePerRound), .. Some(distant, Math.Max(1, LivePerRound - near.Count)), .. Some(urgent, WhenAlone)];
         if (live.Count == 0)
         {
             chosen.UnionWith(Some(seeds, WhenAlone));

@@ -558,15 +558,20 @@ internal sealed class MembershipProtocol
     {
         List<PeerAddress> live = [];
         List<PeerAddress> down = [];
+        List<PeerAddress> distant = [];
         foreach (MemberRecord record in _map.Records)
         {
             if (record != Self && record.Address is PeerAddress address && record.State != MemberState.Left)
             {
                 (_liveness.IsAlive(record.Number) ? live : down).Add(address);
+                if (_liveness.IsAlive(record.Number) && View.IsInOtherRegion(record.Number))
+                {
+                    distant.Add(address);
+                }
             }
         }
 
-        HashSet<PeerAddress> chosen = _contacts.Choose(live, down, [.. _admission.UrgentContacts(live)]);
+        HashSet<PeerAddress> chosen = _contacts.Choose(live, down, [.. _admission.UrgentContacts(live)], distant);
         if (Self.Address is PeerAddress own)
         {
             chosen.Remove(own);

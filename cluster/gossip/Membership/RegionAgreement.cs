@@ -9,6 +9,9 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// <param name="IsPending">Whether it last ran in the unnamed region, and stays there until all nodes of that region have a name.</param>
 internal readonly record struct RegionClaim(string Name, bool IsPending)
 {
+    /// <summary>The label of the unnamed region in metrics.</summary>
+    public const string UnnamedLabel = "default";
+
     public static RegionClaim? Parse(byte[]? bytes) =>
         bytes is [byte pending, ..] ? new RegionClaim(Encoding.UTF8.GetString(bytes.AsSpan(1)), pending != 0) : null;
 
@@ -41,7 +44,7 @@ internal sealed class RegionAgreement
     /// <summary>The region to remember across a restart.</summary>
     public string Committed => Own.IsPending ? "" : Own.Name;
 
-    private RegionClaim Own => _map.Self.Region!.Value;
+    private RegionClaim Own => _map.Self.Region ?? new RegionClaim("", IsPending: false);
 
     private IEnumerable<MemberRecord> Members => _map.Records.Where(record => record.State != MemberState.Left);
 

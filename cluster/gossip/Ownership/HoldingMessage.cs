@@ -14,9 +14,12 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 /// <param name="Holding">What it has.</param>
 internal readonly record struct HoldingMessage(uint Version, Holding Holding)
 {
+    /// <summary>Whether the sender is sharded; encoded in the message kind.</summary>
+    public bool IsSharded { get; init; } = true;
+
     public void Write(RecordWriter writer)
     {
-        writer.WriteByte((byte)MessageKind.Holding);
+        writer.WriteByte((byte)(IsSharded ? MessageKind.Holding : MessageKind.FullHolding));
         writer.WriteUInt32(Version);
         Holding.Held.Write(writer);
         Holding.Kept.Write(writer);
@@ -43,6 +46,8 @@ internal sealed record Holding(PartitionSet Held, PartitionSet Kept, PartitionSe
     /// <summary>Of a node that keeps everything.</summary>
     public static Holding Everything { get; } =
         new(PartitionSet.All, PartitionSet.All, PartitionSet.All, PartitionSet.All);
+
+    public static Holding Nothing { get; } = new(PartitionSet.None, PartitionSet.None, PartitionSet.None, PartitionSet.None);
 
     /// <summary>Whether the same partitions are there, whatever is applied in them.</summary>
     public bool HasSameCopies(Holding? other) => Held.Equals(other?.Held) && Kept.Equals(other!.Kept);

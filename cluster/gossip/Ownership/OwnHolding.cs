@@ -35,10 +35,10 @@ internal sealed class OwnHolding(
         return true;
     }
 
-    public void Tell(ushort node)
+    public void Tell(ushort node, bool isSharded, bool claimsNothing)
     {
         _message.Clear();
-        new HoldingMessage(Version, Holding).Write(_message);
+        new HoldingMessage(Version, claimsNothing ? Holding.Nothing : Holding) { IsSharded = isSharded }.Write(_message);
         outbox.Enqueue(new Outgoing(node, Lane.Prompt, _message.ToArray()));
     }
 

@@ -57,6 +57,9 @@ internal sealed record OwnershipOptions
     /// <summary>What a node holds is told again after this time, though nothing has changed.</summary>
     public long TellMilliseconds { get; init; } = 5000;
 
+    /// <summary>Time without a change of members or replicas after which a node reports less often.</summary>
+    public long QuietMilliseconds { get; init; } = 5000;
+
     /// <summary>The partitions that may have keys. A simulation takes few, and is many times faster for it.</summary>
     public PartitionSet Partitions { get; init; } = PartitionSet.All;
 

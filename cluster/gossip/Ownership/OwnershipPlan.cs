@@ -30,7 +30,7 @@ internal static class OwnershipPlan
         return OwnedBy(Rendezvous.Place(nodes, view.Replicas, partitions), self.Origin.Node, partitions);
     }
 
-    /// <summary>Whether a node that keeps everything while there are few is to keep a part: another one does, or more live than
+    /// <summary>Whether a node that keeps everything while there are few is to keep a part: another in its region does, or more live than
     /// there are copies and no member holds on to everything. Nodes that are down do not count, for one of them may be what
     /// a newcomer replaces.</summary>
     public static bool IsLarge(ClusterView view)
@@ -44,6 +44,10 @@ internal static class OwnershipPlan
     /// <summary>Whether owners will change again when a member is back or has joined, and nobody waits to leave.</summary>
     public static bool IsPassing(ClusterView view) => view.RegionMembers.All(m => m.State != MemberState.Leaving) &&
         (view.Unmet.Count > 0 || view.RegionMembers.Any(m => m.State is MemberState.Down or MemberState.Joining));
+
+    /// <summary>Whether this node is leaving, and only other regions have an active node.</summary>
+    public static bool IsRegionClosing(ClusterView view) => view.Self.State == MemberState.Leaving &&
+        view.RegionMembers.All(m => m.State != MemberState.Active) && view.Members.Any(m => m.State == MemberState.Active);
 
     /// <summary>The other members that shall keep a partition.</summary>
     public static IEnumerable<ushort> OtherOwners(ClusterView view, ushort partition)

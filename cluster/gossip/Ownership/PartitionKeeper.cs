@@ -31,11 +31,16 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly long[] _changedAt = new long[Limits.Partitions];
     private readonly Dictionary<ushort, long> _leftAt = [];
     private PeerHoldings[] _ordered = [];
+    private PeerHoldings[] _regional = [];
     private ClusterView? _view;
     private Shares? _shares;
     private PartitionSet _wanted = PartitionSet.None;
     private HolderMap _holders = HolderMap.Everything;
     private volatile bool _isPartial;
+    private volatile bool _tracksHoldings;
+    private bool _hasOtherRegions;
+    private bool _wasUnproven;
+    private long _movedAt;
     private long? _begunAt;
     private bool _isAnyDown;
     private bool _hasMet;
@@ -53,6 +58,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _deliveries = new Deliveries(replica, options);
         _freshStarts = new FreshStarts(replica, options);
         _retired = new RetiredOrigins(replica);
+        FinalRepair = new FinalRepair(outbox);
         _own = new OwnHolding(replica, _handOver, _deliveries, outbox);
         if (options.Keeps == Keeping.Part ||
             (options.Keeps == Keeping.AllWhileFew && !(_holdings.Held.IsAll && _holdings.Attached.IsAll)))
@@ -80,6 +86,28 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>The same, as the others are told.</summary>
     public Keeping Keeps => IsPartial ? Keeping.Part : _options.Keeps;
+
+    /// <summary>Whether this node or another region is sharded, so that peers cannot be assumed to hold everything. Once true, it
+    /// stays so. Any thread may ask.</summary>
+    public bool TracksHoldings => _tracksHoldings;
+
+    /// <summary>Whether a connected node of this region is sharded.</summary>
+    public bool HasShardedPeer => Array.Exists(_regional, static peer => peer.IsSharded);
+
+    /// <summary>Whether no migration or handoff depends on frequent reports, as of the last tick.</summary>
+    public bool IsQuiet { get; private set; }
+
+    /// <summary>Whether this node has never had the cluster's data.</summary>
+    public bool IsBootstrapping { get; set; }
+
+    /// <summary>Whether some partition of this node has no serving holder in its region to catch up with.</summary>
+    public bool NeedsOtherRegions => _hasOtherRegions &&
+        !_holdings.Held.Union(_wanted).Intersect(_options.Partitions).IsWithin(HeldBy(_regional.Where(peer => peer.IsServing)));
+
+    /// <summary>See <see cref="OwnershipPlan.IsRegionClosing"/>.</summary>
+    public bool IsRegionClosing { get; private set; }
+
+    public FinalRepair FinalRepair { get; }
 
     /// <summary>Whether this node waits to serve until all that it holds was compared.</summary>
     public bool IsCatchingUp
@@ -109,11 +137,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool IsLevelling => _retired.IsLevelling;
 
     /// <summary>Whether members that have not been reached since the start are still waited for.</summary>
-    public bool AwaitsUnreached => IsPartial && (_begunAt is null || _lookAt - _begunAt < _options.UnreachedMilliseconds);
+    public bool AwaitsUnreached => TracksHoldings && (_begunAt is null || _lookAt - _begunAt < _options.UnreachedMilliseconds);
 
     /// <summary>Whether something is missing here that no stream will bring. Where nodes keep a part, vectors may differ
     /// for as long as a member is down, with nothing to be had for it.</summary>
-    public bool HasHoles => IsPartial ? !Holding.Whole.Equals(Holding.Held) : _replica.Partitions.IsUneven;
+    public bool HasHoles => TracksHoldings ? !Holding.Whole.Equals(Holding.Held) : _replica.Partitions.IsUneven;
 
     /// <summary>What streams shall bring.</summary>
     public WantedPartitions Wants { get; } = new();
@@ -153,23 +181,24 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public long Dropped => _handOver.Dropped;
 
     /// <summary>Whether this node has all it shall keep, as far as that can be had.</summary>
-    public bool HasAll => !IsPartial || (_begunAt is not null && _wanted.Except(_holdings.Held).Members.All(_takeOver.AwaitsOwners));
+    public bool HasAll => !TracksHoldings ||
+        (_begunAt is not null && _wanted.Except(_holdings.Held).Members.All(_takeOver.AwaitsOwners) && !IsRegionIncomplete);
 
     /// <summary>See <see cref="OwnershipOptions.AwaitsOwners"/>.</summary>
     public bool AwaitsOwners => _options.AwaitsOwners || AwaitsBackups;
 
     /// <summary>Partitions whose keys are refused, or may seem not to exist, since who has them is absent.</summary>
-    public int OutOfReach => _takeOver.BegunAnew.Union(IsAnyDown ? WithoutReplica : PartitionSet.None).Count;
+    public int OutOfReach => _takeOver.BegunAnew.Union(IsAnyDown ? MissingInRegion : PartitionSet.None).Count;
 
     /// <summary>Partitions that neither this node nor a connected one holds.</summary>
-    public PartitionSet WithoutReplica => _options.Partitions.Except(_holdings.Held).Except(HeldByPeers);
+    public PartitionSet WithoutReplica => _options.Partitions.Except(_holdings.Held).Except(HeldBy(_ordered));
 
     /// <summary>Whether all that this node wrote at copies was with the owners when it looked last.</summary>
     public bool HasDelivered => _deliveries.Count == 0;
 
     /// <summary>Whether everything this node holds is held by all of its owners, and nothing is offered to them, so that it
     /// may go.</summary>
-    public bool IsHandedOver => !IsPartial || _view is null || _view.Self.State switch
+    public bool IsHandedOver => !TracksHoldings || _view is null || _view.Self.State switch
     {
         MemberState.Active => false,
         MemberState.Leaving => _deliveries.Offered.Count == 0 && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)),
@@ -177,7 +206,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     };
 
     /// <summary>Whether nothing is here that no other node has, but for what streams are about to bring them.</summary>
-    public bool IsDispensable => !IsPartial || (_deliveries.Offered.Count == 0 && IsAllHeldElsewhere);
+    public bool IsDispensable => !TracksHoldings || (_deliveries.Offered.Count == 0 && IsAllHeldElsewhere);
 
     private bool IsAllHeldElsewhere => _holdings.Held.Count == 0 || (_view is not null &&
         _view.Members.Any(m => m is { IsSelf: false, State: MemberState.Active }) &&
@@ -187,20 +216,34 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool MayStop => IsHandedOver || AreAllLeaving;
 
     /// <summary>Whether nodes keep a part, and none stays that would take over what another holds.</summary>
-    public bool AreAllLeaving => IsPartial && _view?.Members.Any(m => m.State is MemberState.Active or MemberState.Joining) == false;
+    public bool AreAllLeaving => TracksHoldings && _view?.Members.Any(m => m.State is MemberState.Active or MemberState.Joining) == false;
 
     /// <summary>Whether neither a peer nor a client has been told what is here, or has written to it, since the start.</summary>
     private bool IsUnknown => !_hasMet && _view is null or { Self.State: MemberState.Joining };
 
-    private bool IsAnyDown => _isAnyDown || AwaitsBackups;
+    /// <summary>Whether a replica may exist that commands cannot reach.</summary>
+    private bool IsAnyDown => _isAnyDown || _hasOtherRegions || AwaitsBackups;
 
-    private PartitionSet HeldByPeers => _ordered.Aggregate(PartitionSet.None, (held, peer) => held.Union(peer.Held));
+    private PartitionSet MissingInRegion => _options.Partitions.Except(_holdings.Held).Except(HeldBy(_regional));
 
-    /// <summary>How many members that can be reached have a complete copy of a partition, this node included.</summary>
+    /// <summary>Whether this node may hold all partitions in name only, as an empty fully replicated one does. It then reports
+    /// none, or a sharded region could take its empty partitions for complete.</summary>
+    private bool IsUnproven => IsBootstrapping && _hasOtherRegions && _holdings.Held.IsAll &&
+        (!AwaitsBackups || _replica.Start == ReplicaStart.New);
+
+    /// <summary>Whether a new node has to wait because its region lacks partitions that exist, or may exist, in another one.</summary>
+    private bool IsRegionIncomplete => IsUnproven
+        ? AwaitsOwners && !_options.Partitions.IsWithin(HeldBy(_ordered)) && _takeOver.IsAnyAbsent(_ordered)
+        : IsBootstrapping && !_regional.Any(peer => peer.IsServing) && !MissingInRegion.IsWithin(WithoutReplica);
+
+    /// <summary>Whether a drain must hand this node's data to a peer.</summary>
+    public bool IsSuccessor(ushort node) => PeerOf(node) is var peer && (!peer.IsInOtherRegion || (IsRegionClosing && peer.IsServing));
+
+    /// <summary>How many reachable members of this region have a complete copy of a partition, this node included.</summary>
     public int CopiesOf(ushort partition)
     {
         int copies = _holdings.IsHeld(partition) ? 1 : 0;
-        foreach (PeerHoldings peer in _ordered)
+        foreach (PeerHoldings peer in _regional)
         {
             copies += peer.Holds(partition) ? 1 : 0;
         }
@@ -216,7 +259,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         PartitionSet held = _holdings.Held;
         bool lacksOwn = held.Except(Holding.Whole).Members.Any(partition => !_holdings.IsWhole(partition, []));
-        _freshStarts.Look(lacksOwn || _ordered.Any(peer => peer.IsHollowBeyond(held)), now);
+        _freshStarts.Look(lacksOwn || _regional.Any(peer => peer.IsHollowBeyond(held)), now);
     }
 
     /// <summary>Finds out what the owners of the partitions not held here have of what this node wrote there.</summary>
@@ -225,7 +268,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void FindSeen(long now, Action<ushort, Stamp> tell)
     {
         PartitionSet held = _holdings.Held;
-        if (_view is null || (held.IsAll && _deliveries.Count == 0))
+        if (_shares is null || (held.IsAll && _deliveries.Count == 0))
         {
             return;
         }
@@ -248,10 +291,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _isStale |= _deliveries.TakeChange();
     }
 
-    /// <summary>Whether a peer has a complete copy of a partition, and no other one has a copy that is fresher.</summary>
+    /// <summary>Whether a peer in this region has a complete copy of a partition, and no other one has a copy that is fresher.</summary>
     public bool IsHeldBy(ushort node, ushort partition)
     {
-        int freshness = _peers.GetValueOrDefault(node)?.FreshnessOf(partition) ?? 0;
+        int freshness = _peers.GetValueOrDefault(node) is { IsInOtherRegion: false } peer ? peer.FreshnessOf(partition) : 0;
         return freshness > 0 && (freshness == PeerHoldings.FreshnessMax || _options.Fault == OwnershipFault.AskAnyHolder ||
             freshness == BestFreshnessOf(partition));
     }
@@ -276,7 +319,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         PeerOf(node).IsCompared(_holdings.Held);
 
     /// <summary>Whether a partition that a peer holds too lacks something of what the peer has applied everywhere.</summary>
-    public bool IsBehind(ushort node, VersionVector applied) => !IsPartial || (PeerOf(node).Holding is { } theirs &&
+    public bool IsBehind(ushort node, VersionVector applied) => !TracksHoldings || (PeerOf(node).Holding is { } theirs &&
         _holdings.Held.Intersect(theirs.Attached).Members.Any(partition => _replica.Partitions.IsBehind(partition, applied)));
 
     /// <summary>Whether what is here of a partition are copies of single keys: it is not held, and neither comes nor goes
@@ -299,56 +342,47 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>What this node and a peer have asked each other to sync.</summary>
     public SyncRequests SyncsWith(ushort node) => PeerOf(node).Syncs;
 
-    public bool Takes(MessageKind kind) => kind is MessageKind.Holding or MessageKind.AtRest;
+    public bool Takes(MessageKind kind) => kind is >= MessageKind.Holding and <= MessageKind.RepairDone;
 
     public void Follow(ClusterView view, long now)
     {
-        _view = view;
+        (_view, _movedAt) = (view, now);
+        string region = view.Self.Region;
+        foreach (ClusterMember member in view.Members.Where(m => !m.IsSelf))
+        {
+            PeerHoldings peer = PeerOf(member.Origin.Node);
+            (peer.IsServing, peer.IsInOtherRegion) = (member.State is MemberState.Active or MemberState.Leaving, member.Region != region);
+        }
+
+        SortPeers();
+        (_hasOtherRegions, IsRegionClosing) = (view.Regions.Any(other => other != region), OwnershipPlan.IsRegionClosing(view));
         if (Keeps == Keeping.AllWhileFew && OwnershipPlan.IsLarge(view))
         {
             GoOver();
         }
-
-        if (!IsPartial)
+        else if (!TracksHoldings && view.Members.Any(m => m.Region != region && m.State != MemberState.Left &&
+            (m.Keeps == Keeping.Part || PeerOf(m.Origin.Node).IsSharded)))
         {
-            return;
+            TrackHoldings();
+            _own.Update(_ordered);
+            TellAll(now);
         }
 
-        foreach (ClusterMember member in view.Members.Where(m => !m.IsSelf))
+        if (TracksHoldings)
         {
-            ushort node = member.Origin.Node;
-            PeerOf(node).IsServing = member.State is MemberState.Active or MemberState.Leaving;
-            if (member.State == MemberState.Left)
-            {
-                _leftAt.TryAdd(node, now);
-            }
-            else
-            {
-                _leftAt.Remove(node);
-            }
+            FollowOwners(view, now);
         }
-
-        PartitionSet wanted = OwnershipPlan.Wanted(view, _options.Partitions);
-        foreach (ushort partition in wanted.Except(_wanted).Union(_wanted.Except(wanted)).Members)
-        {
-            _changedAt[partition] = now;
-        }
-
-        (_wanted, _shares) = (wanted, new Shares(view, _options.Partitions));
-        _isAnyDown = view.Unmet.Count > 0 || view.Members.Any(m => m.State == MemberState.Down);
-        _takeOver.Follow(view);
-        (_lookAt, _isStale) = (now, true);
     }
 
     public void Connect(ushort node, long now)
     {
-        PeerOf(node).Connect(isTold: IsPartial);
-        _hasMet = true;
+        PeerOf(node).Connect(isTold: TracksHoldings);
+        (_hasMet, _movedAt) = (true, now);
         _handOver.Doubt(node);
-        if (IsPartial)
+        if (TracksHoldings)
         {
             PeerOf(node).Lacks = _replica.Applied;
-            _own.Tell(node);
+            _own.Tell(node, IsPartial, IsUnproven);
         }
 
         _isStale = true;
@@ -357,20 +391,35 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Disconnect(ushort node)
     {
         PeerOf(node).Disconnect();
+        FinalRepair.Disconnect(node);
         _isStale = true;
     }
 
     public void Receive(ushort node, ReadOnlySpan<byte> message, long now)
     {
         var reader = new RecordReader(message);
-        if ((MessageKind)reader.ReadByte() == MessageKind.AtRest)
+        var kind = (MessageKind)reader.ReadByte();
+        PeerHoldings peer = PeerOf(node);
+        switch (kind)
         {
-            PeerOf(node).Hear(AtRestMessage.Read(ref reader));
-            return;
-        }
+            case MessageKind.AtRest:
+                peer.Hear(AtRestMessage.Read(ref reader));
+                break;
+            case MessageKind.RepairRequest or MessageKind.RepairDone:
+                FinalRepair.Receive(peer, kind, reader.ReadUInt32());
+                break;
+            default:
+                Holding? before = peer.Holding;
+                peer.Hear(HoldingMessage.Read(ref reader) with { IsSharded = kind == MessageKind.Holding });
+                (_isStale, _movedAt) = (true, peer.Holding == before ? _movedAt : now);
+                if (!TracksHoldings && peer is { IsSharded: true, IsInOtherRegion: true })
+                {
+                    // The mesh was faster than gossip.
+                    Follow(_view!, now);
+                }
 
-        PeerOf(node).Hear(HoldingMessage.Read(ref reader));
-        _isStale = true;
+                break;
+        }
     }
 
     /// <summary>A peer has said what it has applied.</summary>
@@ -401,7 +450,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     public void Tick(long now)
     {
-        if (!IsPartial || _view is null || !IsSettled || now < _lookAt)
+        FinalRepair.Answer(_ordered, _holdings);
+        if (!TracksHoldings || _view is null || !IsSettled || now < _lookAt)
         {
             return;
         }
@@ -421,7 +471,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         ForgetLeft(now);
         _takeOver.Look(_ordered);
-        if (!IsInOrder())
+        if (!IsPartial)
+        {
+            _isStale |= HasHoles || _replica.Partitions.IsUneven;
+        }
+        else if (!IsInOrder())
         {
             _isStale = true;
             PartitionSet withOwners = _shares!.WithOwners(_peers);
@@ -437,7 +491,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         Refresh();
-        if (now >= _tellAt)
+        _movedAt = IsInPlace() && HasDelivered && !IsLevelling ? _movedAt : now;
+        IsQuiet = now - _movedAt >= _options.QuietMilliseconds;
+        if ((now >= _tellAt && !IsQuiet) || IsUnproven != _wasUnproven)
         {
             TellAll(now);
         }
@@ -453,7 +509,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// stands on it.</summary>
     public void Refresh()
     {
-        if (!IsPartial || _view is null || !_isStale)
+        if (!TracksHoldings || _view is null || !_isStale)
         {
             return;
         }
@@ -467,9 +523,44 @@ internal sealed class PartitionKeeper : IPeerProtocol
         Volatile.Write(ref _holders, HolderMap.Of(Holding, _replica.Origin, _ordered, _view));
     }
 
-    private void KeepPart()
+    private static PartitionSet HeldBy(IEnumerable<PeerHoldings> peers) => peers.Aggregate(PartitionSet.None, (held, peer) => held.Union(peer.Held));
+
+    private void FollowOwners(ClusterView view, long now)
+    {
+        foreach (ClusterMember member in view.Members.Where(m => !m.IsSelf))
+        {
+            ushort node = member.Origin.Node;
+            if (member.State == MemberState.Left)
+            {
+                _leftAt.TryAdd(node, now);
+            }
+            else
+            {
+                _leftAt.Remove(node);
+            }
+        }
+
+        PartitionSet wanted = IsPartial ? OwnershipPlan.Wanted(view, _options.Partitions) : PartitionSet.None;
+        foreach (ushort partition in wanted.Except(_wanted).Union(_wanted.Except(wanted)).Members)
+        {
+            _changedAt[partition] = now;
+        }
+
+        (_wanted, _shares) = (wanted, new Shares(view, _options.Partitions));
+        _isAnyDown = view.Unmet.Count > 0 || view.Members.Any(m => m.State == MemberState.Down);
+        _takeOver.Follow(view);
+        (_lookAt, _isStale) = (now, true);
+    }
+
+    private void TrackHoldings()
     {
         Volatile.Write(ref _holders, HolderMap.Unknown);
+        _tracksHoldings = true;
+    }
+
+    private void KeepPart()
+    {
+        TrackHoldings();
         if (IsUnknown && _options.Fault != OwnershipFault.ClaimAll)
         {
             DisclaimIfEmpty();
@@ -541,7 +632,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             Array.TrueForAll(OtherOwners(partition), owner => _deliveries.HasPast(owner, partition, written, past)));
     }
 
-    private int BestFreshnessOf(ushort partition) => _ordered.Max(peer => peer.FreshnessOf(partition));
+    private int BestFreshnessOf(ushort partition) => _regional.Max(peer => peer.FreshnessOf(partition));
 
     private bool IsWriter(Origin origin) => origin == _replica.Origin || _peers.GetValueOrDefault(origin.Node)?.Origin == origin;
 
@@ -554,7 +645,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
     };
 
     /// <summary>Whether this node has what it shall have, and nothing else.</summary>
-    private bool IsInPlace() => _takeOver.Partitions.Count == 0 && _handOver.Kept.Count == 0 && _wanted.Equals(_holdings.Held);
+    private bool IsInPlace() => !IsUnproven &&
+        (!IsPartial || (_takeOver.Partitions.Count == 0 && _handOver.Kept.Count == 0 && _wanted.Equals(_holdings.Held)));
 
     /// <summary>Whether one vector speaks for all of that, too.</summary>
     private bool IsInOrder() => IsInPlace() &&
@@ -577,7 +669,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private void TakeIn(long now)
     {
         bool isJoining = _view!.Self.State == MemberState.Joining;
-        PartitionSet spared = OwnershipPlan.IsPassing(_view) ? HeldByPeers : PartitionSet.None;
+        PartitionSet spared = OwnershipPlan.IsPassing(_view) ? HeldBy(_regional) : PartitionSet.None;
         long delayOf(ushort partition) =>
             Math.Max(_options.TakeOverMilliseconds, spared.Contains(partition) ? _options.StandInMilliseconds : 0);
         PartitionSet due = _wanted.Except(_holdings.Held).Except(_takeOver.Partitions).Filter(partition =>
@@ -610,8 +702,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     private void GiveUp(PartitionSet withOwners, long now)
     {
-        if (_view!.Self.State is not (MemberState.Active or MemberState.Joining) ||
-            (_holdings.Held.IsAll && _view.Members.Any(MayKeepAll)))
+        if (_view!.Self.State is not (MemberState.Active or MemberState.Joining) || IsUnproven ||
+            (_holdings.Held.IsAll && _view.RegionMembers.Any(MayKeepAll)))
         {
             return;
         }
@@ -635,7 +727,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             (overdue >= _options.UntidyMilliseconds || _replica.Partitions.IsTidy(partition));
     }
 
-    private PeerHoldings[] OtherOwners(ushort partition) => [.. OwnershipPlan.OtherOwners(_view!, partition).Select(PeerOf)];
+    private PeerHoldings[] OtherOwners(ushort partition) => [.. _shares?.OwnersOf(partition).Select(PeerOf) ?? []];
 
     private void Attach()
     {
@@ -649,11 +741,17 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     private void TellAll(long now)
     {
-        _tellAt = now + _options.TellMilliseconds;
+        (_tellAt, _wasUnproven) = (now + _options.TellMilliseconds, IsUnproven);
         foreach (PeerHoldings peer in _ordered.Where(peer => peer.IsConnected))
         {
-            _own.Tell(peer.Node);
+            _own.Tell(peer.Node, IsPartial, IsUnproven);
         }
+    }
+
+    private void SortPeers()
+    {
+        _ordered = [.. _peers.Values.OrderBy(peer => peer.Node)];
+        _regional = Array.FindAll(_ordered, peer => !peer.IsInOtherRegion);
     }
 
     private PeerHoldings PeerOf(ushort node)
@@ -662,7 +760,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         {
             peer = new PeerHoldings(node);
             _peers.Add(node, peer);
-            _ordered = [.. _peers.Values.OrderBy(one => one.Node)];
+            SortPeers();
         }
 
         return peer;

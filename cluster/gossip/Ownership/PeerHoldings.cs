@@ -28,7 +28,15 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>Whether it serves clients.</summary>
     public bool IsServing { get; set; }
 
-    /// <summary>Whether it keeps everything, whatever it owns: such a node reports without saying what it holds.</summary>
+    public bool IsInOtherRegion { get; set; }
+
+    /// <summary>Whether it has reported on this connection that it is sharded.</summary>
+    public bool IsSharded => IsConnected && Holding is not null && !KeepsAll;
+
+    /// <summary>Its <see cref="FinalRepair"/> request that this node has yet to answer.</summary>
+    public uint? RepairOwed { get; set; }
+
+    /// <summary>Whether it keeps everything, whatever it owns.</summary>
     public bool KeepsAll { get; private set; }
 
     /// <summary>What this node had applied when the two were connected; null once the peer has that too.</summary>
@@ -77,7 +85,7 @@ internal sealed class PeerHoldings(ushort node)
     public void Disconnect()
     {
         // What it had is what it has, as far as what may be forgotten depends on it.
-        IsConnected = false;
+        (IsConnected, RepairOwed) = (false, null);
         ForgetSyncs();
         _status = null;
     }
@@ -91,7 +99,7 @@ internal sealed class PeerHoldings(ushort node)
                 NoteMove();
             }
 
-            (_version, Holding, KeepsAll) = (message.Version, message.Holding, false);
+            (_version, Holding, KeepsAll) = (message.Version, message.Holding, !message.IsSharded);
             FollowDisk();
         }
     }

@@ -18,10 +18,12 @@ internal sealed class PeerPartitions(
     public bool HasHoles => keeper.HasHoles;
 
     /// <summary>Whether the peer may have written at copies.</summary>
-    public bool MayOffer => keeper.IsPartial;
+    public bool MayOffer => keeper.TracksHoldings;
 
     /// <summary>See <see cref="PeerHoldings.IsAwaited"/>.</summary>
     public bool IsAwaited => peer.IsAwaited;
+
+    private bool NeedsVectors => keeper.IsLevelling || peer.RepairOwed is not null;
 
     /// <summary>The peer is about to be asked.</summary>
     public void BeginRound() => (_epoch, peer.IsAwaited) = (peer.Epoch, false);
@@ -52,7 +54,7 @@ internal sealed class PeerPartitions(
 
     /// <summary>Whether a partition is not complete without the peer.</summary>
     public bool IsUrgent(ushort partition) => takeOver.Contains(partition) ||
-        ((keeper.IsCatchingUp || keeper.IsLevelling) && !peer.IsCompared(partition) &&
+        ((keeper.IsCatchingUp || NeedsVectors) && !peer.IsCompared(partition) &&
             peer.Holds(partition) && holdings.IsHeld(partition));
 
     /// <summary>Whether the peer's applied vector of a partition covers all that streams have brought it.</summary>
@@ -61,7 +63,7 @@ internal sealed class PeerPartitions(
     /// <summary>Whether a hole is open that the peer's applied vector may close.</summary>
     public bool IsHollow(ushort partition) => takeOver.Contains(partition)
         ? !takeOver.IsWhole(partition)
-        : !keeper.Holding.Whole.Contains(partition) || (keeper.IsLevelling && IsUrgent(partition));
+        : !keeper.Holding.Whole.Contains(partition) || (NeedsVectors && IsUrgent(partition));
 
     /// <summary>How often this node has dropped a partition.</summary>
     public int DropsOf(ushort partition) => handOver.DropsOf(partition);

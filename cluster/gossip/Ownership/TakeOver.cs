@@ -153,12 +153,13 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
         .All(m => HasTold(m, peers));
 
     /// <summary>Whether it is not known of some member what it has. Who left has handed everything over.</summary>
-    private bool IsAnyAbsent(IReadOnlyCollection<PeerHoldings> peers) =>
+    public bool IsAnyAbsent(IReadOnlyCollection<PeerHoldings> peers) =>
         AwaitsBackups || _view!.Unmet.Count > 0 || _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
 
     private static bool HasTold(ClusterMember member, IReadOnlyCollection<PeerHoldings> peers) =>
         peers.Any(peer => peer.Node == member.Origin.Node && peer is { IsConnected: true, Holding: not null });
 
+    /// <summary>All holders, but those of other regions only if none in this region is serving.</summary>
     private static void FindDonors(ushort partition, PeerHoldings[] peers, List<PeerHoldings> donors)
     {
         donors.Clear();
@@ -168,6 +169,11 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
             {
                 donors.Add(peer);
             }
+        }
+
+        if (donors.Exists(static donor => donor is { IsServing: true, IsInOtherRegion: false }))
+        {
+            donors.RemoveAll(static donor => donor.IsInOtherRegion);
         }
     }
 

@@ -244,9 +244,6 @@ internal sealed class ReadThrough : IPeerProtocol
         new("key_events_dropped_total", "Key events for other nodes dropped because the queue was full.", Teller.Dropped),
     ];
 
-    /// <summary>Only such a peer says what it holds.</summary>
-    private static bool KeepsPart(PeerHoldings peer) => peer.IsConnected && !ReferenceEquals(peer.Holding, Holding.Everything);
-
     /// <summary>Tells the calls of this node whether it, or a connected one, keeps a part.</summary>
     private void FollowKeeping()
     {
@@ -255,7 +252,7 @@ internal sealed class ReadThrough : IPeerProtocol
             _isPartial = true;
             _copies.UseLeases(Table);
         }
-        else if (!_isPartial && _isBesidePartial != _partitions.Peers.Any(KeepsPart))
+        else if (!_isPartial && _isBesidePartial != _partitions.HasShardedPeer)
         {
             _isBesidePartial = !_isBesidePartial;
             _copies.UseFences(_isBesidePartial ? Table : null);

@@ -94,7 +94,7 @@ internal sealed class BulkLoad(
     }
 
     /// <summary>Clients of a node that serves need the streams, and a node that leaves waits for them.</summary>
-    private bool IsWanted() => _view is { Self.State: MemberState.Joining } && !_view.Members.Any(m => m.State == MemberState.Leaving);
+    private bool IsWanted() => _view is { Self.State: MemberState.Joining } && !_view.RegionMembers.Any(m => m.State == MemberState.Leaving);
 
     /// <summary>Peers keep only so much of their journals, and without them everything would be compared once more. One that cannot
     /// pause its stream would have its clients wait.</summary>
@@ -140,13 +140,13 @@ internal sealed class BulkLoad(
         _phase = Phase.Loading;
     }
 
-    /// <summary>Gives each partition to the holder that has been given the fewest.</summary>
+    /// <summary>Gives each partition to the holder that has been given the fewest, in this region if possible.</summary>
     private static ILookup<ushort, ushort> Share(PartitionSet partitions, PeerHoldings[] donors)
     {
         Dictionary<ushort, int> given = donors.ToDictionary(static peer => peer.Node, static _ => 0);
         return partitions.Members.Where(partition => donors.Any(peer => peer.Holds(partition))).ToLookup(partition =>
         {
-            ushort donor = donors.Where(peer => peer.Holds(partition)).MinBy(peer => given[peer.Node])!.Node;
+            ushort donor = donors.Where(peer => peer.Holds(partition)).MinBy(peer => (peer.IsInOtherRegion, given[peer.Node]))!.Node;
             given[donor]++;
             return donor;
         });

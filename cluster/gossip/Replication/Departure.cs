@@ -7,9 +7,10 @@ namespace Marekvs.Cluster.Gossip.Replication;
 internal sealed class Departure(Replicator replicator, PartitionKeeper keeper)
 {
     private SyncWait? _disks;
+    private bool _hasAskedForRepair;
 
     /// <summary>Whether the others may be told that this node has left: they wait for nothing of such a one.</summary>
-    public bool IsDispensable => replicator.IsDispensable && (!keeper.IsPartial || _disks is { IsOver: true });
+    public bool IsDispensable => replicator.IsDispensable && (!keeper.TracksHoldings || _disks is { IsOver: true });
 
     /// <summary>Goes on waiting.</summary>
     /// <returns>Whether the node may go, as far as what was written before the wait is concerned.</returns>
@@ -21,11 +22,29 @@ internal sealed class Departure(Replicator replicator, PartitionKeeper keeper)
             return false;
         }
 
+        if (keeper.IsRegionClosing && !TryRepairOtherRegions())
+        {
+            _disks = null;
+            return false;
+        }
+
         if (_disks is null or { IsOver: false, IsBroken: true })
         {
             _disks = replicator.AskToSync();
         }
 
-        return _disks.IsOver;
+        // A lagging region delays the end of the drain, but not IsDispensable: it can repair against the successors.
+        return _disks.IsOver && replicator.IsStreamed;
+    }
+
+    private bool TryRepairOtherRegions()
+    {
+        if (!_hasAskedForRepair)
+        {
+            _hasAskedForRepair = true;
+            keeper.FinalRepair.Reset();
+        }
+
+        return keeper.FinalRepair.TryComplete([.. keeper.Peers.Where(peer => peer is { IsConnected: true, IsInOtherRegion: true, IsServing: true })]);
     }
 }

@@ -24,8 +24,13 @@ internal sealed class PeerSession(
 
     public bool IsConnected { get; set; }
 
+    public bool IsInOtherRegion { get; set; }
+
+    /// <summary>The protocol version of the connection.</summary>
+    public byte Version { get; set; } = MessageVersions.Own;
+
     /// <summary>Whether it knows <see cref="MessageKind.Pause"/>.</summary>
-    public bool CanPause { get; set; } = true;
+    public bool CanPause => Version >= MessageVersions.Of(MessageKind.Pause);
 
     /// <summary>The newest report of what the peer has applied.</summary>
     public StatusMessage? Status { get; set; }
@@ -38,6 +43,9 @@ internal sealed class PeerSession(
 
     /// <summary>Whether a report came on this connection.</summary>
     public bool HasReported { get; set; }
+
+    /// <summary>Whether this node is applying the peer's stream.</summary>
+    public bool IsApplying => IsConnected && HasReported && Receiver.Obstacle is null;
 
     /// <summary>When this node last reported to the peer, where its journal ended then, and the version of what it held.</summary>
     public (long At, long End, uint Holding) Reported { get; set; }

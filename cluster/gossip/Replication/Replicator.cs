@@ -56,7 +56,7 @@ internal sealed class Replicator(
     /// <summary>What every active node has applied.</summary>
     public StabilityTracker Stability { get; } = new(replica, options.Fault);
 
-    /// <summary>The origins under which connected peers write whose journals are taken in; a new list after every
+    /// <summary>The origins under which connected peers of this region write whose journals are taken in; a new list after every
     /// change.</summary>
     public IReadOnlyList<Origin> ConnectedWriters { get; private set; } = [];
 
@@ -65,6 +65,8 @@ internal sealed class Replicator(
 
     /// <summary>Measured by <see cref="ClockWatch"/>.</summary>
     public RoundTripTimes RoundTrips { get; } = new();
+
+    public RegionLinks Regions => field ??= new RegionLinks(replica, options, RoundTrips);
 
     public IEnumerable<PeerSession> Sessions => _ordered;
 
@@ -91,16 +93,18 @@ internal sealed class Replicator(
         }
     }
 
-    /// <summary>Whether this node may go: every connected peer has what it has to tell, and no owner of that is out of reach.
+    /// <summary>Whether this node may go: every connected successor has what it has to tell, and no owner of that is out of reach.
     /// </summary>
-    public bool IsTakenIn => _ordered.All(session =>
-        session.IsConnected ? IsTakenInBy(session) : !keeper.IsPartial || keeper.HasWrites(session.Node, through: Stamp.Latest));
+    public bool IsTakenIn => _ordered.Where(session => keeper.IsSuccessor(session.Node)).All(session =>
+        session.IsConnected ? IsTakenInBy(session) : !keeper.TracksHoldings || keeper.HasWrites(session.Node, through: Stamp.Latest));
 
-    /// <summary>Whether every connected peer has what the stream of this node can bring it.</summary>
-    public bool IsStreamed => _ordered.All(session => !session.IsConnected || IsStreamedTo(session));
+    /// <summary>Whether every connected peer has what the stream of this node can bring it, except joining ones in other regions.
+    /// </summary>
+    public bool IsStreamed => _ordered.All(session =>
+        !session.IsConnected || IsStreamedTo(session) || (session.IsInOtherRegion && _joining.Contains(session.Node)));
 
     /// <summary>Whether the others have all that is here, if only in memory.</summary>
-    public bool IsDispensable => !keeper.IsPartial || (keeper.IsDispensable && IsTakenIn);
+    public bool IsDispensable => !keeper.TracksHoldings || (keeper.IsDispensable && IsTakenIn);
 
     public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Met;
 
@@ -121,6 +125,8 @@ internal sealed class Replicator(
         }
 
         Load.Follow(view);
+        Regions.Follow(view, _sessions, now);
+        UpdateWriters();
         UpdateActive(now);
     }
 
@@ -130,7 +136,7 @@ internal sealed class Replicator(
     {
         PeerSession session = SessionOf(node, now);
         session.IsConnected = true;
-        session.CanPause = version >= MessageVersions.Of(MessageKind.Pause);
+        session.Version = version;
         (session.FirstEnd, session.AskedFor) = (-1, 0);
         session.HeardAt = now;
         session.HasReported = false;
@@ -201,7 +207,7 @@ internal sealed class Replicator(
         }
     }
 
-    /// <summary>Asks the connected peers to sync what they have by now.</summary>
+    /// <summary>Asks the connected successors to sync what they have by now.</summary>
     public SyncWait AskToSync()
     {
         foreach (PeerSession session in _ordered)
@@ -209,7 +215,7 @@ internal sealed class Replicator(
             session.IsStatusDue = true;
         }
 
-        return new SyncWait([.. keeper.Peers.Where(peer => peer.IsConnected)]);
+        return new SyncWait([.. keeper.Peers.Where(peer => peer.IsConnected && keeper.IsSuccessor(peer.Node))]);
     }
 
     public void Tick(long now)
@@ -217,6 +223,7 @@ internal sealed class Replicator(
         if (now - _activeAt >= options.StatusMilliseconds)
         {
             UpdateActive(now);
+            Regions.Update(now);
         }
 
         _expected.Tick(now);
@@ -231,7 +238,7 @@ internal sealed class Replicator(
                 Pump(session, now);
             }
 
-            bound = Math.Min(bound, session.Backlog.Bound(session.Sender, session.HeardAt, now));
+            bound = session.IsInOtherRegion ? bound : Math.Min(bound, session.Backlog.Bound(session.Sender, session.HeardAt, now));
             if (_members.Contains(session.Node))
             {
                 retained = Math.Min(retained, session.Sender.Kept);
@@ -289,9 +296,10 @@ internal sealed class Replicator(
     {
         JournalCursor end = replica.Journal.End;
 
-        // Where partitions move, nodes wait for what the others say: none of them is idle.
-        session.Sender.MayIdle = session.Receiver.MayIdle = !keeper.IsPartial;
-        bool isIdle = !keeper.IsPartial && end.Position == session.Reported.End;
+        // A migration waits for reports, and sharded nodes of earlier versions take an idle stream for a lost one.
+        session.Receiver.MayIdle = !keeper.TracksHoldings || session.Version >= MessageVersions.Regions;
+        session.Sender.MayIdle = !keeper.TracksHoldings || (session.Receiver.MayIdle && keeper.IsQuiet);
+        bool isIdle = end.Position == session.Reported.End && (!keeper.TracksHoldings || session.Sender.IsIdle(now));
         SyncRequests syncs = keeper.SyncsWith(session.Node);
         ulong syncDone = syncs.Serve(replica);
         if (session.Reported.Holding != keeper.Version || session.SyncDone != syncDone || session.IsStatusDue ||
@@ -337,7 +345,7 @@ internal sealed class Replicator(
             Send(session, Lane.Bulk, asked);
         }
 
-        if (!Load.PausesComparisons && session.Comparison.IsDue(now))
+        if (!Load.PausesComparisons && session.Comparison.IsDue(now) && !DefersRepair(session))
         {
             Send(session, Lane.Bulk, session.Comparison.Next(now, WantsVectors(session), IsFlooded(session)));
         }
@@ -348,6 +356,9 @@ internal sealed class Replicator(
             Send(session, Lane.Bulk, records);
         }
     }
+
+    /// <summary>A joining node does not fetch from another region what its own can supply.</summary>
+    private bool DefersRepair(PeerSession session) => session.IsInOtherRegion && _joining.Contains(replica.Origin.Node) && !keeper.NeedsOtherRegions;
 
     private void SendAnswers(PeerSession session, long now)
     {
@@ -402,7 +413,7 @@ internal sealed class Replicator(
     }
 
     private bool IsStreaming(Origin origin) =>
-        (keeper.IsPartial || !keeper.HasHoles) && _sessions.TryGetValue(origin.Node, out PeerSession? writer) &&
+        (keeper.TracksHoldings || !keeper.HasHoles) && _sessions.TryGetValue(origin.Node, out PeerSession? writer) &&
         writer.IsConnected && writer.Status?.Origin == origin;
 
     private void Take(PeerSession session, ReadOnlySpan<byte> message, long now)
@@ -574,19 +585,22 @@ internal sealed class Replicator(
     private void UpdateWriters() => ConnectedWriters =
     [
         .. _ordered
-            .Where(session => session is { IsConnected: true, HasReported: true, Receiver.Obstacle: null })
+            .Where(session => session is { IsApplying: true, IsInOtherRegion: false })
             .Select(session => session.Status!.Value.Origin),
     ];
+
+    private bool IsConnectedWriter(Origin origin) =>
+        _sessions.GetValueOrDefault(origin.Node) is { IsApplying: true } writer && writer.Status?.Origin == origin;
 
     private bool IsStreamedTo(PeerSession session) => session.Sender.IsStreaming && session.Sender.Acknowledged >= replica.Journal.OwnEnd;
 
     /// <summary>A place in the journal says nothing of holes before it. A peer that joins gets this node's from the others.
     /// </summary>
-    private bool HasWhatNoStreamBrings(PeerSession session) => keeper.IsPartial
+    private bool HasWhatNoStreamBrings(PeerSession session) => keeper.TracksHoldings
         ? keeper.HasWrites(session.Node, through: session.Sender.BegunAt)
         : replica.Applied.Entries.All(entry => entry.Key == replica.Origin
             ? !_serving.Contains(session.Node) || session.Status?.Applied[entry.Key] >= session.Sender.BegunAt
-            : ConnectedWriters.Contains(entry.Key) || session.Status?.Applied[entry.Key] >= entry.Value);
+            : IsConnectedWriter(entry.Key) || session.Status?.Applied[entry.Key] >= entry.Value);
 
     private void UpdateActive(long now)
     {

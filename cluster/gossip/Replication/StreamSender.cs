@@ -30,6 +30,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     private Stamp _closed;
     private long _hurriedTo;
     private long _saidAt;
+    private long _askedAt;
     private long _activeAt;
     private (long From, long Until) _underWay;
     private JournalCursor _askedFrom;
@@ -48,6 +49,12 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>Whether the peer understands <see cref="IJournalSource.ReadFlagged"/>.</summary>
     public bool FlagsPartial { get; set; }
 
+    /// <summary>See <see cref="ReplicationOptions.WindowScale"/>.</summary>
+    public int WindowScale { get; set; } = 1;
+
+    /// <summary>The time in which a repeated request cannot be a reaction to the answer; 0 within a region.</summary>
+    public long RoundTrip { get; set; }
+
     /// <summary>What the peer has of this journal.</summary>
     public long Acknowledged => _acknowledged;
 
@@ -64,6 +71,8 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
 
     /// <summary>Up to when this node had written as the stream began. It may leave out what is older.</summary>
     public Stamp BegunAt { get; private set; }
+
+    public bool IsIdle(long now) => MayIdle && now - _activeAt >= options.IdleAfterMilliseconds;
 
     /// <summary>The connection is gone, or the peer pauses.</summary>
     public void Stop() => (_isStreaming, _version) = (false, 0);
@@ -88,7 +97,12 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
             return null;
         }
 
-        _activeAt = now;
+        if (_isStreaming && resume.Version == _version && resume.Cursor == _askedFrom && now - _askedAt < RoundTrip)
+        {
+            return null;
+        }
+
+        _activeAt = _askedAt = now;
         if (resume.Version >= _version)
         {
             (_version, _wanted) = (resume.Version, resume.Wanted);
@@ -151,7 +165,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
             replica.Journal.Beat();
         }
 
-        bool isWindowFull = _sent - _acknowledged >= options.WindowBytes;
+        bool isWindowFull = _sent - _acknowledged >= WindowScale * options.WindowBytes;
 
         // One read may stop short of that: before a write that is under way, or after much that was left out.
         bool isOwed = _sent < _hurriedTo;
@@ -208,7 +222,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
 
     /// <summary>A journal that does not grow closes its stamps less often.</summary>
     private bool IsBeatDue(long now) => now - _saidAt >=
-        (MayIdle && now - _activeAt >= options.IdleAfterMilliseconds ? options.IdleBeatMilliseconds : options.BeatMilliseconds);
+        (IsIdle(now) ? options.IdleBeatMilliseconds : options.BeatMilliseconds);
 
     private byte[] Resume(JournalCursor reader)
     {

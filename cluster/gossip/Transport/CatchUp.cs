@@ -9,6 +9,7 @@ namespace Marekvs.Cluster.Gossip.Transport;
 /// <summary>
 /// Tells when a node that joins has what the others had when it met them; only then does it serve. Whoever is heard of is
 /// waited for, connected or not: what it has may be newer. Who is down is not, so a sole survivor goes on alone.
+/// Other regions are waited for only if this one cannot supply every partition.
 /// </summary>
 /// <remarks>Where nodes keep different partitions, a place in a journal says nothing of what the stream left out, and
 /// vectors need never become comparable. So the journals come first, and then each partition is compared with all who
@@ -23,7 +24,11 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
     public bool IsDone => Volatile.Read(ref _isDone) != 0;
 
     /// <summary>Whether this node has never had the cluster's data. It then needs a serving member to catch up with.</summary>
-    public bool IsBootstrapping { get; set; }
+    public bool IsBootstrapping
+    {
+        get => keeper.IsBootstrapping;
+        set => keeper.IsBootstrapping = value && !IsDone;
+    }
 
     /// <summary>Whether it needs a serving member and none is up.</summary>
     public bool LacksSource(ClusterView view) => IsBootstrapping && !Sources(view).Any();
@@ -52,19 +57,21 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
         }
 
         ushort[] awaited = [.. Sources(view).Select(m => m.Origin.Node), .. Joiners(view, sessions)];
+        awaited = keeper.NeedsOtherRegions ? awaited : Array.FindAll(awaited, node => !view.IsInOtherRegion(node));
         if (!awaited.All(even.Contains))
         {
             return false;
         }
 
         // An empty node compares too: a peer may have records of a crashed writer that its version vector does not cover.
-        keeper.IsCatchingUp = (keeper.IsPartial || IsBootstrapping) && !(keeper.HasAll && awaited.All(keeper.IsComparedWith));
+        keeper.IsCatchingUp = (keeper.TracksHoldings || IsBootstrapping) && !(keeper.HasAll && awaited.All(keeper.IsComparedWith));
         if (keeper.IsCatchingUp || LacksSource(view))
         {
             return false;
         }
 
         Volatile.Write(ref _isDone, 1);
+        IsBootstrapping = false;
         return true;
     }
 
@@ -79,13 +86,13 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
 
     /// <summary>Others that join. One that takes no part, as for a wrong clock, keeps nobody from serving for long.</summary>
     private IEnumerable<ushort> Joiners(ClusterView view, IEnumerable<PeerSession> sessions) => view.Members
-        .Where(m => keeper.IsPartial && m is { IsSelf: false, State: MemberState.Joining, IsCompatible: true })
+        .Where(m => keeper.TracksHoldings && m is { IsSelf: false, State: MemberState.Joining, IsCompatible: true })
         .Select(m => m.Origin.Node)
         .Where(node => keeper.AwaitsUnreached || sessions.Any(s => s.Node == node && s is { HasReported: true, Sender.IsStreaming: true }));
 
     private bool IsReached(ushort node, StatusMessage target, VersionVector own)
     {
-        if (!keeper.IsPartial)
+        if (!keeper.TracksHoldings)
         {
             return target.Applied.Entries.All(e => e.Key == replica.Origin || own[e.Key] >= e.Value);
         }

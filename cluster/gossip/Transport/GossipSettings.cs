@@ -2,6 +2,7 @@ using System.Net;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Identity;
+using Marekvs.Cluster.Gossip.Membership;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport;
@@ -14,9 +15,6 @@ internal sealed record GossipSettings
 
     /// <summary>The port of the mesh unless one is given.</summary>
     public const ushort MeshPort = 7373;
-
-    /// <summary>The label of the region without a name in metrics.</summary>
-    public const string UnnamedRegion = "default";
 
     private const string Auto = "auto";
 
@@ -103,8 +101,8 @@ internal sealed record GossipSettings
         {
             Variable = "MAREKVS_REGION",
             Form = new(
-                $"at most 64 letters, digits, dots, dashes or underscores, other than \"{UnnamedRegion}\"",
-                text => text.Length == 0 || (IsName(text) && text != UnnamedRegion)),
+                $"at most 64 letters, digits, dots, dashes or underscores, other than \"{RegionClaim.UnnamedLabel}\"",
+                text => text.Length == 0 || (IsName(text) && text != RegionClaim.UnnamedLabel)),
         },
         new("zone", SettingKind.Text, "", "Failure domain of this node, such as a rack. Replicas are spread across zones.")
         {
@@ -112,7 +110,7 @@ internal sealed record GossipSettings
             Form = new("at most 64 bytes", text => text.Length <= 64 && text.All(char.IsAscii)),
         },
         new("compression", SettingKind.Text, "auto",
-            "Compression of repair and bootstrap traffic: zstd, none, or auto (on Linux, zstd only while the link is saturated).")
+            "Compression of repair, bootstrap and inter-region traffic: zstd, none, or auto (within a region, only on saturated links).")
         {
             Form = new("auto, zstd or none", text => text is "auto" or "zstd" or "none"),
         },
@@ -178,9 +176,8 @@ internal sealed record GossipSettings
 
     public required TimeSpan DownAfter { get; init; }
 
-    /// <summary>How long a connection may be silent: it ends before its node counts as down, but outlasts two signs of life.
-    /// </summary>
-    public TimeSpan DisconnectAfter => TimeSpan.FromSeconds(Math.Max(3, DownAfter.TotalSeconds - 2));
+    /// <summary>How long a connection may be silent: it ends before its node counts as down.</summary>
+    public TimeSpan DisconnectAfter => TimeSpan.FromSeconds(Math.Max(Math.Min(3, DownAfter.TotalSeconds * 2 / 3), DownAfter.TotalSeconds - 2));
 
     public required TimeSpan ForgetAfter { get; init; }
 

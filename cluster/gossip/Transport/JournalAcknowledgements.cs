@@ -14,11 +14,11 @@ internal sealed class JournalAcknowledgements(Func<ClusterView?> view, Action wa
 
     public (int Having, int Synced) Count(long position, ushort? partition)
     {
-        OwnerTable owners = view()?.Owners ?? OwnerTable.Empty;
+        ClusterView? members = view();
         (int having, int synced) = (0, 0);
         foreach (Acknowledgement peer in Volatile.Read(ref _acknowledgements))
         {
-            bool counts = partition is not { } one || owners.Owns(one, peer.Node);
+            bool counts = partition is not { } one || (members?.Find(peer.Node) is { } member && members.OwnersIn(member.Region).Owns(one, peer.Node));
             having += counts && peer.Having >= position ? 1 : 0;
             synced += counts && peer.Synced >= position ? 1 : 0;
         }

@@ -130,6 +130,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             Tls = context.Tls,
             DeadAfter = settings.DisconnectAfter,
             CompressesOnDemand = settings.CompressesOnDemand,
+            CompressesBetweenRegions = settings.Compresses,
+            IsInOtherRegion = node => _members?.View.IsInOtherRegion(node) == true,
         };
         _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "replication" };
     }
@@ -158,7 +160,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     public bool HasSeenAllPartitions => _hasSeenAllPartitions;
 
     /// <summary>See <see cref="Departure.IsDispensable"/>; as of the last drain.</summary>
-    public bool IsDispensable => !_keeper.IsPartial || Volatile.Read(ref _isDispensable);
+    public bool IsDispensable => !_keeper.TracksHoldings || Volatile.Read(ref _isDispensable);
 
     /// <summary>Called once, when that has come about, on the thread of the protocols.</summary>
     public Action OnCaughtUp { get; init; } = () => { };
@@ -390,7 +392,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         // Where partitions move, each step waits for what the others say.
-        bool isQuiet = !_keeper.IsPartial && Now - _busyAt >= QuietAfter;
+        bool isQuiet = !_keeper.TracksHoldings && Now - _busyAt >= QuietAfter;
         return _replicator.AwaitsDisk ? WatchfulMilliseconds : isQuiet ? QuietMilliseconds : IdleMilliseconds;
     }
 
@@ -634,6 +636,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),
             .. _reads.ReadFigures(),
             .. _publication.Figures,
+            .. _replicator.Regions.ReadFigures(),
             .. _view is null ? [] : OwnershipFigures.Read(_keeper, _view, PercentHere(), WorstStaleness()),
             .. _routed.Figures,
         ];

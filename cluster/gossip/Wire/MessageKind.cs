@@ -48,6 +48,15 @@ internal enum MessageKind : byte
     /// <summary>Nothing that retired origins wrote is on its way from the sender.</summary>
     AtRest = 21,
 
+    /// <summary><see cref="Holding"/> from a node that is not sharded.</summary>
+    FullHolding = 22,
+
+    /// <summary>Asks the receiver to repair all its partitions against the sender.</summary>
+    RepairRequest = 23,
+
+    /// <summary>That repair is complete.</summary>
+    RepairDone = 24,
+
     /// <summary>Asks an owner for a key, and a lease on it.</summary>
     Fetch = 30,
 

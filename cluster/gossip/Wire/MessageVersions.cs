@@ -12,8 +12,14 @@ internal static class MessageVersions
     /// <summary>The version that extended existing messages by write permits, barriers and read validation.</summary>
     public const byte WritePermits = 8;
 
+    /// <summary>The first version with regions, pings, compressed streams, and idle streams between sharded nodes.</summary>
+    public const byte Regions = 8;
+
     private static readonly Dictionary<MessageKind, byte> Added = new()
     {
+        [MessageKind.FullHolding] = Regions,
+        [MessageKind.RepairRequest] = Regions,
+        [MessageKind.RepairDone] = Regions,
         [MessageKind.Update] = 2,
         [MessageKind.Updated] = 2,
         [MessageKind.Hurry] = 2,

@@ -107,6 +107,13 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.AtRest:
                 new AtRestMessage(1, sender.Replica.Journal.End).Write(_message);
                 break;
+            case MessageKind.RepairRequest or MessageKind.RepairDone:
+                _message.WriteByte((byte)kind);
+                _message.WriteUInt32(1);
+                break;
+            case MessageKind.FullHolding:
+                new HoldingMessage(1, Holding.Everything) { IsSharded = false }.Write(_message);
+                break;
             case MessageKind.Holding:
                 new HoldingMessage(1, new Holding(PartitionSet.All, PartitionSet.None, PartitionSet.Of(Partitions), PartitionSet.None))
                     .Write(_message);

@@ -45,6 +45,8 @@ internal sealed class SimulatedCluster(int seed)
 
     public TimeSpan AloneAfter { get; init; }
 
+    public TimeSpan DownAfter { get; set; } = TimeSpan.FromSeconds(5);
+
     public long BytesSent { get; private set; }
 
     public static PeerAddress AddressOf(ushort number) => new($"10.0.0.{number}", 7946);
@@ -53,7 +55,7 @@ internal sealed class SimulatedCluster(int seed)
     public SimulatedNode Start(
         ushort number, PeerAddress? address = null, IReadOnlyList<PeerAddress>? seeds = null,
         PeerMemory? memory = null, string secret = "", string cluster = "test", ushort[]? writers = null,
-        Affiliation? stored = null, IdentityOptions? identity = null)
+        Affiliation? stored = null, IdentityOptions? identity = null, string region = "")
     {
         var options = new MembershipOptions
         {
@@ -63,6 +65,8 @@ internal sealed class SimulatedCluster(int seed)
             Seeds = seeds ?? [AddressOf(1)],
             Resolve = peer => Resolve(peer),
             AloneAfter = AloneAfter,
+            DownAfter = DownAfter,
+            Region = region,
             Memory = memory ?? PeerMemory.Empty,
             Writers = writers ?? [],
             Nonce = (ulong)_random.NextInt64(),

@@ -1,7 +1,7 @@
 namespace Marekvs.Simulation.Tests.Ownership;
 
 /// <summary>Joined means joined: a node that begins to serve has, in each partition that it holds, what those who hold
-/// it too had when the node started.</summary>
+/// it in its region had when the node started.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="keys">Keys that must be there.</param>
 internal sealed class JoinCheck(MovingCluster cluster, IReadOnlyList<string> keys)
@@ -17,7 +17,7 @@ internal sealed class JoinCheck(MovingCluster cluster, IReadOnlyList<string> key
     {
         foreach ((SimulatedNode peer, int life, string key) in _had.GetValueOrDefault(node, []))
         {
-            bool isInReach = peer.Life == life && node.Keeper.Peers.Any(
+            bool isInReach = peer.Life == life && peer.Region == node.Region && node.Keeper.Peers.Any(
                 known => known.Node == peer.Number && known.IsServing && known.Holds(MovingCluster.PartitionOf(key)));
             Assert.IsFalse(
                 isInReach && keys.Contains(key) && Has(peer, key) && MovingCluster.Holds(node, key) && !Has(node, key),

@@ -27,10 +27,10 @@ internal sealed class MovingChaos(MovingCluster cluster, MovingWorkload workload
         switch (random.Next(22))
         {
             case 0 when cluster.Nodes.Count < NodesMax:
-                cluster.Add();
+                cluster.Add(node.Keeps, node.Region);
                 break;
             case 1 when cluster.Nodes.Count < NodesMax:
-                cluster.CutOff([cluster.Add(), .. active[..random.Next(3)]]);
+                cluster.CutOff([cluster.Add(node.Keeps, node.Region), .. active[..random.Next(3)]]);
                 break;
             case 2 or 3:
                 cluster.Leave(node, active.Length <= cluster.Replicas || random.Next(2) == 0 ? Absence() : null);

@@ -282,7 +282,8 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
         {
             (OwnerTable table, OwnerTable reference) = (OwnersIn(node.Region), OwnersIn(Active.First().Region));
             Holding holding = node.Keeper.Holding;
-            PartitionSet owned = Partitions.Filter(partition => table.Owns(partition, node.Number));
+            bool keepsAll = node is { Keeps: Keeping.All, Region.Length: > 0 };
+            PartitionSet owned = Partitions.Filter(partition => keepsAll || table.Owns(partition, node.Number));
             if ((node.Keeper.IsPartial || owned.Count < Partitions.Count) &&
                 (!holding.Held.Equals(owned) || !holding.Kept.Equals(owned) || !node.Keeper.Wants.Partitions.Equals(owned)))
             {

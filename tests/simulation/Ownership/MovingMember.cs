@@ -84,9 +84,12 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     /// <summary>Hears what another knows of everybody.</summary>
     public void Learn(MovingMember other)
     {
-        foreach ((ushort number, News news) in other._heard)
+        for (int i = 0; i < other._heard.Count; i++)
         {
-            if (news.At > _heard.GetValueOrDefault(number).At)
+            // Usually both know the same nodes, which saves a search for each of n^3 entries per round.
+            (ushort number, News news) = (other._heard.GetKeyAtIndex(i), other._heard.GetValueAtIndex(i));
+            News known = i < _heard.Count && _heard.GetKeyAtIndex(i) == number ? _heard.GetValueAtIndex(i) : _heard.GetValueOrDefault(number);
+            if (news.At > known.At)
             {
                 _heard[number] = news;
             }

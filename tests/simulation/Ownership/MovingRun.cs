@@ -25,12 +25,7 @@ internal static class MovingRun
         var chaos = new MovingChaos(cluster, workload, random);
         var joins = new JoinCheck(cluster, workload.Texts);
         (cluster.Started, cluster.Joined) = (joins.Started, joins.Joined);
-        if (!string.IsNullOrEmpty(watched))
-        {
-            Watch(cluster, watched);
-        }
-
-        try
+        return Observe(cluster, watched, () =>
         {
             cluster.Trace($"{cluster.Replicas} copies; journals keep {options.RetainBytes} bytes for peers");
             bool grows = options.Ownership.Keeps == Keeping.AllWhileFew && seed % 11 < 2;
@@ -74,6 +69,20 @@ internal static class MovingRun
             }
 
             workload.Check();
+        });
+    }
+
+    /// <summary>Runs a scenario, and turns its exception into a fault with the state of every node.</summary>
+    public static (string? Fault, IReadOnlyList<string> History) Observe(MovingCluster cluster, string? watched, Action scenario)
+    {
+        if (!string.IsNullOrEmpty(watched))
+        {
+            Watch(cluster, watched);
+        }
+
+        try
+        {
+            scenario();
             return (null, cluster.History);
         }
         catch (Exception e)

@@ -19,7 +19,7 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
     // So much is read in a row before others have the thread, which serves clients too.
     private const int BytesInTurn = 1024 * 1024;
 
-    private readonly Decompressor? _decompressor = decompresses ? new Decompressor() : null;
+    private Decompressor? _decompressor;
     private readonly byte[] _buffer = new byte[BufferBytes];
     private readonly byte[] _header = new byte[MeshFrames.HeaderBytes];
 
@@ -140,7 +140,7 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
 
     private byte[] Decompress(byte[] frame)
     {
-        if (_decompressor is null || frame.Length < LengthBytes)
+        if (!decompresses || frame.Length < LengthBytes)
         {
             throw new RecordFormatException("unexpected compressed frame");
         }
@@ -155,6 +155,7 @@ internal sealed class FrameReader(bool decompresses) : IDisposable
         try
         {
             // There is room for what was announced; a frame that holds more fails.
+            _decompressor ??= new Decompressor();
             return _decompressor.Unwrap(frame.AsSpan(LengthBytes), plain) == plain.Length
                 ? plain
                 : throw new RecordFormatException("a frame shorter than its declared length");

@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using System.Threading.Channels;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 
@@ -14,9 +15,6 @@ namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 internal sealed class MeshConnection : IDisposable
 {
     private const long QueuedBytesMax = 64 * 1024 * 1024;
-
-    /// <summary>Time from one <see cref="Watch"/> to the next.</summary>
-    public static readonly TimeSpan WatchEvery = TimeSpan.FromSeconds(1);
 
     private readonly MeshStream _stream;
     private readonly MeshTraffic _traffic;
@@ -30,6 +28,10 @@ internal sealed class MeshConnection : IDisposable
     private readonly Channel<byte[][]> _queue;
     private readonly CancellationTokenSource _end = new();
     private readonly TaskCompletionSource _shut = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly SilenceWatch _silenceWatch = new();
+    private long _watchedAt;
+    private long _keptAliveAt;
+    private volatile bool _compressesAlways;
     private long _queuedBytes;
     private long _heardAt;
     private volatile bool _hasSpoken;
@@ -46,7 +48,7 @@ internal sealed class MeshConnection : IDisposable
     {
         (_stream, Node, Lane, IsOutgoing, _traffic, _time) = (stream, peer.Node, peer.Lane, isOutgoing, traffic, time);
         Version = peer.Version;
-        _reader = new FrameReader(peer.Compresses)
+        _reader = new FrameReader(peer.Compresses || Version >= MessageVersions.Regions)
         {
             OnFrame = () => Volatile.Write(ref _heardAt, _time.GetTimestamp()),
         };
@@ -60,7 +62,7 @@ internal sealed class MeshConnection : IDisposable
             SingleReader = true,
             AllowSynchronousContinuations = !peer.Compresses,
         });
-        _heardAt = time.GetTimestamp();
+        _heardAt = _watchedAt = _keptAliveAt = time.GetTimestamp();
         CreatedAt = time.GetUtcNow().ToUnixTimeMilliseconds();
     }
 
@@ -86,6 +88,11 @@ internal sealed class MeshConnection : IDisposable
 
     /// <summary>Weight of the messages that wait.</summary>
     public long QueuedBytes => Volatile.Read(ref _queuedBytes);
+
+    private bool AnswersPings => Version >= MessageVersions.Regions;
+
+    /// <summary>Compresses regardless of the link's load, if the peer can decompress.</summary>
+    public void CompressAlways(bool isOn) => _compressesAlways = isOn && (_compresses || Version >= MessageVersions.Regions);
 
     /// <summary>Queues a message.</summary>
     public void Send(byte[] message) => SendTogether([message]);
@@ -122,7 +129,8 @@ internal sealed class MeshConnection : IDisposable
     /// One timer sees to all connections: to wake up is most of what an idle node does.</summary>
     /// <param name="tls">What this node asks for now.</param>
     /// <param name="deadAfter">How long the other end may be silent.</param>
-    public void Watch(PeerTls? tls, TimeSpan deadAfter)
+    /// <param name="isInOtherRegion">Whether it is in another region, where a short timeout gains nothing.</param>
+    public void Watch(PeerTls? tls, TimeSpan deadAfter, bool isInOtherRegion)
     {
         if (_stream.IsOutdatedBy(tls))
         {
@@ -130,20 +138,32 @@ internal sealed class MeshConnection : IDisposable
             return;
         }
 
+        (long now, long heardAt) = (_time.GetTimestamp(), Volatile.Read(ref _heardAt));
+        (bool hasHeard, TimeSpan elapsed, _watchedAt) = (heardAt > _watchedAt, _time.GetElapsedTime(_watchedAt, now), now);
+        bool isShort = deadAfter < SilenceWatch.KeepAliveTimeout;
+        bool pings = isShort && !isInOtherRegion && AnswersPings && Lane == (byte)Wire.Lane.Prompt;
+        TimeSpan timeout = isShort && !pings ? SilenceWatch.KeepAliveTimeout : deadAfter;
+        bool isSilent = pings ? _silenceWatch.HasTimedOut(hasHeard, elapsed, timeout) : _time.GetElapsedTime(heardAt, now) > timeout;
+
         // Whoever has sent what is yet to be read is not silent: this end is slow.
-        if (_time.GetElapsedTime(Volatile.Read(ref _heardAt)) > deadAfter && !IsDataWaiting())
+        if (isSilent && !IsDataWaiting())
         {
-            _silence = $"silent for {deadAfter.TotalSeconds} s";
+            _silence = $"silent for {timeout.TotalSeconds:0.#} s";
             Close();
-            return;
         }
-
-        if (!_hasSpoken)
+        else if (pings && !hasHeard)
         {
-            Send([]);
+            Send([MeshFrames.Ping]);
         }
+        else if (_time.GetElapsedTime(_keptAliveAt, now) + SilenceWatch.IntervalFor(deadAfter) >= SilenceWatch.IntervalMax)
+        {
+            if (!_hasSpoken)
+            {
+                Send([]);
+            }
 
-        _hasSpoken = false;
+            (_hasSpoken, _keptAliveAt) = (false, now);
+        }
     }
 
     /// <summary>Ends the connection; <see cref="RunAsync"/> returns.</summary>
@@ -177,7 +197,11 @@ internal sealed class MeshConnection : IDisposable
                 _reader.Add(await _stream.Stream.ReadAsync(_reader.Room, _end.Token));
                 while (_reader.Take(expect) is { } message)
                 {
-                    if (message.Length > 0)
+                    if (message is [MeshFrames.Ping] && AnswersPings)
+                    {
+                        Send([]);
+                    }
+                    else if (message.Length > 0)
                     {
                         await ready.WaitAsync(_end.Token);
                         receive(message);
@@ -207,6 +231,12 @@ internal sealed class MeshConnection : IDisposable
         {
             while (await _queue.Reader.WaitToReadAsync(_end.Token))
             {
+                if (_compressesAlways && !_compresses)
+                {
+                    // Leaves the thread of the sender.
+                    await Task.Yield();
+                }
+
                 while (_queue.Reader.TryRead(out byte[][]? messages))
                 {
                     foreach (byte[] message in messages)
@@ -246,7 +276,7 @@ internal sealed class MeshConnection : IDisposable
 
     private int AddFrame(ReadOnlySpan<byte> rest)
     {
-        if (!_compresses || _credit is { IsLeft: false })
+        if (!_compressesAlways && (!_compresses || _credit is { IsLeft: false }))
         {
             return _writer.Add(rest, compresses: false);
         }

@@ -29,6 +29,9 @@ internal static class MeshFrames
 
     public const int HeaderBytes = 8;
 
+    /// <summary>A message of only this byte asks for a keep-alive. No message kind has this number.</summary>
+    public const byte Ping = 0;
+
     private const uint Compressed = 1u << 30;
     private const uint GoesOn = 1u << 31;
 

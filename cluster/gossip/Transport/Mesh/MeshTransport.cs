@@ -63,6 +63,9 @@ internal sealed class MeshTransport : IAsyncDisposable
     private readonly IMeshSink _sink;
     private readonly Socket _listener;
     private readonly Lock _lock = new();
+
+    // Timer callbacks overlap when the thread pool was starved.
+    private readonly Lock _watching = new();
     private readonly Dictionary<ushort, MeshLink> _open = [];
     private readonly Dictionary<ushort, Dialer> _dialers = [];
     private readonly MeshTraffic[] _traffic = [.. Enumerable.Range(0, Lanes).Select(_ => new MeshTraffic())];
@@ -100,7 +103,7 @@ internal sealed class MeshTransport : IAsyncDisposable
 
         Port = (ushort)((IPEndPoint)_listener.LocalEndPoint!).Port;
         _watch = time.CreateTimer(
-            static mesh => ((MeshTransport)mesh!).WatchConnections(), this, MeshConnection.WatchEvery, MeshConnection.WatchEvery);
+            static mesh => ((MeshTransport)mesh!).WatchConnections(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>How connections are to be encrypted now; gives null while they are not.</summary>
@@ -114,6 +117,12 @@ internal sealed class MeshTransport : IAsyncDisposable
 
     /// <summary>Whether frames that may be compressed are so only while their link does not keep up.</summary>
     public bool CompressesOnDemand { get; init; }
+
+    /// <summary>Whether all lanes to other regions are compressed.</summary>
+    public bool CompressesBetweenRegions { get; init; }
+
+    /// <summary>Whether a node is in another region now; called from any thread.</summary>
+    public Func<ushort, bool> IsInOtherRegion { get; init; } = static _ => false;
 
     /// <summary>Where it listens.</summary>
     public ushort Port { get; }
@@ -142,7 +151,11 @@ internal sealed class MeshTransport : IAsyncDisposable
     private IEnumerable<MeshConnection> Connections => _open.Values.SelectMany(link => link.Connections);
 
     /// <summary>Begins to listen.</summary>
-    public void Start() => Watch(AcceptAsync());
+    public void Start()
+    {
+        _watch.Change(SilenceWatch.IntervalFor(DeadAfter), SilenceWatch.IntervalFor(DeadAfter));
+        Watch(AcceptAsync());
+    }
 
     /// <summary>Sets which nodes to be connected with, and where they are.</summary>
     public void SetPeers(IReadOnlyDictionary<ushort, PeerAddress> peers)
@@ -226,7 +239,15 @@ internal sealed class MeshTransport : IAsyncDisposable
         }
 
         PeerTls? tls = Tls();
-        Array.ForEach(connections, connection => connection.Watch(tls, DeadAfter));
+        lock (_watching)
+        {
+            foreach (MeshConnection connection in connections)
+            {
+                bool isInOtherRegion = IsInOtherRegion(connection.Node);
+                connection.CompressAlways(CompressesBetweenRegions && isInOtherRegion);
+                connection.Watch(tls, DeadAfter, isInOtherRegion);
+            }
+        }
     }
 
     private void Watch(Task task)
@@ -392,10 +413,13 @@ internal sealed class MeshTransport : IAsyncDisposable
     private async Task CallAsync(ushort node, byte lane, Dialer dialer, PeerTls? tls, bool encrypts)
     {
         using var within = CancellationTokenSource.CreateLinkedTokenSource(dialer.End.Token);
-        within.CancelAfter(IntroducedWithin);
+
+        // TCP, TLS and the handshake take five round trips.
+        int slack = IsInOtherRegion(node) ? 2 : 1;
+        within.CancelAfter(slack * IntroducedWithin);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using var connected = CancellationTokenSource.CreateLinkedTokenSource(within.Token);
-        connected.CancelAfter(ConnectedWithin);
+        connected.CancelAfter(slack * ConnectedWithin);
         try
         {
             await socket.ConnectAsync(dialer.Place.Host, dialer.Place.Port, connected.Token);
@@ -420,6 +444,7 @@ internal sealed class MeshTransport : IAsyncDisposable
 
     private async Task ServeAsync(MeshConnection connection)
     {
+        connection.CompressAlways(CompressesBetweenRegions && IsInOtherRegion(connection.Node));
         if (TryOpen(connection) is not { } link)
         {
             connection.Dispose();

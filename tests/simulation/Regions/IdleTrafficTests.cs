@@ -1,0 +1,26 @@
+using Marekvs.Simulation.Tests.Ownership;
+
+namespace Marekvs.Simulation.Tests.Regions;
+
+[TestClass]
+public sealed class IdleTrafficTests(TestContext context)
+{
+    [TestMethod]
+    public void FiftyIdleNodes_SendEachPeerFewMessages()
+    {
+        const int Nodes = 50;
+        const int Seconds = 4;
+        using MovingCluster cluster = LargeCluster.Form(Nodes);
+        cluster.Run(cluster.Options.Ownership.QuietMilliseconds + 1000);
+
+        TrafficCounts traffic = cluster.Network.Traffic;
+        traffic.Clear();
+        cluster.Run(1000 * Seconds);
+
+        (long messages, long bytes) = (traffic.Messages() / Nodes / Seconds, traffic.Bytes() / Nodes / Seconds);
+        string report = $"Per node and second: {messages} messages, {bytes} bytes. In all: {traffic}";
+        context.WriteLine(report);
+        Assert.IsInRange(Nodes, 4 * Nodes, messages, report);
+        Assert.IsLessThan(1000 * Nodes, bytes, report);
+    }
+}
