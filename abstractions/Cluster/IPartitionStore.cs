@@ -107,19 +107,21 @@ public interface IPartitionStore
 
     /// <summary>Joins chunks of one partition so that clients see them at one moment. Several threads may call it at once.</summary>
     /// <param name="partition">0 to 4095.</param>
-    /// <param name="chunks">At least one chunk, each preceded by its length.</param>
+    /// <param name="chunks">As for <see cref="Join"/>.</param>
     /// <param name="theirs">The peer's applied vector, taken before.</param>
-    /// <param name="isWanted">Asked with the partition locked; false results in <see cref="ApplyOutcome.OutOfPlace"/>.</param>
+    /// <param name="isWanted">Called at most once, under the same lock as the join and just before it. False results in
+    /// <see cref="ApplyOutcome.OutOfPlace"/>.</param>
     /// <param name="mayWait">Whether the thread may read the store and wait for locks.</param>
     /// <returns>Null if it would have to wait and may not; nothing is joined then.</returns>
     /// <exception cref="RecordFormatException">They do not decode.</exception>
-    ApplyOutcome? JoinTogether(ushort partition, ReadOnlySpan<byte> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait)
+    ApplyOutcome? JoinTogether(
+        ushort partition, ReadOnlySpan<ReadOnlyMemory<byte>> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait)
     {
         ArgumentNullException.ThrowIfNull(isWanted);
         ApplyOutcome outcome = isWanted() ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
-        for (var reader = new RecordReader(chunks); outcome == ApplyOutcome.Applied && reader.Remaining > 0;)
+        for (int i = 0; outcome == ApplyOutcome.Applied && i < chunks.Length; i++)
         {
-            outcome = Join(partition, reader.ReadBytes(reader.ReadLength()), theirs);
+            outcome = Join(partition, chunks[i].Span, theirs);
         }
 
         return outcome;
@@ -128,6 +130,18 @@ public interface IPartitionStore
     /// <summary>Loads the tombstones of partitions, so that <see cref="Read"/> needs no disk until the result is disposed.</summary>
     /// <param name="partitions">The partitions.</param>
     IDisposable? LoadRemovals(IEnumerable<ushort> partitions) => null;
+
+    /// <summary>Whether <see cref="ReadChunk"/> or <see cref="IKeyCopies.ReadRecord"/> needs no disk for a part of a key. The answer
+    /// holds while the partition is frozen.</summary>
+    /// <param name="part">The part.</param>
+    bool IsInMemory(KeyPart part) => true;
+
+    /// <summary>Has parts of keys loaded by another thread, and keeps them in memory until the result is disposed.</summary>
+    /// <param name="parts">The parts, in the order in which they are needed.</param>
+    /// <param name="bytesMax">About how much to load.</param>
+    /// <param name="arrived">Called when that is done, or has failed.</param>
+    /// <returns>Null if there is nothing to wait for.</returns>
+    KeptKey? Load(IReadOnlyList<KeyPart> parts, int bytesMax, Action arrived) => null;
 
     /// <summary>Raises the applied vectors of partitions whose live records are those of a peer, or have been joined with
     /// all of them.</summary>
@@ -143,6 +157,22 @@ public interface IPartitionStore
 /// before.</param>
 /// <param name="IsTidy">Whether the node knows of nothing that the vector does not cover.</param>
 public readonly record struct PartitionContext(VersionVector Applied, IReadOnlyList<byte[]> Removals, bool IsTidy);
+
+/// <summary>One record of a key, or its records from one on.</summary>
+/// <param name="key">The key.</param>
+/// <param name="from">The first record; empty for the first of all.</param>
+/// <param name="isOneRecord">Whether only that record is meant.</param>
+public readonly struct KeyPart(KeyName key, byte[] from, bool isOneRecord)
+{
+    /// <summary>The key.</summary>
+    public KeyName Key => key;
+
+    /// <summary>The first record.</summary>
+    public byte[] From => from;
+
+    /// <summary>Whether only that record is meant.</summary>
+    public bool IsOneRecord => isOneRecord;
+}
 
 /// <summary>A key and a hash of what is live in it.</summary>
 /// <param name="Name">The key.</param>

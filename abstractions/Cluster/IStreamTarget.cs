@@ -42,6 +42,12 @@ public interface IStreamTarget
     /// <param name="entries">The entries; they must not change until the result is disposed.</param>
     IPendingBatch Receive(Origin origin, JournalRange range, ReadOnlyMemory<byte> entries) =>
         new BlockingBatch(() => Apply(origin, range, entries.Span));
+
+    /// <summary>Passes the entries that unfinished batches have skipped to the callback of <see cref="IKeyCopies.ReportOvertaken"/>, on
+    /// this thread. Completing a batch does that too.</summary>
+    void ReportSkipped()
+    {
+    }
 }
 
 /// <summary>What a stream brings of a journal.</summary>

@@ -34,8 +34,8 @@ internal sealed class RecordsJoin(IPartitionStore store, ushort partition, ReadO
     private bool TryJoinNext(bool mayWait)
     {
         var reader = new RecordReader(_rest.Span);
-        reader.ReadBytes(reader.ReadLength());
-        if (store.JoinTogether(partition, _rest.Span[..reader.Position], theirs, isWanted, mayWait) is not { } outcome)
+        int length = reader.ReadBytes(reader.ReadLength()).Length;
+        if (store.JoinTogether(partition, [_rest.Slice(reader.Position - length, length)], theirs, isWanted, mayWait) is not { } outcome)
         {
             return false;
         }

@@ -71,7 +71,7 @@ internal sealed class ApplyQueue(IReplica replica, Action<ApplyQueue>? schedule 
     /// <summary>Completes the jobs that are done, and rethrows what their work has thrown.</summary>
     public void Complete(long now)
     {
-        while (_posted.TryPeek(out Posted? posted) && posted.IsDone)
+        while (_posted.TryPeek(out Posted? posted) && posted.IsDone && posted.Job.IsReady?.Invoke() != false)
         {
             using ApplyPause pause = posted.Job.NeedsPause ? new ApplyPause(replica) : default;
             if (posted.Job.NeedsPause && !pause.IsHeld)

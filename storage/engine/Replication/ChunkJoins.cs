@@ -17,11 +17,13 @@ internal sealed class ChunkJoins(
     /// <summary>Where this node has more than this in the range of a peer's chunk, it reads the store under the lock.</summary>
     private const int PreloadBytesMax = 4 * 1024 * 1024;
 
+    /// <summary>Memory pressure can invalidate a loaded range. After this many loads it is read under the lock too.</summary>
+    private const int LoadsMax = 5;
+
     private static readonly List<StoredElement> Nothing = [];
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, commit);
     private readonly KeyRange _ranges = new(data, reader);
-    private readonly Preload _preload = new(data, reader);
     private readonly RecordWriter _scratch = new();
 
     // The entry to be, its newest stamp, and the records as they become and as they were.
@@ -32,6 +34,8 @@ internal sealed class ChunkJoins(
 
     // Of the chunk's key, nothing newer has been deleted ahead of its arrival.
     private Stamp _cleared;
+
+    private Preload Preload => _joins.Preload;
 
     private bool HasContext => !context.Faults.HasFlag(ReplicationFault.JoinWithoutContext);
 
@@ -63,14 +67,14 @@ internal sealed class ChunkJoins(
                     break;
                 }
 
-                _preload.Load();
+                Preload.Load();
             }
 
             return outcome;
         }
         finally
         {
-            _preload.Release();
+            Preload.Release();
         }
     }
 
@@ -82,11 +86,6 @@ internal sealed class ChunkJoins(
             return null;
         }
 
-        if (isWanted?.Invoke() == false)
-        {
-            return ApplyOutcome.OutOfPlace;
-        }
-
         data.Resident.Stage(mask, context.Times.Read().Now);
         bool mayScan = false;
         for (ChunkList rest = chunks; rest.TryTake(out KeyChunk chunk);)
@@ -94,9 +93,14 @@ internal sealed class ChunkJoins(
             mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral);
         }
 
-        if (!_preload.IsComplete || (mayScan && !mayWait))
+        if (!Preload.IsComplete || (mayScan && !mayWait))
         {
             return null;
+        }
+
+        if (isWanted?.Invoke() == false)
+        {
+            return ApplyOutcome.OutOfPlace;
         }
 
         if (mayScan)
@@ -119,7 +123,7 @@ internal sealed class ChunkJoins(
     private bool DeclareNeeds(ushort partition, in KeyChunk chunk, bool pins)
     {
         PendingClear? clear = RemovalChunks.ClearIn(partition, chunk);
-        if (clear is { IsOfEverything: true } || _preload.NeedKey(partition, chunk.Name) is not { } entry)
+        if (clear is { IsOfEverything: true } || Preload.NeedKey(partition, chunk.Name) is not { } entry)
         {
             return clear is { IsOfEverything: true };
         }
@@ -127,11 +131,16 @@ internal sealed class ChunkJoins(
         if (pins)
         {
             // Joining one chunk may unload the key of the next.
-            _preload.Pin(entry);
+            Preload.Pin(entry);
         }
 
-        return entry.Elements is { IsPaged: true } && (clear is not null ||
-            !_preload.NeedRange(entry, chunk.From.ToArray(), chunk.IsLast ? null : chunk.To.ToArray(), PreloadBytesMax) ||
+        if (clear is not null && entry.Elements is { IsPaged: true })
+        {
+            Preload.NeedSurvivors(entry, clear.Vector.Common);
+        }
+
+        return entry.Elements is { IsPaged: true } && (clear is not null || Preload.Loads >= LoadsMax ||
+            !Preload.NeedRange(entry, chunk.From.ToArray(), chunk.IsLast ? null : chunk.To.ToArray(), PreloadBytesMax) ||
             chunk.Covers([StorageKeys.RegisterTag]) || (data.Types.Single is { } single && chunk.Covers([single.Kind.Tag])) ||
             _joins.MayScan(entry));
     }

@@ -6,16 +6,16 @@ namespace Marekvs.Storage.Engine.Replication;
 internal ref struct ChunkList
 {
     private readonly KeyChunk _first;
-    private RecordReader _others;
+    private ReadOnlySpan<ReadOnlyMemory<byte>> _others;
     private bool _isStarted;
 
     /// <param name="first">A chunk.</param>
-    /// <param name="others">More chunks, each preceded by its length.</param>
+    /// <param name="others">More chunks.</param>
     /// <exception cref="RecordFormatException">The first is no chunk.</exception>
-    public ChunkList(ReadOnlySpan<byte> first, ReadOnlySpan<byte> others = default)
+    public ChunkList(ReadOnlySpan<byte> first, ReadOnlySpan<ReadOnlyMemory<byte>> others = default)
     {
         _first = KeyChunk.Read(first);
-        _others = new RecordReader(others);
+        _others = others;
         HasSeveral = !others.IsEmpty;
     }
 
@@ -24,13 +24,14 @@ internal ref struct ChunkList
     /// <exception cref="RecordFormatException">The next is no chunk.</exception>
     public bool TryTake(out KeyChunk chunk)
     {
-        if (_isStarted && _others.Remaining == 0)
+        if (_isStarted && _others.IsEmpty)
         {
             chunk = default;
             return false;
         }
 
-        chunk = _isStarted ? KeyChunk.Read(_others.ReadBytes(_others.ReadLength())) : _first;
+        chunk = _isStarted ? KeyChunk.Read(_others[0].Span) : _first;
+        _others = _isStarted ? _others[1..] : _others;
         _isStarted = true;
         return true;
     }

@@ -26,7 +26,7 @@ internal sealed class EntryApplier(
     private Stamp _deferred;
 
     /// <summary>The data that the last entry lacked.</summary>
-    public Preload Preload { get; } = new(data, reader);
+    public Preload Preload => _joins.Preload;
 
     /// <summary>Prefetches the first key of each of the next entries into the processor's cache.</summary>
     /// <returns>The length of those entries.</returns>
@@ -53,7 +53,7 @@ internal sealed class EntryApplier(
     /// <param name="entry">The entry.</param>
     /// <param name="latest">The newest acceptable timestamp.</param>
     /// <param name="mayWait">Whether this thread may wait for locks, and scan the store under them.</param>
-    /// <param name="isSkipped">Whether all of it was applied before.</param>
+    /// <param name="isSkipped">Whether all of it was applied before, so that nothing is done.</param>
     /// <returns>Null if nothing has happened, because it has to wait or <see cref="Preload"/> is incomplete.</returns>
     /// <exception cref="RecordFormatException">It does not decode.</exception>
     public ApplyOutcome? TryApply(Origin sender, in ReplicatedEntry entry, Stamp latest, bool mayWait, out bool isSkipped)
@@ -71,15 +71,8 @@ internal sealed class EntryApplier(
             return ApplyOutcome.TooEarly;
         }
 
-        if (mask == 0)
-        {
-            // Only what it closes is new.
-            isSkipped = true;
-            context.Applied.RaiseStream(entry.Origin, entry.Closed);
-            return ApplyOutcome.Applied;
-        }
-
-        return HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
+        isSkipped = mask == 0;
+        return isSkipped ? ApplyOutcome.Applied : HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
     }
 
     private ApplyOutcome? TryApply(in ReplicatedEntry entry, ulong mask, bool mayWait)
@@ -206,7 +199,11 @@ internal sealed class EntryApplier(
             else if (Preload.NeedKey(records.Partition, records.Name) is { Elements.IsPaged: true } key && !JournalEntry.IsMoment(records, out _))
             {
                 mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key);
-                if (records.Tag != JournalEntry.ClearTag)
+                if (records.Tag == JournalEntry.ClearTag)
+                {
+                    Preload.NeedSurvivors(key, VersionVector.Read(records.Delta, out _));
+                }
+                else
                 {
                     Preload.NeedRecord(key, _joins.SuffixOf(records));
                 }

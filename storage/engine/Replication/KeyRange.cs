@@ -22,9 +22,13 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     }
 
     /// <summary>Reads elements from the store alone, which needs no lock.</summary>
+    public IEnumerator<StoredElement> WalkStored(ElementPageRequest request) =>
+        Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
+
+    /// <summary>The same, up to the request's number of bytes.</summary>
     public StoredRange ReadStored(ElementPageRequest request)
     {
-        using IEnumerator<StoredElement> rows = Walk(at => reader.ReadFrom(request.Entry, at), request.Bound, request.End);
+        using IEnumerator<StoredElement> rows = WalkStored(request);
         return new StoredRange(request, Take(rows, request.Bytes, request.End, out byte[]? next), next);
     }
 
@@ -35,8 +39,8 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to) =>
         [.. From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to))];
 
-    /// <summary>The elements of a collection, which must not change meanwhile.</summary>
-    public IEnumerable<StoredElement> ElementsOf(KeyEntry entry) => ElementsIn(entry, entry.Elements!, [], to: null);
+    /// <summary>The elements of a collection, which must not change meanwhile. A given range stands in for the store.</summary>
+    public IEnumerable<StoredElement> ElementsOf(KeyEntry entry, StoredRange? rows = null) => ElementsIn(entry, entry.Elements!, [], to: null, rows);
 
     private static List<StoredElement> Take(IEnumerator<StoredElement> records, int bytesMax, byte[]? to, out byte[]? next)
     {
@@ -97,10 +101,10 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     }
 
     /// <summary>Memory and store are walked in step, so that neither is searched far for a record that counts.</summary>
-    private IEnumerable<StoredElement> ElementsIn(KeyEntry entry, Collection elements, byte[] from, byte[]? to)
+    private IEnumerable<StoredElement> ElementsIn(KeyEntry entry, Collection elements, byte[] from, byte[]? to, StoredRange? rows = null)
     {
         using IEnumerator<StoredElement> resident = Walk(at => Resident(elements, at), from, to);
-        using IEnumerator<StoredElement> stored = Walk(at => Stored(entry, elements, at, to), from, to);
+        using IEnumerator<StoredElement> stored = Walk(at => rows?.From(at) ?? Stored(entry, elements, at, to), from, to);
         (bool hasResident, bool hasStored) = (resident.MoveNext(), stored.MoveNext());
         while (hasResident || hasStored)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
@@ -7,15 +8,29 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>
 /// Follows what comparisons have brought ahead of the streams. A record that was both written and removed in that stretch never
 /// changes here, so the journal does not tell of it, though a node that has a copy from here may hold it. The entry that removed it names it
-/// when it comes; where that never comes, only the partition is known. Callers hold the <see cref="ApplyLock"/> exclusively.
+/// when it comes; where that never comes, only the partition is known.
 /// </summary>
+/// <remarks>Except for skipped entries, callers hold the <see cref="ApplyLock"/> exclusively.</remarks>
 internal sealed class OvertakenStreams(AppliedTable applied)
 {
     private readonly Dictionary<Origin, Stretch> _awaited = [];
     private readonly HashSet<ushort> _unnamed = [];
+    private readonly ConcurrentQueue<ReadOnlyMemory<byte>> _skipped = new();
 
     /// <summary>Is given the entries that came too late to be journaled.</summary>
     public Action<ReplicatedEntry>? Skipped { get; set; }
+
+    /// <summary>Queues such an entry, on any thread.</summary>
+    public void AddSkipped(ReadOnlyMemory<byte> entry) => _skipped.Enqueue(entry);
+
+    /// <summary>See <see cref="IStreamTarget.ReportSkipped"/>.</summary>
+    public void ReportSkipped()
+    {
+        while (_skipped.TryDequeue(out ReadOnlyMemory<byte> entry))
+        {
+            Skipped?.Invoke(ReplicatedEntry.Read(entry.Span));
+        }
+    }
 
     /// <summary>Partitions are about to adopt a vector.</summary>
     public void Note(List<ushort> partitions, VersionVector theirs, Origin self)

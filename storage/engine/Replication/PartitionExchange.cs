@@ -23,6 +23,7 @@ internal sealed class PartitionExchange(
         new(() => new ChunkJoins(data, context, locks, journal, reader, tombstones, commit, watches, waits, applyLock));
 
     private readonly RemovalChunks _removals = new(data, context, new KeyRange(data, reader));
+    private readonly KeyPartLoader _parts = new(data, reader);
     private readonly ulong[] _roots = new ulong[Limits.Partitions];
     private readonly long[] _rootVersions = new long[Limits.Partitions];
     private readonly RecordWriter _body = new();
@@ -64,31 +65,11 @@ internal sealed class PartitionExchange(
         ? Join(partition: 0, chunk, new VersionVector())
         : throw new RecordFormatException("invalid flush record");
 
-    public IDisposable LoadRemovals(IEnumerable<ushort> partitions)
-    {
-        var preload = new Preload(data, reader);
-        try
-        {
-            foreach (ushort partition in partitions.Where(data.Tombstones.HasIn))
-            {
-                lock (data.ShardOf(partition).Lock)
-                {
-                    foreach ((KeyEntry entry, byte[] suffix) in data.Tombstones.In(partition).Where(static one => !Tombstones.IsLate(one.Suffix)))
-                    {
-                        preload.NeedRecord(entry, suffix);
-                    }
-                }
-            }
+    public IDisposable LoadRemovals(IEnumerable<ushort> partitions) => _parts.LoadTombstones(partitions);
 
-            preload.Load();
-            return new KeptKey(preload.Release);
-        }
-        catch
-        {
-            preload.Release();
-            throw;
-        }
-    }
+    public bool IsInMemory(KeyPart part) => _parts.IsInMemory(part);
+
+    public KeptKey Load(IReadOnlyList<KeyPart> parts, int bytesMax, Action arrived) => _parts.Load(parts, bytesMax, arrived);
 
     public VersionVector AppliedIn(ushort partition) => context.AppliedIn(partition);
 
@@ -112,11 +93,9 @@ internal sealed class PartitionExchange(
     public ApplyOutcome Join(ushort partition, ReadOnlySpan<byte> chunk, VersionVector theirs) =>
         Join(partition, new ChunkList(chunk), theirs, isWanted: null, mayWait: true)!.Value;
 
-    public ApplyOutcome? JoinTogether(ushort partition, ReadOnlySpan<byte> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait)
-    {
-        var list = new RecordReader(chunks);
-        return Join(partition, new ChunkList(list.ReadBytes(list.ReadLength()), list.ReadRest()), theirs, isWanted, mayWait);
-    }
+    public ApplyOutcome? JoinTogether(
+        ushort partition, ReadOnlySpan<ReadOnlyMemory<byte>> chunks, VersionVector theirs, Func<bool> isWanted, bool mayWait) =>
+        chunks.IsEmpty ? ApplyOutcome.Applied : Join(partition, new ChunkList(chunks[0].Span, chunks[1..]), theirs, isWanted, mayWait);
 
     public bool Adopt(IReadOnlyList<ushort> partitions, VersionVector theirs)
     {

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -8,18 +9,21 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class Preload(KeyspaceData data, ColdReader reader)
 {
-    /// <summary>Memory pressure can invalidate a loaded range. After this many loads the store is read under the lock.</summary>
-    private const int RangeLoadsMax = 4;
-
     private readonly KeyRange _reads = new(data, reader);
     private readonly List<ColdKey> _keys = [];
     private readonly List<ColdElement> _elements = [];
     private readonly List<ElementPageRequest> _ranges = [];
     private readonly List<StoredRange> _loaded = [];
+    private readonly List<DeleteScan> _deletes = [];
     private CallSupplies? _supplies;
-    private int _rangeLoads;
 
-    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count == 0;
+    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count == 0 && _deletes is not [.., { IsRead: false }];
+
+    /// <summary>How often <see cref="Load"/> was called for this operation.</summary>
+    public int Loads { get; private set; }
+
+    /// <summary>About how much memory the loaded data takes.</summary>
+    public long LoadedBytes { get; private set; }
 
     private CallSupplies Supplies => _supplies ??= new CallSupplies();
 
@@ -74,15 +78,21 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
             return loaded.Reaches(to);
         }
 
-        if (_rangeLoads == RangeLoadsMax)
-        {
-            return false;
-        }
-
-        _ranges.Add(new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, Tag: 0, from, Reverse: false, bytesMax, to));
-        Supplies.Pin(_ranges[^1]);
+        _ranges.Add(PinRange(entry, from, to, bytesMax));
         return true;
     }
+
+    /// <summary>Needs the stored elements of a paged collection that survive a delete.</summary>
+    public void NeedSurvivors(KeyEntry entry, VersionVector delete)
+    {
+        if (!_deletes.Exists(scan => scan.Entry == entry))
+        {
+            _deletes.Add(new DeleteScan(PinRange(entry, from: [], to: null, bytesMax: 0), delete));
+        }
+    }
+
+    /// <returns>The result of <see cref="NeedSurvivors"/>, if it still holds.</returns>
+    public DeleteScan? FindSurvivors(KeyEntry entry, VersionVector delete) => _deletes.Find(scan => scan.AppliesTo(entry, delete));
 
     /// <summary>Reads what is missing; no lock is held.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
@@ -90,17 +100,23 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     {
         foreach (ColdKey key in _keys)
         {
-            reader.Load(key, Supplies);
+            LoadedBytes += reader.Load(key, Supplies).AccountedCost;
         }
 
-        reader.LoadElements([.. _elements], mayEvict: true);
+        LoadedBytes += reader.LoadElements([.. _elements], mayEvict: true);
         foreach (ElementPageRequest request in _ranges)
         {
             _loaded.Add(_reads.ReadStored(request));
             reader.Ranges.Add(_loaded[^1]);
+            LoadedBytes += _loaded[^1].Bytes;
         }
 
-        _rangeLoads += Math.Sign(_ranges.Count);
+        foreach (DeleteScan scan in _deletes)
+        {
+            scan.Read(_reads, data.ResidentElementsMax);
+        }
+
+        Loads++;
         ClearNeeds();
     }
 
@@ -113,9 +129,18 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         }
 
         _loaded.Clear();
+        _deletes.Clear();
         _supplies?.Release();
-        (_supplies, _rangeLoads) = (null, 0);
+        (_supplies, Loads, LoadedBytes) = (null, 0, 0);
         ClearNeeds();
+    }
+
+    private ElementPageRequest PinRange(KeyEntry entry, byte[] from, byte[]? to, int bytesMax)
+    {
+        Collection elements = entry.Elements!;
+        var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, Tag: 0, from, Reverse: false, bytesMax, to);
+        Supplies.Pin(request);
+        return request;
     }
 
     private void ClearNeeds()

@@ -78,6 +78,9 @@ internal sealed class RecordJoins(
         return _suffix.ToArray();
     }
 
+    /// <summary>Data that was read for the next joins before the locks were taken.</summary>
+    public Preload Preload => field ??= new Preload(data, reader);
+
     /// <summary>Whether a record of this tag can delete a collection or change its deadline.</summary>
     public bool ConcernsWholeKey(byte tag) => tag is JournalEntry.ClearTag or StorageKeys.RegisterTag || tag == data.Types.Single?.Kind.Tag;
 
@@ -419,8 +422,9 @@ internal sealed class RecordJoins(
     private bool TryEmpty(KeyEntry entry, VersionVector clear, bool withCounters)
     {
         List<StoredElement> spared = [];
-        long covered = 0;
-        foreach ((byte[] suffix, RecordState state) in _ranges.ElementsOf(entry))
+        DeleteScan? scan = entry.Elements!.IsPaged ? Preload.FindSurvivors(entry, clear) : null;
+        long covered = scan?.Covered ?? 0;
+        foreach ((byte[] suffix, RecordState state) in _ranges.ElementsOf(entry, scan?.Survivors))
         {
             RecordState left = state.Cleared(clear, withCounters);
             if (left.IsEmpty)

@@ -10,7 +10,6 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
 {
     private readonly CausalContext _context = services.Context;
     private EntryApplier? _applier;
-    private List<int>? _skipped;
     private ApplyOutcome? _outcome;
     private int _offset;
     private int _prefetched;
@@ -44,7 +43,7 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
 
     public ApplyOutcome Complete()
     {
-        _skipped?.ForEach(offset => services.Overtaken.Skipped?.Invoke(ReplicatedEntry.Read(entries.Span[offset..])));
+        services.Overtaken.ReportSkipped();
         if (_outcome == ApplyOutcome.Applied && !stream.IsClosed)
         {
             services.Cursors.Set(origin.Node, stream.Start with { Position = range.To });
@@ -113,7 +112,9 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
 
         if (isSkipped)
         {
-            (_skipped ??= []).Add(_offset);
+            // Only what it closes is new. Whoever sees that must find the entry queued.
+            services.Overtaken.AddSkipped(entries.Slice(_offset, entry.Length));
+            _context.Applied.RaiseStream(entry.Origin, entry.Closed);
         }
 
         _offset += entry.Length;

@@ -96,6 +96,8 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Ba
         return new StreamBatch(services, stream, origin, range, entries);
     }
 
+    public void ReportSkipped() => services.Overtaken.ReportSkipped();
+
     private void Close(ushort node)
     {
         if (_streams.TryRemove(node, out IncomingStream? stream))

@@ -23,6 +23,7 @@ internal sealed class TombstoneSweeper(
     private readonly CallEffects _effects = new(data, tombstones);
     private readonly RecordDigests _digests = new(data.Types);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
+    private readonly Preload _preload = new(data, reader);
 
     /// <summary>One round, in which no record has more than one turn.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -39,10 +40,12 @@ internal sealed class TombstoneSweeper(
                 bool stays = true;
                 try
                 {
+                    LoadUnlocked(shard, record);
                     stays = Holds(record);
                 }
                 finally
                 {
+                    _preload.Release();
                     if (stays)
                     {
                         data.Tombstones.Another(record);
@@ -54,6 +57,26 @@ internal sealed class TombstoneSweeper(
                     }
                 }
             }
+        }
+    }
+
+    /// <summary>Loads a record of a paged collection, and releases the shard's lock meanwhile.</summary>
+    private void LoadUnlocked(Shard shard, Tombstone record)
+    {
+        if (record.Entry.IsDropped || Tombstones.IsLate(record.Suffix) || record.Entry.Elements?.Knows(record.Suffix) != false)
+        {
+            return;
+        }
+
+        _preload.NeedRecord(record.Entry, record.Suffix);
+        shard.Lock.Exit();
+        try
+        {
+            _preload.Load();
+        }
+        finally
+        {
+            shard.Lock.Enter();
         }
     }
 

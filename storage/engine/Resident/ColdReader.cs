@@ -474,8 +474,10 @@ internal sealed class ColdReader : IDisposable
     /// not in memory has not changed since it was missed, because it is kept once it is, and only the collection as a
     /// whole can have gone.
     /// </summary>
-    public void LoadElements(ColdElement[] missed, bool mayEvict)
+    /// <returns>The bytes read.</returns>
+    public long LoadElements(ColdElement[] missed, bool mayEvict)
     {
+        long bytes = 0;
         var meter = new HeapMeter(_data.Room);
         for (int next = 0; next < missed.Length;)
         {
@@ -491,6 +493,7 @@ internal sealed class ColdReader : IDisposable
             {
                 states[i] = _elements.Read(entry, missed[first + i].Suffix);
                 meter.Add(missed[first + i].Suffix.Length + states[i].Length);
+                bytes += states[i].Length;
             }
 
             Shard shard = _data.ShardOf(entry.Partition);
@@ -510,6 +513,8 @@ internal sealed class ColdReader : IDisposable
                 _data.Resident.AdmitElements(shard, entry, mayEvict);
             }
         }
+
+        return bytes;
     }
 
     private IEnumerable<StoredElement> ReadUnknown(KeyEntry entry) => _elements.ReadAll(entry).Where(stored =>

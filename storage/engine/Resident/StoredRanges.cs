@@ -43,6 +43,8 @@ internal sealed class StoredRange(ElementPageRequest request, List<StoredElement
 {
     public byte[]? To => to;
 
+    public long Bytes => rows.Sum(static row => (long)row.Suffix.Length + row.State.Cost);
+
     public bool Contains(Collection elements, byte[] suffix) => ReferenceEquals(elements, request.Elements) &&
         elements.Generation == request.Generation && elements.TrimVersion == request.TrimVersion &&
         Compare(request.Bound, suffix) <= 0 && (to is null || Compare(suffix, to) < 0);

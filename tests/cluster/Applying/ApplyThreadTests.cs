@@ -1,6 +1,4 @@
-using System.Text;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Abstractions.Records;
 using Marekvs.Testing;
 
 namespace Marekvs.Cluster.Tests.Applying;
@@ -42,12 +40,11 @@ public sealed class ApplyThreadTests : IAsyncDisposable
     [TestMethod]
     public async Task WhileOnePeersWriteWaitsForTheDisk_OtherStreamsAndForwardedCommandsGoOn()
     {
-        // A read stalls not even its own lock shard. Deleting a paged collection scans it under the lock, and stalls only that shard.
-        string other = Enumerable.Range(0, 99).Select(i => $"other{i}").First(key => ShardOf(key) != ShardOf("a"));
+        // All keys share a lock shard.
         First.Run("SET {a}text old");
         First.Run("SADD {a}set 1 2 3 4 5 6 7 8 9");
         First.Run($"SADD {{a}}large {string.Join(' ', Enumerable.Range(0, 300))}");
-        foreach ((string write, string hot) in new[] { ("SET {a}text new", "{a}x"), ("SREM {a}set 5", "{a}y"), ("DEL {a}large", other) })
+        foreach ((string write, string hot) in new[] { ("SET {a}text new", "{a}x"), ("SREM {a}set 5", "{a}y"), ("DEL {a}large", "{a}z") })
         {
             await SettleAsync();
             await Target.Runner.Keyspace.ReloadAsync();
@@ -123,8 +120,6 @@ public sealed class ApplyThreadTests : IAsyncDisposable
             });
         }
     }
-
-    private static int ShardOf(string key) => KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(key)) % 4;
 
     private Task SettleAsync() => Eventually.HoldsAsync("all have the same", () => _nodes.All(node => _nodes.All(node.Has)) &&
         PartitionSet.All.Members.All(p => _nodes.All(node => node.Replica.Partitions.RootOf(p) == First.Replica.Partitions.RootOf(p))));

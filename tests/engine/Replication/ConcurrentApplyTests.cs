@@ -53,6 +53,35 @@ public sealed class ConcurrentApplyTests
     }
 
     [TestMethod]
+    public async Task DeleteOfAPagedList_ReadsWithoutLocks_AndSparesWhatIsWrittenBeforeAndMeanwhile()
+    {
+        await using var sites = new Sites(2, new RunnerSettings(ResidentElementsMax: 4));
+        sites.A.Run($"RPUSH list {string.Join(' ', Enumerable.Range(0, 3000))}");
+        sites.PullAll();
+        sites.B.Run("RPUSH list before");
+        await sites.B.Keyspace.ReloadAsync();
+        sites.B.Run("EXISTS list");
+        sites.A.Run("DEL list");
+        ((SortedStore)sites.B.Store).AfterScanOpened = () =>
+            Assert.IsFalse(sites.B.Keyspace.Data.Shards.Any(shard => shard.Lock.IsHeldByCurrentThread), "a scan under a lock");
+
+        using (IPendingBatch batch = NextBatch(sites.B, sites.A))
+        {
+            Assert.IsFalse(batch.TryApplyInline());
+            Assert.IsFalse(batch.ApplySome());
+            sites.B.Run("RPUSH list meanwhile");
+            await sites.B.Keyspace.CheckpointAsync();
+            Assert.IsTrue(batch.ApplySome());
+            Assert.AreEqual(ApplyOutcome.Applied, batch.Complete());
+        }
+
+        ((SortedStore)sites.B.Store).AfterScanOpened = null;
+        sites.PullAll();
+        sites.AssertAll("*2\r\n$6\r\nbefore\r\n$9\r\nmeanwhile\r\n", "LRANGE list 0 -1");
+        sites.AssertSame();
+    }
+
+    [TestMethod]
     public async Task ThreeStreamsAtOnce_BesideCheckpointsAndUnloading_AreAtomicOrderedAndCoverOnlyWhatIsVisible()
     {
         int rounds = TestSize.Of(2000, whenLong: 40_000);

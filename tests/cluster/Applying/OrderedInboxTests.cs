@@ -1,0 +1,111 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Applying;
+using Marekvs.Cluster.Gossip.Transport;
+using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Testing;
+
+namespace Marekvs.Cluster.Tests.Applying;
+
+/// <summary>Every batch needs an apply thread here, which the test plays.</summary>
+[TestClass]
+public sealed class OrderedInboxTests : IAsyncDisposable
+{
+    private readonly KeyspaceRunner _node = new();
+    private readonly Queue<ApplyQueue> _scheduled = [];
+    private readonly List<string> _log = [];
+    private readonly ApplyQueues _applies;
+    private readonly OrderedInbox _inbox;
+    private Func<bool> _work = static () => true;
+
+    public OrderedInboxTests()
+    {
+        _applies = new ApplyQueues(_node.Keyspace, _scheduled.Enqueue);
+        _inbox = new OrderedInbox(_applies, Deliver, (node, reason) => _log.Add($"{node}:{reason}"));
+    }
+
+    private string Log => string.Join(' ', _log);
+
+    public ValueTask DisposeAsync() => _node.DisposeAsync();
+
+    [TestMethod]
+    public void Messages_WaitOnlyForEarlierBatchesOfTheirPeerAndLane()
+    {
+        Receive(2, MessageKind.Batch, MessageKind.Acknowledge, MessageKind.Published, MessageKind.Batch, MessageKind.Roots);
+        Receive(3, MessageKind.Published);
+        Assert.AreEqual("2:Acknowledge 2:Roots 3:Published", Log);
+
+        _log.Clear();
+        ApplyAll();
+        Assert.AreEqual("2:Batch 2:Published 2:Batch", Log);
+    }
+
+    [TestMethod]
+    public void Flood_IsHandedOverInPart_AndTheRestIsCounted()
+    {
+        byte[] batch = [(byte)MessageKind.Batch, .. new byte[Limits.ApplyQueueBytesMax / 4]];
+        for (int i = 0; i < 40; i++)
+        {
+            _inbox.Receive(2, batch, now: 0);
+        }
+
+        Assert.AreEqual(4, _applies.Of(2, Lane.Prompt).Count);
+        Assert.IsGreaterThanOrEqualTo(36L * batch.Length, _inbox.HeldBytes);
+        ApplyAll();
+        Assert.AreEqual((40, 0L), (_log.Count, _inbox.HeldBytes));
+    }
+
+    [TestMethod]
+    public void InvalidBatch_FoundOnAnApplyThread_EndsItsConnectionAndNoLaterOne()
+    {
+        _work = static () => throw new RecordFormatException("invalid");
+        Receive(2, MessageKind.Batch);
+        Receive(3, MessageKind.Batch, MessageKind.Published);
+        _inbox.Disconnect(3);
+        ApplyAll();
+        Assert.StartsWith("2:", _log.Single());
+        Assert.Contains("invalid", Log);
+    }
+
+    [TestMethod]
+    public void Disconnect_IsPostponedUntilThePeersWritesAreApplied()
+    {
+        var events = new PostponedEvents<string>(_inbox.IsBehind);
+        Receive(2, MessageKind.Batch);
+        Assert.IsFalse(events.TryAdd(3, "down", isDisconnect: true));
+        Assert.IsTrue(events.TryAdd(2, "down", isDisconnect: true));
+        Assert.IsTrue(events.TryAdd(2, "up", isDisconnect: false));
+        Assert.IsNull(events.TakeDue());
+
+        ApplyAll();
+        Assert.AreEqual("down up", string.Join(' ', events.TakeDue()!));
+    }
+
+    private void Receive(ushort node, params MessageKind[] kinds) => Array.ForEach(kinds, kind => _inbox.Receive(node, [(byte)kind], now: 0));
+
+    private void Deliver(ushort node, byte[] message, long now)
+    {
+        string line = $"{node}:{(MessageKind)message[0]}";
+        if ((MessageKind)message[0] == MessageKind.Batch)
+        {
+            _applies.Of(node, Lane.Prompt).Post(new ApplyJob(_ => _log.Add(line)) { Step = _work }, now);
+        }
+        else
+        {
+            _log.Add(line);
+        }
+    }
+
+    private void ApplyAll()
+    {
+        while (_scheduled.TryDequeue(out ApplyQueue? queue))
+        {
+            if (queue.Step(out _))
+            {
+                _scheduled.Enqueue(queue);
+            }
+
+            _inbox.Advance(now: 0);
+        }
+    }
+}
