@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Replication;
@@ -65,6 +66,7 @@ internal sealed class LateApplier
         }
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)] // For StoreGuard.
     private void Step(ApplyQueue queue)
     {
         if (!queue.Step(out _))

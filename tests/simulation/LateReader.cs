@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Marekvs.Simulation.Tests;
 
 /// <summary>Stands for the thread that reads for comparisons: now and then it gets to that only after all else of a step.
@@ -13,6 +15,7 @@ internal sealed class LateReader
     /// <summary>How long every read takes, where the disk is slow.</summary>
     public long Milliseconds { get; set; }
 
+    [MethodImpl(MethodImplOptions.NoInlining)] // For StoreGuard.
     public Task Read(Action read)
     {
         if (Milliseconds == 0 && ++_reads % LateEvery != 0)

@@ -141,6 +141,11 @@ internal sealed class SimulatedNode : IDisposable
             options, _store, SimulatedModules.Table.Types, Time, new Random(_random.Next()), NullLogger.Instance);
         _keyspace.Faults = _options.Faults;
 
+        if (_options.GuardsStore)
+        {
+            StoreGuard.Attach(_store);
+        }
+
         // It works before there is a cluster.
         Keyspace.TickAsync().GetAwaiter().GetResult();
         Replicator.TakeSafeIncarnation(_keyspace, _random);
@@ -161,6 +166,7 @@ internal sealed class SimulatedNode : IDisposable
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox) { RoundTrips = Replicator.RoundTrips };
         IPeerProtocol[] protocols = [Keeper, Replicator, Clients.Protocol, clocks];
         Conversations = new Conversations(outbox, Reads is null ? protocols : [.. protocols, Reads]);
+        Reads?.Holder.Applies = _applier.Queues;
         _applier.Attach(Conversations);
         _catchUp = new CatchUp(_keyspace, Keeper);
         Follow(view, now);

@@ -51,6 +51,9 @@ internal sealed record SimulationOptions
     /// <summary>Peers' writes are applied late and interleaved; see <see cref="LateApplier"/>.</summary>
     public bool DefersApplies { get; init; }
 
+    /// <summary>See <see cref="StoreGuard"/>.</summary>
+    public bool GuardsStore { get; init; }
+
     public ReplicationOptions Replication { get; init; } = new();
 
     /// <summary>Records whose digests are checked in a second; enough for some rounds in most runs.</summary>
@@ -156,6 +159,7 @@ internal sealed record SimulationOptions
         {
             IsCold = seed % 5 == 2,
             DefersApplies = seed % 7 < 4,
+            GuardsStore = StoreGuard.Covers(seed),
             Replication = Pace.VaryLoads(pace.Vary(options.Replication), seed),
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 200 : options.CheckpointMilliseconds),
             TickMilliseconds = pace.Time(options.TickMilliseconds),

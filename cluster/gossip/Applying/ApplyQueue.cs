@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Cluster.Gossip.Applying;
 
@@ -43,15 +44,19 @@ internal sealed class ApplyQueue(IReplica replica, Action<ApplyQueue>? schedule 
             posted.Run(job.Step!);
         }
 
-        _posted.Enqueue(posted);
-        Bytes += posted.Bytes;
-        if (!posted.IsDone)
+        // In this order, a failed allocation leaves no job that is awaited but never run.
+        bool needsThread = !posted.IsDone;
+        _posted.EnsureCapacity(_posted.Count + 1);
+        if (needsThread)
         {
             _runnable.Enqueue(posted);
-            if (Interlocked.Increment(ref _runnableCount) == 1)
-            {
-                schedule!(this);
-            }
+        }
+
+        _posted.Enqueue(posted);
+        Bytes += posted.Bytes;
+        if (needsThread && Interlocked.Increment(ref _runnableCount) == 1)
+        {
+            schedule!(this);
         }
 
         Complete(now);
@@ -129,7 +134,7 @@ internal sealed class ApplyQueue(IReplica replica, Action<ApplyQueue>? schedule 
             try
             {
                 // An invalid message of an earlier connection must not end the current one.
-                if (_failure is not null && !(IsAbandoned && _failure is Abstractions.Crdt.RecordFormatException))
+                if (_failure is not null && !(IsAbandoned && _failure is RecordFormatException))
                 {
                     ExceptionDispatchInfo.Throw(_failure);
                 }

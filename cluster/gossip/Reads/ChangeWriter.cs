@@ -17,7 +17,7 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
 
     public bool IsFull => _body.Length >= options.ChunkBytes || Notes.Count == ushort.MaxValue;
 
-    /// <summary>Adds keys of a partition that is frozen; what does not fit is left in them.</summary>
+    /// <summary>Adds keys of a partition that is frozen; what does not fit, or is not in memory, is left in them.</summary>
     public void Add(ushort partition, List<ChangedCopy> copies)
     {
         int start = _body.Length;
@@ -35,7 +35,8 @@ internal sealed class ChangeWriter(IReplica replica, ReadOptions options)
         // Half of what can be counted is left for the deletes of the last key.
         foreach (ChangedCopy copy in copies)
         {
-            while (!copy.IsTold && (chunks == 0 || (_body.Length - start < options.TogetherBytes && chunks < short.MaxValue)))
+            while (!copy.IsTold && (chunks == 0 ||
+                (_body.Length - start < options.TogetherBytes && chunks < short.MaxValue && replica.Partitions.IsInMemory(copy.NextPart))))
             {
                 chunks += AddEarlyDeletes(copy);
                 chunks++;

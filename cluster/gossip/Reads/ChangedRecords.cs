@@ -57,6 +57,12 @@ internal sealed class ChangedRecords
 
     public bool Has(ushort partition) => _partitions.ContainsKey(partition);
 
+    /// <summary>What has to be read for a partition, in the order in which it is sent.</summary>
+    public IEnumerable<KeyPart> PartsOf(ushort partition) => _partitions.GetValueOrDefault(partition)?.SelectMany(static copy => copy.Parts) ?? [];
+
+    /// <summary>The partition that waits longest.</summary>
+    public ushort Peek() => _line.Peek();
+
     /// <summary>The partition that waits longest leaves the line; <see cref="Take"/> has to follow.</summary>
     public ushort Next()
     {
@@ -127,6 +133,26 @@ internal sealed class ChangedCopy(KeyName key)
     public byte[] From { get; set; } = [];
 
     public bool IsTold => Count == 0 && !IsWhole;
+
+    /// <summary>What is sent next, unless all is.</summary>
+    public KeyPart NextPart => new(key, Count > 0 ? _order.Peek() : From, isOneRecord: Count > 0);
+
+    /// <summary>All that is left to send.</summary>
+    public IEnumerable<KeyPart> Parts
+    {
+        get
+        {
+            foreach (byte[] record in _order)
+            {
+                yield return new KeyPart(key, record, isOneRecord: true);
+            }
+
+            if (IsWhole)
+            {
+                yield return new KeyPart(key, From, isOneRecord: false);
+            }
+        }
+    }
 
     /// <returns>False when it was there.</returns>
     public bool Add(ReadOnlySpan<byte> record)

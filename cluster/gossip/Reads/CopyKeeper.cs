@@ -121,7 +121,7 @@ internal sealed class CopyKeeper(
     private bool TryDrop(KeyLease lease, Action<KeyName, Grant?> release)
     {
         (Grant? grant, lease.Grant) = (lease.Grant, null);
-        if (!replica.Copies.TryDrop(lease.Key.Partition, lease.Key.Name))
+        if (lease.IsUpdating || !replica.Copies.TryDrop(lease.Key.Partition, lease.Key.Name))
         {
             lease.Grant = grant;
             return false;

@@ -55,6 +55,9 @@ internal sealed class KeyLease(KeyName key, long now)
     /// <summary>Whether any call has needed the key here, however large it is.</summary>
     public bool WantsLarge { get; set; }
 
+    /// <summary>Whether a <see cref="CacheUpdate"/> of it is unfinished.</summary>
+    public bool IsUpdating { get; set; }
+
     /// <summary>When it is looked at next.</summary>
     public long LookAt { get; set; }
 

@@ -225,6 +225,7 @@ internal sealed class LeaseGrantor(
     /// <summary>Notes all that has changed by now for those who have copies of it.</summary>
     private void ReadChanges()
     {
+        replica.Streams.ReportSkipped();
         long end = replica.Copies.End;
         while (_changesAt < end && HasLeases)
         {

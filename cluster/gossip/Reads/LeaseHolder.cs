@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -39,6 +40,13 @@ internal sealed class LeaseHolder
     }
 
     public CacheRefreshes Refreshes { get; }
+
+    /// <summary>Runs joins that may wait for the disk. By default the calling thread does.</summary>
+    public ApplyQueues Applies
+    {
+        get => field ??= new ApplyQueues(_replica);
+        set;
+    }
 
     /// <summary>Keys that calls needed and for which no owner could be reached.</summary>
     public long AnsweredAlone { get; private set; }
@@ -104,14 +112,29 @@ internal sealed class LeaseHolder
             source.Progress = notes.Progress ?? source.Progress;
         }
 
-        switch (kind)
+        ApplyQueue queue = Applies.Of(node, Lane.Prompt);
+        Handle(new LeaseMessage(source, queue, kind, queue.Retain(reader.ReadRest()), notes, isNext), now);
+    }
+
+    /// <summary>The replica's later messages wait until this one is concluded.</summary>
+    private void Handle(LeaseMessage message, long now)
+    {
+        (LeaseSource source, LeaseNotes notes) = (message.Source, message.Notes);
+        var reader = new RecordReader(message.Body.Span);
+        switch (message.Kind)
         {
             case MessageKind.Fetched:
-                FetchedMessage fetched = FetchedMessage.Read(ref reader, message, out ReadOnlySpan<byte> chunk);
-                Join(source, fetched, chunk, notes, now);
-                break;
+                JoinFetched(message, ref reader, now);
+                return;
             case MessageKind.Fresh:
-                TakeFresh(source, reader.ReadUInt32(), notes, now);
+                uint id = reader.ReadUInt32();
+                if (_questions.Find(source, id) is { Fetch.Lease: { IsUpdating: true } lease })
+                {
+                    message.Queue.Post(new ApplyJob(at => Handle(message, at)) { IsReady = () => !lease.IsUpdating }, now);
+                    return;
+                }
+
+                TakeFresh(source, id, notes, now);
                 break;
             case MessageKind.TooLarge:
                 TakeTooLarge(source, reader.ReadUInt32(), now);
@@ -120,8 +143,8 @@ internal sealed class LeaseHolder
                 _questions.Fail(source, reader.ReadUInt32(), now);
                 break;
             case MessageKind.Changed:
-                JoinChanges(source, ref reader, message, notes, now);
-                break;
+                JoinChanges(message, ref reader, now);
+                return;
             case MessageKind.Updated:
                 Refreshes.TakeAnswer(source, ref reader);
                 break;
@@ -130,10 +153,15 @@ internal sealed class LeaseHolder
                 break;
         }
 
-        source.Progress = notes.Progress ?? source.Progress;
-        if (!isNext)
+        Conclude(message, now);
+    }
+
+    private void Conclude(LeaseMessage message, long now)
+    {
+        message.Source.Progress = message.Notes.Progress ?? message.Source.Progress;
+        if (!message.IsNext)
         {
-            ListenAnew(source, now);
+            ListenAnew(message.Source, now);
         }
     }
 
@@ -191,10 +219,13 @@ internal sealed class LeaseHolder
         }
     }
 
-    private void Join(LeaseSource source, in FetchedMessage fetched, ReadOnlySpan<byte> chunk, LeaseNotes notes, long now)
+    private void JoinFetched(LeaseMessage message, ref RecordReader reader, long now)
     {
+        LeaseSource source = message.Source;
+        FetchedMessage fetched = FetchedMessage.Read(ref reader, message.Body.Span, out ReadOnlySpan<byte> chunk);
         if (_questions.Find(source, fetched.Id) is not { Fetch.Lease: not null } question || fetched.Piece != question.Pieces)
         {
+            Conclude(message, now);
             return;
         }
 
@@ -209,9 +240,14 @@ internal sealed class LeaseHolder
             Doubt(source, fetch, now);
         }
 
-        using IDisposable? frozen = _replica.Copies.Freeze(fetch.Key.Partition);
-        Describe(fetch.Lease!, source, notes, group: 0);
-        if (!TryJoin(fetch.Key.Partition, chunk, fetched.Applied))
+        var group = new CacheUpdate.Group(0, fetch.Key.Partition, fetched.Applied) { Chunks = { message.Slice(chunk) }, Leases = { fetch.Lease! } };
+        Update(message, [group], now, at => TakePiece(question, fetched, group.IsJoined, message.Notes, at));
+    }
+
+    private void TakePiece(OwnerQuestion question, FetchedMessage fetched, bool isJoined, LeaseNotes notes, long now)
+    {
+        (LeaseSource source, KeyFetch fetch) = (question.Owner, question.Fetch);
+        if (!isJoined)
         {
             _questions.Fail(source, fetched.Id, now);
             return;
@@ -241,7 +277,7 @@ internal sealed class LeaseHolder
     }
 
     private void TakeIncarnation() =>
-        _replica.TakeIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
+        _replica.StartIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
 
     /// <summary>An owner has nothing to send.</summary>
     private void TakeFresh(LeaseSource source, uint id, LeaseNotes notes, long now)
@@ -356,29 +392,32 @@ internal sealed class LeaseHolder
 
     // ---- what is told unasked -------------------------------------------------------------------------------
 
-    private void JoinChanges(LeaseSource source, ref RecordReader reader, ReadOnlySpan<byte> message, LeaseNotes notes, long now)
+    private void JoinChanges(LeaseMessage message, ref RecordReader reader, long now)
     {
-        for (int group = 0, groups = reader.ReadUInt16(); group < groups; group++)
+        LeaseSource source = message.Source;
+        List<CacheUpdate.Group> groups = [];
+        for (int count = reader.ReadUInt16(); groups.Count < count;)
         {
-            ushort partition = PartitionCodec.Partition(ref reader);
-            VersionVector applied = Vectors.Read(ref reader, message);
-
-            // What one command or transaction wrote there appears at one moment.
-            using IDisposable? frozen = _replica.Copies.Freeze(partition);
+            groups.Add(new CacheUpdate.Group(groups.Count, PartitionCodec.Partition(ref reader), Vectors.Read(ref reader, message.Body.Span)));
             for (int chunks = reader.ReadUInt16(); chunks > 0; chunks--)
             {
                 ReadOnlySpan<byte> chunk = reader.ReadBytes(reader.ReadLength());
                 if (_table.Find(NameIn(chunk)) is { } lease && (lease.Grant?.Source == source || _questions.IsAsked(source, lease)))
                 {
-                    Told++;
-                    Describe(lease, source, notes, group);
-                    if (!TryJoin(partition, chunk, applied))
-                    {
-                        Lapse(lease, now);
-                    }
+                    groups[^1].Chunks.Add(message.Slice(chunk));
+                    groups[^1].Leases.Add(lease);
                 }
             }
         }
+
+        Update(message, groups, now, at =>
+        {
+            Told += groups.Sum(static group => group.Chunks.Count);
+            foreach (KeyLease lease in groups.Where(static group => !group.IsJoined).SelectMany(static group => group.Leases))
+            {
+                Lapse(lease, at);
+            }
+        });
     }
 
     /// <summary>An owner ends leases.</summary>
@@ -399,9 +438,23 @@ internal sealed class LeaseHolder
         _keeper.LookAt(lease, now);
     }
 
-    /// <summary>Joins what an owner has of a key, if it has all that was let go of here.</summary>
-    private bool TryJoin(ushort partition, ReadOnlySpan<byte> chunk, VersionVector applied) =>
-        IsBelieved(partition, applied) && _replica.Partitions.Join(partition, chunk, applied) == ApplyOutcome.Applied;
+    /// <summary>Joins what a replica has of some keys, if it has all that was dropped here, and then concludes the message.</summary>
+    private void Update(LeaseMessage message, List<CacheUpdate.Group> groups, long now, Action<long> complete)
+    {
+        bool admit(CacheUpdate.Group group)
+        {
+            bool isBelieved = IsBelieved(group.Partition, group.Applied);
+            for (int i = 0; isBelieved && i < group.Leases.Count; i++)
+            {
+                Describe(group.Leases[i], message.Source, message.Notes, group.Index);
+            }
+
+            return isBelieved;
+        }
+
+        new CacheUpdate(_replica.Partitions, groups, admit)
+            .Post(message.Queue, now, complete + (at => Conclude(message, at)), retry: at => Handle(message, at));
+    }
 
     private bool IsBelieved(ushort partition, VersionVector applied) =>
         applied[_replica.Origin] >= _replica.Copies.DroppedThrough(partition);
@@ -443,4 +496,12 @@ internal sealed class LeaseHolder
     }
 
     private void Send(ushort node) => _outbox.Enqueue(new Outgoing(node, Lane.Prompt, _message.ToArray()));
+
+    /// <summary>A message of a replica, without its header and trailer. It is not the next if one before it was missed.</summary>
+    private sealed record LeaseMessage(
+        LeaseSource Source, ApplyQueue Queue, MessageKind Kind, ReadOnlyMemory<byte> Body, LeaseNotes Notes, bool IsNext)
+    {
+        public ReadOnlyMemory<byte> Slice(ReadOnlySpan<byte> part) =>
+            Body.Span.Overlaps(part, out int offset) ? Body.Slice(offset, part.Length) : default;
+    }
 }

@@ -24,6 +24,7 @@ internal sealed class Subscriber(
     private readonly RecordWriter _message = new();
     private readonly RecordWriter _chunk = new();
     private readonly ChangeWriter _told = new(replica, options);
+    private readonly RecordLoad _changed = new(replica.Partitions, options.TogetherBytes, wake);
     private readonly List<KeyName> _doubted = [];
     private PushProgress? _unsentProgress;
     private ulong _number;
@@ -42,7 +43,7 @@ internal sealed class Subscriber(
     public bool HasLeases { get; set; }
 
     /// <summary>Whether there is more to send than one turn allows.</summary>
-    public bool HasMore => _bytesUnderWay < options.WindowBytes &&
+    public bool HasMore => !_changed.IsWaiting && _bytesUnderWay < options.WindowBytes &&
         (_changes.Count > 0 || _served.Count > 0 || (HasRoom && _asked.Count > 0));
 
     private bool HasRoom => _coming.Count + _served.Count < options.MessagesPerTurn;
@@ -78,9 +79,10 @@ internal sealed class Subscriber(
     {
         foreach (ServedFetch fetch in _served.Concat(_coming))
         {
-            fetch.Kept.Dispose();
+            fetch.Release();
         }
 
+        _changed.Release();
         _asked.Clear();
         _served.Clear();
         _coming.Clear();
@@ -232,10 +234,16 @@ internal sealed class Subscriber(
         _told.Clear();
         while (!_told.IsFull && _changes.Count > 0)
         {
-            ushort partition = _changes.Next();
+            ushort partition = _changes.Peek();
             using IDisposable? frozen = replica.Copies.Freeze(partition);
             readChanges();
-            Gather(partition);
+            if (!_changed.TryLoad(partition, _changes.PartsOf(partition)))
+            {
+                break;
+            }
+
+            Gather(_changes.Next());
+            _changed.Release(partition);
         }
 
         SendGathered();
@@ -246,10 +254,11 @@ internal sealed class Subscriber(
     private bool TryTellChangesOf(ushort partition)
     {
         readChanges();
-        if (_changes.Has(partition))
+        if (_changes.Has(partition) && _changed.TryLoad(partition, _changes.PartsOf(partition)))
         {
             _told.Clear();
             Gather(partition);
+            _changed.Release(partition);
             SendGathered();
         }
 
@@ -287,14 +296,14 @@ internal sealed class Subscriber(
         (ushort partition, byte[] name) = (fetch.Asked.Key.Partition, fetch.Asked.Key.Name);
         if (!replica.Holdings.IsHeld(partition))
         {
-            fetch.Kept.Dispose();
+            fetch.Release();
             Answer(MessageKind.Refused, fetch.Asked.Id);
             return;
         }
 
         if (fetch is { Pieces: 0, Asked.SkipsLarge: true } && replica.Copies.IsLarge(fetch.Asked.Key))
         {
-            fetch.Kept.Dispose();
+            fetch.Release();
             Answer(MessageKind.TooLarge, fetch.Asked.Id);
             return;
         }
@@ -308,13 +317,13 @@ internal sealed class Subscriber(
 
         if (fetch is { Pieces: 0, Asked.Scope: FetchScope.KeyUnlessSame } && replica.Copies.HashOf(partition, name) == fetch.Asked.Hash)
         {
-            fetch.Kept.Dispose();
+            fetch.Release();
             Answer(MessageKind.Fresh, fetch.Asked.Id, fetch.Permit, fetch.Asked.Key);
             return;
         }
 
-        fetch.Ahead ??= replica.Copies.ReadAhead(partition, name, fetch.From, options.ChunkBytes, wake);
-        if (!IsReady(fetch))
+        fetch.Ahead ??= new RecordLoad(replica.Partitions, options.ChunkBytes, wake);
+        if (!fetch.Ahead.TryLoad(partition, [new KeyPart(fetch.Asked.Key, fetch.From, isOneRecord: false)]) || !IsReady(fetch))
         {
             _coming.Add(fetch);
             return;
@@ -328,11 +337,12 @@ internal sealed class Subscriber(
         Send([Describe(fetch.Asked.Key)], fetch.Permit, fetch);
         if (next is null)
         {
-            fetch.Kept.Dispose();
+            fetch.Release();
             return;
         }
 
-        (fetch.From, fetch.Ahead) = (next, null);
+        fetch.From = next;
+        fetch.Ahead.Release();
         _served.Enqueue(fetch);
     }
 
@@ -373,18 +383,22 @@ internal sealed class Subscriber(
 
         public Stamp Permit => permit;
 
-        public KeptKey Kept => kept;
-
         /// <summary>Reads the next piece from disk; null when it was not asked to yet.</summary>
-        public Task? Ahead { get; set; }
+        public RecordLoad? Ahead { get; set; }
 
         /// <summary>Whether nobody has to wait for a disk to go on.</summary>
-        public bool IsHere => kept.IsHere && Ahead is not { IsCompleted: false };
+        public bool IsHere => kept.IsHere && Ahead is not { IsWaiting: true };
 
         public uint Pieces { get; set; }
 
         public uint PiecesTaken { get; set; }
 
         public byte[] From { get; set; } = [];
+
+        public void Release()
+        {
+            kept.Dispose();
+            Ahead?.Release();
+        }
     }
 }

@@ -7,33 +7,39 @@ namespace Marekvs.Cluster.Gossip.Transport;
 /// <param name="isBehind">Whether received writes of a peer are still unapplied.</param>
 internal sealed class PostponedEvents<TEvent>(Func<ushort, bool> isBehind)
 {
-    private readonly Dictionary<ushort, List<TEvent>> _events = [];
+    private readonly Dictionary<ushort, Queue<(TEvent Event, bool IsDisconnect)>> _events = [];
 
     /// <returns>False if the event is to be handled now.</returns>
     public bool TryAdd(ushort node, TEvent happened, bool isDisconnect)
     {
         if (isDisconnect && isBehind(node))
         {
-            _events.TryAdd(node, []);
+            _events.TryAdd(node, new(capacity: 1));
         }
 
-        List<TEvent>? events = _events.GetValueOrDefault(node);
-        events?.Add(happened);
+        Queue<(TEvent, bool)>? events = _events.GetValueOrDefault(node);
+        events?.Enqueue((happened, isDisconnect));
         return events is not null;
     }
 
-    /// <summary>Takes the events of a peer that has caught up; null if there is none.</summary>
-    public List<TEvent>? TakeDue()
+    /// <summary>Takes the next event that need not wait any longer.</summary>
+    public bool TryTake(out TEvent? happened)
     {
-        foreach ((ushort node, List<TEvent> events) in _events)
+        foreach ((ushort node, Queue<(TEvent Event, bool IsDisconnect)> events) in _events)
         {
-            if (!isBehind(node))
+            if (!(events.Peek().IsDisconnect && isBehind(node)))
             {
-                _events.Remove(node);
-                return events;
+                happened = events.Dequeue().Event;
+                if (events.Count == 0)
+                {
+                    _events.Remove(node);
+                }
+
+                return true;
             }
         }
 
-        return null;
+        happened = default;
+        return false;
     }
 }

@@ -114,6 +114,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _reads = new ReadThrough(
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
         context.Replica.History.AskWritersWith(_reads.Barrier.AfterAllWriters);
+        _reads.Holder.Applies = _replicator.Applies;
         _reads.Teller.Backlog = Backlog;
         _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
@@ -162,7 +163,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     /// <summary>See <see cref="Departure.IsDispensable"/>; as of the last drain.</summary>
     public bool IsDispensable => !_keeper.TracksHoldings || Volatile.Read(ref _isDispensable);
 
-    /// <summary>Called once, when that has come about, on the thread of the protocols.</summary>
+    /// <summary>Called once, when that has come about, on a background thread.</summary>
     public Action OnCaughtUp { get; init; } = () => { };
 
     /// <summary>See <see cref="ICluster.ClocksBehind"/>.</summary>
@@ -355,7 +356,11 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 }
 
                 _ordered.Advance(Now);
-                _postponed.TakeDue()?.ForEach(Take);
+                while (_postponed.TryTake(out happened))
+                {
+                    Handle(happened);
+                }
+
                 TakeRepairs();
                 Turn(Now);
             }
@@ -435,11 +440,14 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private void Take(MeshEvent happened)
     {
-        if (_postponed.TryAdd(happened.Node, happened, isDisconnect: happened.Kind == MeshEventKind.Down))
+        if (!_postponed.TryAdd(happened.Node, happened, isDisconnect: happened.Kind == MeshEventKind.Down))
         {
-            return;
+            Handle(happened);
         }
+    }
 
+    private void Handle(MeshEvent happened)
+    {
         switch (happened.Kind)
         {
             case MeshEventKind.Wake:
@@ -518,7 +526,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         {
             if (_catchUp.Look(_view, _replicator.Sessions))
             {
-                OnCaughtUp();
+                // It may write the cluster ID to disk.
+                _ = _comparisons.Read(OnCaughtUp);
             }
 
             TellProgress(now);

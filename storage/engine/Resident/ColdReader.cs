@@ -229,7 +229,7 @@ internal sealed class ColdReader : IDisposable
                 return shard.Resting.Copy(hash, block);
             }
 
-            if (shard.Table.Find(hash, name) is not null || !shard.MayHaveCold(hash))
+            if (!shard.IsCold(hash, name))
             {
                 return null;
             }

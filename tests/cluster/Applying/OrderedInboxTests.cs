@@ -75,10 +75,15 @@ public sealed class OrderedInboxTests : IAsyncDisposable
         Assert.IsFalse(events.TryAdd(3, "down", isDisconnect: true));
         Assert.IsTrue(events.TryAdd(2, "down", isDisconnect: true));
         Assert.IsTrue(events.TryAdd(2, "up", isDisconnect: false));
-        Assert.IsNull(events.TakeDue());
+        Assert.IsFalse(events.TryTake(out _));
 
         ApplyAll();
-        Assert.AreEqual("down up", string.Join(' ', events.TakeDue()!));
+        while (events.TryTake(out string? happened))
+        {
+            _log.Add(happened!);
+        }
+
+        Assert.AreEqual("2:Batch down up", Log);
     }
 
     private void Receive(ushort node, params MessageKind[] kinds) => Array.ForEach(kinds, kind => _inbox.Receive(node, [(byte)kind], now: 0));

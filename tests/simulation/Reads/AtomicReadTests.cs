@@ -108,7 +108,7 @@ public sealed class AtomicReadTests
     private static string? Run(int seed, string fault)
     {
         var random = new Random(seed);
-        using var rig = new ShardedCluster(nodes: 5, fault, seed);
+        using var rig = new ShardedCluster(nodes: 5, fault, seed, defersApplies: seed % 7 < 4);
         (int count, string read, string[] writes) = Workloads[seed % Workloads.Length];
         string[] keys = rig.Keys(4, $"k{seed}");
         string[] onAllKeys(string command, long number) => [.. keys.Select(key => string.Format(null, command, key, number))];
