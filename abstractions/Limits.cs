@@ -204,6 +204,21 @@ public static class Limits
     /// <summary>Seconds after which an owner begins no more of them: the sender waits for all no longer than for one.</summary>
     public const int RoutedPipelineSecondsMax = 1;
 
+    /// <summary>Refusals, while placement stays the same, after which a call runs on its client's node.</summary>
+    public const int ForwardAttemptsMax = 3;
+
+    /// <summary>The largest reply that a replica buffers for a forwarded read. For a larger one the client's node fetches the key.</summary>
+    public const int ForwardedReadBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>The pause before a refused handoff request is repeated.</summary>
+    public const int HandoffRetryMilliseconds = 5;
+
+    /// <summary>Nodes that disagree about a coordinator for this long assume a network partition.</summary>
+    public const int CoordinatorDisagreementMillisecondsMax = 5000;
+
+    /// <summary>How long a call waits for a handoff: less than its sender waits, so that it is not left in doubt.</summary>
+    public const int HandoffMillisecondsMax = 8000;
+
     /// <summary>Bytes of a name, and of a value that is read, up to which another node's key is used without a copy.</summary>
     public const int GlancedBytesMax = 16 * 1024;
 

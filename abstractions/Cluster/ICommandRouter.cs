@@ -15,6 +15,14 @@ public interface ICommandRouter
     /// <summary>The other nodes that are connected now.</summary>
     IReadOnlyList<ushort> Peers => [];
 
+    /// <summary>Those of the <see cref="Peers"/> that are in this node's region.</summary>
+    IReadOnlyList<ushort> RegionPeers => Peers;
+
+    /// <summary>The node that coordinates the global keys of a partition for all regions; 0 when none can be reached.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    /// <param name="except">A node that has refused; 0 for none.</param>
+    ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => SoftOwnerOf(partition, except);
+
     /// <summary>Sends a command to another node.</summary>
     /// <param name="node">Its number.</param>
     /// <param name="command">The command.</param>

@@ -3,7 +3,6 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Transport;
-using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Cluster.Gossip;
@@ -91,8 +90,11 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
     public ushort SoftOwnerOf(ushort partition, ushort except = 0) =>
         _replication.Router.SoftOwnerOf(partition, except);
 
-    public IReadOnlyList<ushort> Peers =>
-        [.. Links.CountBy(link => link.Node).Where(lanes => lanes.Value == MeshTransport.Lanes).Select(lanes => lanes.Key)];
+    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => _replication.Router.CrossRegionCoordinatorOf(partition, except);
+
+    public IReadOnlyList<ushort> Peers => _replication.Router.Peers;
+
+    public IReadOnlyList<ushort> RegionPeers => _replication.Router.RegionPeers;
 
     public IRoutedCall Send(ushort node, RoutedCommand command) => _replication.Router.Send(node, command);
 

@@ -1,7 +1,9 @@
+using Marekvs.Cluster.Coordination;
+
 namespace Marekvs.Host.Access;
 
 /// <summary>A user that connections act as. Its rules are replaced as a whole.</summary>
-internal sealed class AclUser
+internal sealed class AclUser : IAccessRules
 {
     private volatile AclRules _rules;
 
@@ -21,4 +23,8 @@ internal sealed class AclUser
     /// <summary>The user as a line, one byte in each character.</summary>
     /// <param name="isKept">Whether the line is to be read again, or else what Redis shows.</param>
     public string ToLine(bool isKept) => $"user {AclWords.Of(Name)} {Rules.ToText(isKept)}";
+
+    bool IAccessRules.ReadsEveryKey => Rules.ReadsEveryKey;
+
+    string IAccessRules.Serialize() => ToLine(isKept: true);
 }

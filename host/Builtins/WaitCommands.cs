@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Connections;
 using Marekvs.Storage.Engine;
 
@@ -89,7 +90,7 @@ internal sealed class WaitCommands(ServerContext server)
         return Reply.WaitForKeys(milliseconds);
     }
 
-    private static CallTicket? TicketOf(in CommandCall call) => (call.Session as ITicketHolder)?.Ticket;
+    private static CallTicket? TicketOf(in CommandCall call) => (call.Session as IRoutedSession)?.Ticket;
 
     private static bool MustNotWait(in CommandCall call) => call.Retry == CallRetry.TimedOut || call.IsNested;
 

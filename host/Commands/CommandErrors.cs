@@ -13,14 +13,6 @@ internal static class CommandErrors
 
     public static ReadOnlySpan<byte> Unblocked => "UNBLOCKED client unblocked via CLIENT UNBLOCK"u8;
 
-    /// <summary>Its code is one that no client library takes for an invitation to try again by itself.</summary>
-    public static ReadOnlySpan<byte> InDoubt =>
-        "INDOUBT the node that was to run this command was lost before it answered: the command may have been executed or not"u8;
-
-    /// <summary>Client libraries may repeat the command by themselves.</summary>
-    public static ReadOnlySpan<byte> NoLead =>
-        "TRYAGAIN the nodes have yet to agree on which of them runs this command: it was not executed"u8;
-
     /// <summary>The number of arguments is wrong.</summary>
     /// <param name="displayName">The command as Redis shows it.</param>
     public static byte[] WrongArity(string displayName) =>

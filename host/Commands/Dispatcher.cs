@@ -1,14 +1,13 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Cluster;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
-using Marekvs.Host.Routing;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 
@@ -52,8 +51,19 @@ internal sealed class Dispatcher
         _logger = logger;
     }
 
-    /// <summary>The way to other nodes; null when there are none. Marks the commands that may take it.</summary>
-    public CommandRoutes? Routes { get; set; }
+    /// <summary>Decides where calls run; null on a standalone node. Setting it marks the commands that it has to see.</summary>
+    public CallRouter? Router
+    {
+        get;
+        set
+        {
+            field = value;
+            foreach (CommandEntry entry in _table.All)
+            {
+                entry.MayBeRouted = value?.Rules.MayRoute(entry.Spec) == true;
+            }
+        }
+    }
 
     /// <summary>The keyspace on its way to being open; runs what needs no data.</summary>
     public KeyspaceOpening? Opening { get; init; }
@@ -83,10 +93,14 @@ internal sealed class Dispatcher
         }
 
         session.LastCommand = entry;
-        return entry.MayBeRouted && session.Routing.IsInPipeline
-            ? TakeFromPipeline(session, entry, args)
-            : Start(session, entry, args, behind);
+        return session.Routing.IsInBatch ? TakeFromBatch(session, entry, args) : Start(session, entry, args, behind);
     }
+
+    /// <summary>Whether the ACL rules no longer allow a command that was admitted.</summary>
+    /// <param name="session">Who sent it.</param>
+    /// <param name="args">The command.</param>
+    public static bool IsForbidden(Session session, CommandArgs args) =>
+        (session.Flags & SessionFlags.Restricted) != 0 && !session.User.Rules.Check(session.LastCommand!, args, session.Database).IsNone;
 
     /// <summary>Whether a pause holds a command now.</summary>
     /// <param name="session">Who sent it.</param>
@@ -113,7 +127,6 @@ internal sealed class Dispatcher
         if (!session.Ticket.IsBlocked && FindBusy(entry) is { IsEmpty: false } busy && !session.Transaction.Commands.IsPartlySettled)
         {
             session.Ticket.Abandon();
-            session.Routing.IsHere = false;
             return Reject(session, entry, busy);
         }
 
@@ -122,11 +135,10 @@ internal sealed class Dispatcher
             _clients.Users.Check(session, entry, args, session.Database) is { IsNone: false } denial)
         {
             session.Ticket.Abandon();
-            session.Routing.IsHere = false;
             return Reject(session, entry, denial.Refusal(session.User, entry, args));
         }
 
-        if (entry.MayBeRouted && session.Ticket.IsBlocked && Routes!.TrySendOnward(session, entry, args))
+        if (entry.MayBeRouted && session.Ticket.IsBlocked && Router!.Begin(session.Routing, CallOf(session, entry, args)) == Route.Wait)
         {
             session.Ticket.Abandon();
             return SetOff(session);
@@ -142,7 +154,7 @@ internal sealed class Dispatcher
     {
         CommandEntry entry = session.LastCommand!;
         session.Tally.Resume(_time.GetTimestamp());
-        return session.Routing.Call is RoutedPipeline ? TakeFromPipeline(session, entry, args) : TakeReply(session, entry, args);
+        return session.Routing.Pending is ForwardedBatch ? TakeFromBatch(session, entry, args) : TakeReply(session, entry, args);
     }
 
     /// <summary>Answers a command that ran but was given up with an error.</summary>
@@ -151,7 +163,7 @@ internal sealed class Dispatcher
     public Step GiveUp(Session session, ReadOnlySpan<byte> error)
     {
         CommandEntry entry = session.LastCommand!;
-        session.Routing.IsHere = false;
+        session.Routing.End();
         int mark = session.Writer.Length;
         long now = _time.GetTimestamp();
         session.Tally.Resume(now);
@@ -175,50 +187,43 @@ internal sealed class Dispatcher
             return Reject(session, entry, RespErrors.OutOfMemory);
         }
 
-        if (entry.MayBeRouted && Routes is { } routes && routes.TrySend(session, entry, args, behind))
+        if (entry.MayBeRouted && Router!.Begin(session.Routing, CallOf(session, entry, args), behind) == Route.Wait)
         {
             session.Tally.PublishBefore(entry);
             return SetOff(session);
         }
 
-        return Run(session, entry, args);
+        return Run(session, entry, args, behind);
     }
 
-    /// <summary>The command was sent together with others. If it has run there, nothing can refuse it any more.</summary>
-    private Step TakeFromPipeline(Session session, CommandEntry entry, CommandArgs args) =>
-        session.Routing.TryFollowPipeline() ? TakeReply(session, entry, args) : Start(session, entry, args, behind: default);
+    private static Call CallOf(Session session, CommandEntry entry, CommandArgs args) =>
+        new(entry.Spec, args, session.Transaction.IsRunning ? session.Transaction.Commands : null);
 
-    private Step TakeReply(Session session, CommandEntry entry, CommandArgs args)
-    {
-        (RoutedReply reply, ushort node) = session.Routing.TakeReply(session.Ticket);
-        if (session.Routing.Acknowledgements is not null)
+    /// <summary>The command was forwarded with others. If it has run, nothing can refuse it any more.</summary>
+    private Step TakeFromBatch(Session session, CommandEntry entry, CommandArgs args) =>
+        session.Routing.TryAdvanceBatch() ? TakeReply(session, entry, args) : Start(session, entry, args, behind: default);
+
+    private Step TakeReply(Session session, CommandEntry entry, CommandArgs args) =>
+        Router!.Resume(session.Routing, CallOf(session, entry, args), out byte[] reply) switch
         {
-            return Routes!.TryCountOn(session, args, reply) ? SetOff(session) : RunAfterWaiting(session, entry, args);
-        }
+            Route.RunHere => Run(session, entry, args),
+            Route.Wait => SetOff(session),
+            _ => TakeAnswer(session, entry, args, reply),
+        };
 
-        switch (reply.End)
-        {
-            case RoutedEnd.Answered:
-                // Also what it only saw there: who is refused a lock must not read next that there is none.
-                if (node != 0 && Math.Max(reply.JournalPosition, reply.Reach) is > 0 and long seen)
-                {
-                    _keyspace!.NoteWriteElsewhere(session.Ticket, node, seen, RoutingRules.OnlyPartitionOf(entry.Spec, args));
-                }
-
-                _clients.Tracking.InvalidateReadElsewhere(session, entry.Spec, args);
-                return TakeAnswer(session, entry, args, reply.Bytes);
-            case RoutedEnd.InDoubt:
-                return ConcludeInDoubt(session, entry, args);
-            default:
-                return Routes!.TrySendElsewhere(session, entry, args, node)
-                    ? SetOff(session)
-                    : RunAfterWaiting(session, entry, args);
-        }
-    }
+    private Step Redirect(Session session, CommandEntry entry, CommandArgs args, ReadOnlySpan<byte> behind) =>
+        Router!.Redirect(session.Routing, CallOf(session, entry, args), behind) == Route.Wait ? SetOff(session) : Run(session, entry, args);
 
     /// <summary>Passes on what another node has answered. Of a transaction some commands may be left to run here.</summary>
     private Step TakeAnswer(Session session, CommandEntry entry, CommandArgs args, byte[] reply)
     {
+        if (reply.AsSpan().StartsWith("-UNBLOCKED"u8) && IsForbidden(session, args) &&
+            _clients.Users.Check(session, entry, args, session.Database) is { IsNone: false } denial)
+        {
+            return Reject(session, entry, denial.Refusal(session.User, entry, args));
+        }
+
+        _clients.Tracking.InvalidateReadElsewhere(session, entry.Spec, args);
         Transaction commands = session.Transaction.Commands;
         commands.IsAborted = session.Transaction.IsRunning && reply is ([(byte)'*', (byte)'-', ..] or [(byte)'_' or (byte)'-', ..]);
         if (session.Transaction.IsRunning && !commands.IsAborted && TransactionParts.IsDivided(commands))
@@ -235,25 +240,18 @@ internal sealed class Dispatcher
     {
         int mark = session.Writer.Length;
         session.Transaction.End();
-        session.Writer.Error(CommandErrors.InDoubt);
+        session.Writer.Error(RoutingErrors.InDoubt);
         return Conclude(session, entry, args, mark);
     }
 
     /// <summary>The command is on its way to another node.</summary>
     private Step SetOff(Session session)
     {
-        session.Routing.IsHere = false;
         session.Tally.Pause(_time.GetTimestamp());
         return Step.Away;
     }
 
-    private Step RunAfterWaiting(Session session, CommandEntry entry, CommandArgs args)
-    {
-        session.Ticket.WaitedMilliseconds = Routes!.Waited(session);
-        return Run(session, entry, args);
-    }
-
-    private Step Run(Session session, CommandEntry entry, CommandArgs args)
+    private Step Run(Session session, CommandEntry entry, CommandArgs args, ReadOnlySpan<byte> behind = default)
     {
         RespWriter writer = session.Writer;
         int mark = writer.Length;
@@ -268,12 +266,14 @@ internal sealed class Dispatcher
                     : Reject(session, entry, AwaitedCluster.Loading);
             }
 
+            session.Ticket.CanForward = Router is not null && session.Routing.CanForward;
             ExecuteOutcome outcome = session.Transaction.IsRunning
                 ? keyspace.Execute(session.Transaction.Commands, session, writer, session.Ticket)
                 : keyspace.Execute(entry.Spec, args, session, writer, session.Ticket);
             if (outcome == ExecuteOutcome.Parked)
             {
                 session.Tally.Pause(_time.GetTimestamp());
+                session.Guard.Park();
                 if (session.Ticket.IsBlocked && _clients.Monitors.HasAny && IsToBeShown(session, entry))
                 {
                     _clients.Monitors.Show(session, args);
@@ -283,10 +283,10 @@ internal sealed class Dispatcher
                 return Step.Parked;
             }
 
-            if (session.Routing.SeeksLead)
+            if (outcome == ExecuteOutcome.Forward || session.Guard.HasEscaped)
             {
                 writer.RollBackTo(mark);
-                return Routes!.TrySendToLead(session, entry, args) ? SetOff(session) : Run(session, entry, args);
+                return Redirect(session, entry, args, behind);
             }
 
             if (outcome == ExecuteOutcome.Revoked)
@@ -322,7 +322,7 @@ internal sealed class Dispatcher
     /// <summary>A command has its reply.</summary>
     private Step Conclude(Session session, CommandEntry entry, CommandArgs args, int mark)
     {
-        session.Routing.IsHere = false;
+        session.Routing.End();
         RespWriter writer = session.Writer;
         long ticks = session.Tally.Add(entry, _time.GetTimestamp());
         if (_callTimes.AreNoticed(ticks))
@@ -508,6 +508,7 @@ internal sealed class Dispatcher
     private Step Reject(Session session, CommandEntry? entry, ReadOnlySpan<byte> error)
     {
         int mark = session.Writer.Length;
+        session.Routing.End();
         entry?.CountRejected();
         if (entry?.Spec.Name == TransactionQueue.Exec && !error.StartsWith("EXECABORT"u8))
         {

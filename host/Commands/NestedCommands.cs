@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Routing;
 
 namespace Marekvs.Host.Commands;
 
@@ -17,9 +16,6 @@ internal sealed class NestedCommands : INestedCommands
 
     /// <summary>Who sends them.</summary>
     public ClientRegistry Clients => _clients!;
-
-    /// <summary>The one lead for calls that use keys of several owners; null where there is none.</summary>
-    public OneLead? Lead { get; set; }
 
     /// <summary>Whether commands run that say they are not for scripts (DEBUG SET-DISABLE-DENY-SCRIPTS).</summary>
     public bool RunsEverything { get; set; }

@@ -2,10 +2,10 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Scripts;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Access;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
-using Marekvs.Host.Routing;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Commands;
@@ -23,13 +23,10 @@ internal sealed class SessionCalls : NestedCalls
     private readonly List<Count> _counts = [];
     private readonly List<(KeptArguments Args, int Database)> _shown = [];
     private Session? _client;
-    private readonly List<int> _keys = [];
-    private ILeadSeeker? _seeker;
+    private IRoutedSession? _caller;
+    private CallGuard? _guard;
     private CommandEntry? _entry;
     private bool _isStale;
-
-    // The one partition whose keys may be used here; one that there is not, when there may be none yet.
-    private int? _partition;
 
     public SessionCalls(NestedCommands owner) => (_owner, _tell) = (owner, Tell);
 
@@ -48,17 +45,9 @@ internal sealed class SessionCalls : NestedCalls
         Begin(call);
         _client = call.Session as Session;
         _isStale = Clients.Scripts.Bans.HasFlag(ReplicaBans.StaleData) && !call.Keyspace.IsOfMaster;
-        _seeker = call.Session as ILeadSeeker;
-        if (_seeker is not null)
-        {
-            _seeker.SeeksLead = false;
-        }
-
-        // How the call was routed decides, not whether there is a lead by now: that may be another node.
-        _partition = _owner.Lead is { } lead && !lead.IsSuspended() && call.Command.Routing is not null &&
-            !call.IsNested && _seeker is { MayUseAnyKey: false }
-            ? PartitionOf(call.Command, call.Args)
-            : null;
+        _caller = call.Session as IRoutedSession;
+        _guard = _caller?.Guard;
+        _guard?.HasEscaped = false;
         if (_client is not null && Clients.Monitors.HasAny)
         {
             // Shown here and not by the dispatcher, so that it stands before what it runs.
@@ -69,7 +58,7 @@ internal sealed class SessionCalls : NestedCalls
     /// <inheritdoc/>
     public override bool? MayRun(CommandArgs args) =>
         _owner.Table.FindOffered(args, out _) is not { } entry ? null
-        : _seeker?.RestrictedUser is not { } user || user.Rules.Check(entry, args, Database).IsNone;
+        : _caller?.AccessRules is not AclUser user || user.Rules.Check(entry, args, Database).IsNone;
 
     /// <inheritdoc/>
     public override void PassError(ReadOnlySpan<byte> error)
@@ -96,7 +85,7 @@ internal sealed class SessionCalls : NestedCalls
             return "ERR Can not execute the command on a stale replica"u8;
         }
 
-        if (_seeker?.RestrictedUser is not { } user)
+        if (_caller?.AccessRules is not AclUser user)
         {
             return default;
         }
@@ -119,11 +108,8 @@ internal sealed class SessionCalls : NestedCalls
     /// <inheritdoc/>
     protected override bool Run(CommandSpec command, CommandArgs args, RespWriter writer, out Reply reply)
     {
-        if (_partition is { } partition && UsesOther(command, args, partition))
+        if (_guard?.Admits(Keyspace, command, args) == false)
         {
-            // It has to meet calls with that key, and those run elsewhere.
-            Keyspace.TakeBackAll();
-            _seeker!.SeeksLead = true;
             reply = default;
             return false;
         }
@@ -171,27 +157,6 @@ internal sealed class SessionCalls : NestedCalls
             _shown.Clear();
             _owner.Return(this, _client);
         }
-    }
-
-    private int PartitionOf(CommandSpec command, CommandArgs args)
-    {
-        _keys.Clear();
-        return command.Keys.TryFind(args, _keys) && _keys.Count > 0 ? KeyAddress.PartitionOf(args[_keys[0]]) : -1;
-    }
-
-    private bool UsesOther(CommandSpec command, CommandArgs args, int partition)
-    {
-        _keys.Clear();
-        command.Keys.TryFind(args, _keys);
-        foreach (int key in _keys)
-        {
-            if (KeyAddress.PartitionOf(args[key]) != partition)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private static ReadOnlySpan<byte> CodeOf(ReadOnlySpan<byte> error)

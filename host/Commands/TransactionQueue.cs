@@ -105,7 +105,7 @@ internal sealed class TransactionQueue(ClientRegistry clients)
                 database = Selected(transaction.Entries[i], args) ?? database;
                 if (clients.Users.Check(session, transaction.Entries[i], args, database) is { IsNone: false } denial)
                 {
-                    transaction.HasRefused = true;
+                    session.Routing.Pin();
                     transaction.Commands.Refuse(i, denial.Refusal(session.User, transaction.Entries[i], args));
                 }
             }

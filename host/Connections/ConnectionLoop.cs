@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Resp;
 using Marekvs.Host.Sockets;
@@ -113,8 +114,8 @@ internal sealed class ConnectionLoop
                 _session.Ticket.Abandon();
             }
 
-            _session.Routing.Call?.Stop(CallStop.Abandon);
-            _session.Routing.IsHere = false;
+            _session.Routing.Pending?.Stop(CallStop.Abandon);
+            _session.Routing.End();
             _session.EndWait();
             _session.Ticket.EndStream();
             _session.Transaction.End();
@@ -370,7 +371,7 @@ internal sealed class ConnectionLoop
     /// <summary>A node that is there answers soon, and one that is lost is soon known to be.</summary>
     private async ValueTask<bool> WaitForNodeAsync()
     {
-        await _session.Routing.Call!.Reply;
+        await _session.Routing.Pending!.Reply;
         return !_session.IsKilled;
     }
 
@@ -380,7 +381,7 @@ internal sealed class ConnectionLoop
     {
         _session.BeginWait(wait);
         Task? ready = wait != SessionWait.Keys ? null
-            : _session.Routing.Call is { } call ? call.Reply
+            : _session.Routing.Pending is { } call ? call.Reply
             : _session.Ticket.WhenReady().AsTask();
         ready?.GetAwaiter().UnsafeOnCompleted(_session.Wake);
         if (wait == SessionWait.Pause && !_dispatcher.IsHeld(_session, _session.LastCommand!))
@@ -402,6 +403,11 @@ internal sealed class ConnectionLoop
                 return false;
             }
 
+            if (_unfinished == Step.Away && Dispatcher.IsForbidden(_session, _reader.Args(_input.Segment.Span)))
+            {
+                _session.Routing.Pending!.Stop(CallStop.Unblock);
+            }
+
             bool isOver = ready?.IsCompleted ?? !_dispatcher.IsHeld(_session, _session.LastCommand!);
             if (isOver || _session.Wait == SessionWait.Unblocked)
             {
@@ -420,7 +426,7 @@ internal sealed class ConnectionLoop
         _session.Ticket.Abandon();
         await ready;
         _unfinished = Step.Next;
-        _dispatcher.GiveUp(_session, CommandErrors.Unblocked);
+        _dispatcher.GiveUp(_session, RoutingErrors.Unblocked);
     }
 
     /// <summary>Receives more behind what has not been run yet, or is woken.</summary>

@@ -4,10 +4,10 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Access;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Diagnostics;
-using Marekvs.Host.Routing;
 using Marekvs.Host.Tls;
 using Marekvs.Host.Tracking;
 using Marekvs.Storage.Engine;
@@ -20,7 +20,7 @@ namespace Marekvs.Host.Connections;
 /// What the node knows of one connection. Its own loop writes it; other threads read figures from it, and reach it
 /// through <see cref="Push"/>, <see cref="Wake"/>, <see cref="Kill"/> and <see cref="TryUnblockWithError"/> only.
 /// </summary>
-internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, ILeadSeeker
+internal sealed class Session : IRoutedSession, IThreadPoolWorkItem
 {
     private const int SetByOthers = (int)(SessionFlags.Restricted | SessionFlags.Killed);
 
@@ -45,6 +45,8 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
         Id = id;
         _connection = connection;
         Transaction = new SessionTransaction(this);
+        Guard = new CallGuard(Ticket);
+        Routing = new ClientRouting(this);
         Clients = clients;
         Output = new ClientOutput(this, connection.Transport.Output);
         Tally = new CommandTally(clients.CallTimes);
@@ -174,7 +176,10 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     public CallTicket Ticket { get; } = new();
 
     /// <summary>What runs for it at other nodes.</summary>
-    public SessionRouting Routing { get; } = new();
+    public ClientRouting Routing { get; }
+
+    /// <inheritdoc/>
+    public CallGuard Guard { get; }
 
     /// <summary>What ran the commands of its last script, while that is free for the next.</summary>
     public NestedCalls? IdleCalls { get; set; }
@@ -264,6 +269,11 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
         else
         {
             Interlocked.Or(ref _flags, (int)SessionFlags.Restricted);
+            if (Routing.Pending is not null)
+            {
+                // A command that is blocked at another node may have lost its permissions.
+                Wake();
+            }
         }
     }
 
@@ -293,14 +303,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
         Flags |= SessionFlags.LateReply;
     }
 
-    AclUser? ILeadSeeker.RestrictedUser => (Flags & SessionFlags.Restricted) == 0 ? null : User;
-
-    bool ILeadSeeker.MayUseAnyKey => Routing.MayUseAnyKey;
-
-    bool ILeadSeeker.SeeksLead
-    {
-        set => Routing.SeeksLead = value;
-    }
+    IAccessRules? IRoutedSession.AccessRules => (Flags & SessionFlags.Restricted) == 0 ? null : User;
 
     /// <inheritdoc/>
     public void HoldReply(Task done) => ReplyLater(HoldAsync(LateReply, done));
@@ -453,7 +456,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <returns>False when there is no such wait.</returns>
     public bool TryUnblockWithError()
     {
-        if (Routing.Call is { } call)
+        if (Routing.Pending is { } call)
         {
             call.Stop(CallStop.Unblock);
             return true;
@@ -473,7 +476,7 @@ internal sealed class Session : ISession, ITicketHolder, IThreadPoolWorkItem, IL
     /// <returns>False when there is no such wait.</returns>
     public bool TryTimeOut()
     {
-        if (Routing.Call is { } call)
+        if (Routing.Pending is { } call)
         {
             call.Stop(CallStop.TimeOut);
             return true;

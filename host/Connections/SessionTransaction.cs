@@ -26,9 +26,6 @@ internal sealed class SessionTransaction(Session session)
     /// <summary>Whether a command could not be queued, so that EXEC must refuse.</summary>
     public bool HasFailed { get; set; }
 
-    /// <summary>Whether EXEC answers some of it with an error instead of running it.</summary>
-    public bool HasRefused { get; set; }
-
     /// <summary>The database in which the next command will run: what is queued may select one.</summary>
     public int Database
     {
@@ -87,7 +84,6 @@ internal sealed class SessionTransaction(Session session)
         Release();
         _database = null;
         HasFailed = false;
-        HasRefused = false;
         session.Flags &= ~(SessionFlags.Queues | SessionFlags.RunsTransaction);
     }
 

@@ -1,3 +1,5 @@
+using Marekvs.Cluster.Coordination;
+
 namespace Marekvs.Host.Settings;
 
 /// <summary>Which counters are routed: all of them, or those whose names begin with one of some words. One of these

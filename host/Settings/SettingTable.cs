@@ -297,6 +297,11 @@ internal static class SettingTable
         "Counters (INCR and similar) that also run on the coordinator, so that no two clients get the same value: all, " +
         "none (each node increments locally, which is faster), or a list of key prefixes.");
 
+    public static readonly Setting<IReadOnlyList<string>> GlobalPrefixes = new(
+        "routing.global", "MAREKVS_ROUTING_GLOBAL", "", Names,
+        "Prefixes of keys that have one coordinator for all regions, such as locks that must be unique everywhere. " +
+        "Read-modify-write commands on them may wait for another region.");
+
     public static readonly Setting<bool> LeadsAsOne = new(
         "routing.leads", "MAREKVS_ROUTING_LEADS", "auto", OneOf(("auto", true), ("spread", false)),
         "What happens once a command uses keys of several coordinators, as most scripts do: auto (switch to one global " +
@@ -483,7 +488,7 @@ internal static class SettingTable
         SentinelNames, SentinelPassword,
         LogFile, PidFile, Daemonizes,
         Users, AclFile, RenamedCommands, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
-        RoutesDestructive, RoutedCounters, LeadsAsOne, RoutesInParallel, ReadsStable, ReadsWhole,
+        RoutesDestructive, RoutedCounters, GlobalPrefixes, LeadsAsOne, RoutesInParallel, ReadsStable, ReadsWhole,
         IdempotencySeconds, IdempotentIdsMax,
         ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, ClientMemoryMax, Events, RemoteEvents,

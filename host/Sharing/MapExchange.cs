@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Host.Routing;
+using Marekvs.Cluster.Coordination;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Sharing;
@@ -41,9 +41,12 @@ internal sealed class MapExchange : IDisposable
     public MapExchange(SharedMaps maps, ICommandRouter router, ushort self, TimeProvider time, ILogger logger) =>
         (_maps, _router, _self, _time, _logger) = (maps, router, self, time, logger);
 
-    /// <summary>Brings a change to all connected nodes.</summary>
-    public Task SpreadAsync(SharedMap map, MapState changes) =>
-        Task.WhenAll(_router.Peers.Where(peer => !IsAlike(peer, map)).Select(peer => TellAsync(peer, map, changes)));
+    /// <summary>Sends a change to all connected nodes, and waits for those of this region.</summary>
+    public Task SpreadAsync(SharedMap map, MapState changes)
+    {
+        var sent = _router.Peers.Where(peer => !IsAlike(peer, map)).ToDictionary(static peer => peer, peer => TellAsync(peer, map, changes));
+        return Task.WhenAll(_router.RegionPeers.Where(sent.ContainsKey).Select(peer => sent[peer]));
+    }
 
     /// <summary>Takes in what all connected nodes have of a map. One that is slow to answer is waited for as long as it is
     /// connected.</summary>

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Host.Routing;
+using Marekvs.Cluster.Coordination;
 
 namespace Marekvs.Host.Sharing;
 
@@ -33,13 +33,13 @@ internal sealed class PeerLookups : IPeerLookups, IPeerQuestions
 
     private async Task<byte[]?> FindAsync(byte[] subject, byte[] key)
     {
-        if (Volatile.Read(ref _router) is not { Peers.Count: > 0 } router)
+        if (Volatile.Read(ref _router) is not { } router || PeerScope.PeersOf(router) is not { Count: > 0 } peers)
         {
             return null;
         }
 
         var question = new RoutedCommand(RoutedArguments.Write(["@find"u8.ToArray(), subject, key]));
-        List<Task<RoutedReply>> replies = [.. router.Peers.Select(peer => router.Send(peer, question).Reply)];
+        List<Task<RoutedReply>> replies = [.. peers.Select(peer => router.Send(peer, question).Reply)];
         while (replies.Count > 0)
         {
             Task<RoutedReply> first = await Task.WhenAny(replies).ConfigureAwait(false);

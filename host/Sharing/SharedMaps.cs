@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Host.Routing;
+using Marekvs.Cluster.Coordination;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Sharing;

@@ -1,9 +1,7 @@
-using Marekvs.Abstractions.Cluster;
-using Marekvs.Host.Builtins;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Http;
-using Marekvs.Host.Routing;
 using Marekvs.Host.Sentinel;
 using Marekvs.Host.Settings;
 using Marekvs.Host.WebConsole;
@@ -31,6 +29,9 @@ internal sealed class Listeners : IAsyncDisposable
         (_application, _dispatcher, Ports, Sentinel) = (application, dispatcher, ports, sentinel);
 
     public NodePorts Ports { get; }
+
+    /// <summary>Null on a standalone node.</summary>
+    public CallRouter? Router => _dispatcher.Router;
 
     /// <summary>Null where the node does not answer as one.</summary>
     public SentinelService? Sentinel { get; }
@@ -76,9 +77,9 @@ internal sealed class Listeners : IAsyncDisposable
     public Task StartAsync() => _application.StartAsync();
 
     /// <summary>The data is open: commands run on it once the refusal ends.</summary>
-    public void Open(NodeBlueprint blueprint, RoutedExecutor executor)
+    public void Open(NodeBlueprint blueprint, CallRouter? router)
     {
-        _dispatcher.Routes = RoutesOf(blueprint, executor);
+        _dispatcher.Router = router;
         _dispatcher.Keyspace = blueprint.Server.Keyspace;
     }
 
@@ -88,52 +89,6 @@ internal sealed class Listeners : IAsyncDisposable
         await _application.StopAsync();
         await _application.DisposeAsync();
         Sentinel?.Dispose();
-    }
-
-    private static CommandRoutes? RoutesOf(NodeBlueprint blueprint, RoutedExecutor executor)
-    {
-        (ServerContext server, NodeSettings settings) = (blueprint.Server, blueprint.Settings);
-        if (server.Cluster is not ICommandRouter router)
-        {
-            return null;
-        }
-
-        ushort self = (ushort)settings.Get(SettingTable.NodeId);
-        executor.Scripts = server.Clients.Scripts;
-        ILogger logger = blueprint.Logs.CreateLogger("routing");
-        executor.Runs = new RunsHere(server.Clients);
-        executor.Succession = new Succession(router, self, executor.Runs, server.Time, logger);
-        executor.Questions = [.. executor.Questions, executor.Succession];
-
-        // A lead for all has to have all data.
-        if (settings.Get(SettingTable.RoutesDestructive) && settings.Get(SettingTable.LeadsAsOne) && server.Cluster.Leases is null)
-        {
-            executor.Lead = new OneLead(router, self, blueprint.Shared.Open("routing"), executor.Runs, server.Time, logger)
-            {
-                IsSuspended = () => server.Keyspace.UsesFences,
-            };
-            executor.Questions = [.. executor.Questions, executor.Lead];
-            server.Nested.Lead = executor.Lead;
-        }
-
-        var routes = new CommandRoutes(
-            router, self, executor,
-            new RoutingSettings(settings.Get(SettingTable.RoutesDestructive), settings.Get(SettingTable.RoutedCounters))
-            {
-                SendsInParallel = settings.Get(SettingTable.RoutesInParallel),
-            },
-            server.Clients, server.Table)
-        {
-            OwnersChanged = blueprint.Shared.Compare,
-            HasReplicas = () => server.Replicas.History.Backlog is not null,
-        };
-        executor.Runs.Reconsider = routes.SendWaitingOnward;
-
-        // Nodes may have been connected before there was anybody to tell.
-        blueprint.Shared.Compare();
-        executor.Succession.Reconsider();
-
-        return routes;
     }
 
     /// <summary>Signals are the node's own business.</summary>

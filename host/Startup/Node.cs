@@ -3,11 +3,11 @@ using System.Security.Cryptography;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Following;
 using Marekvs.Host.Replicas;
-using Marekvs.Host.Routing;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
 using Marekvs.Storage.Engine;
@@ -118,6 +118,7 @@ internal sealed class Node : IAsyncDisposable
         _blueprint.Sampler.Dispose();
         _blueprint.Shared.Dispose();
         await _cluster.DisposeAsync();
+        _listeners.Router?.Dispose();
         await _keyspace.DisposeAsync();
         _data.Dispose();
         _logger.LogInformation("Stopped");
@@ -169,7 +170,7 @@ internal sealed class Node : IAsyncDisposable
     }
 
     private static async Task<ICluster> OpenClusterAsync(
-        NodeBlueprint blueprint, DataDirectory data, Keyspace keyspace, RoutedExecutor executor)
+        NodeBlueprint blueprint, DataDirectory data, Keyspace keyspace, PeerExecutor executor)
     {
         IClusterProvider provider = blueprint.Plugins.Cluster!;
         try
@@ -220,10 +221,7 @@ internal sealed class Node : IAsyncDisposable
         Keyspace keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
         blueprint.Server.Swapped.Open(keyspace);
         blueprint.Following.Open(keyspace);
-        var executor = new RoutedExecutor(keyspace, blueprint.Server.Table, blueprint.Server.Time, blueprint.Logs.CreateLogger("routing"))
-        {
-            Questions = [blueprint.Shared, blueprint.Lookups],
-        };
+        PeerExecutor executor = NodeRouting.CreateExecutor(blueprint, keyspace);
         ICluster cluster = await OpenClusterAsync(blueprint, data, keyspace, executor);
         if (!cluster.DecidesOnKinds)
         {
@@ -243,12 +241,13 @@ internal sealed class Node : IAsyncDisposable
         }
 
         blueprint.Server.Open(keyspace, cluster);
+        CallRouter? calls = NodeRouting.Start(blueprint, executor);
         if (dump is not null)
         {
             await InheritAsync(blueprint, dump);
         }
 
-        listeners.Open(blueprint, executor);
+        listeners.Open(blueprint, calls);
         blueprint.Following.Begin();
         cluster.OnChange(() =>
         {

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
-using Marekvs.Host.Routing;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Tests.Routing;
 using Marekvs.Storage.Engine;
@@ -27,7 +27,8 @@ internal sealed class NodeRunner : IAsyncDisposable
 
     /// <param name="router">The way to other nodes; this one has the number 1.</param>
     /// <param name="isParallel">Whether commands of a pipeline go to all owners at once.</param>
-    public NodeRunner(ICommandRouter? router = null, bool isParallel = false)
+    /// <param name="policies">Allows a global coordinator, and records the switch to it.</param>
+    public NodeRunner(ICommandRouter? router = null, bool isParallel = false, ISharedMap? policies = null)
     {
         Probe = new ProbeModule();
         var bags = new BagModule();
@@ -50,13 +51,13 @@ internal sealed class NodeRunner : IAsyncDisposable
         Table = registry.ToTable();
         Nested.Open(Table, Clients);
         Clients.Users.Open(Table, [], "", []);
-        Executor = new RoutedExecutor(_runner.Keyspace, Table, _runner.Time, NullLogger.Instance);
+        var rules = new RoutingRules(new RoutingSettings(true, []) { SendsInParallel = isParallel, AllowsGlobalCoordinator = policies is not null });
+        Executor = new PeerExecutor(new RoutingContext(Keyspace, new RoutingHost(Table, Clients, () => false), rules, Time, NullLogger.Instance));
+        Coordinators = new Coordinators(Executor.Context, router ?? new FakeRouter { Owners = [1] }, policies ?? new MemorySharedMap(), region: "");
+        Executor.Open(Coordinators);
         Dispatcher = new Dispatcher(_runner.Keyspace, Table, Clients, NullLogger<Dispatcher>.Instance)
         {
-            Routes = router is null
-                ? null
-                : new CommandRoutes(
-                    router, self: 1, Executor, new RoutingSettings(true, []) { SendsInParallel = isParallel }, Clients, Table),
+            Router = router is null ? null : new CallRouter(Executor, Coordinators),
         };
         _handler = new RespConnectionHandler(Clients, Dispatcher, NullLogger<RespConnectionHandler>.Instance);
     }
@@ -76,7 +77,9 @@ internal sealed class NodeRunner : IAsyncDisposable
     public Dispatcher Dispatcher { get; }
 
     /// <summary>Runs what other nodes send.</summary>
-    public RoutedExecutor Executor { get; }
+    public PeerExecutor Executor { get; }
+
+    public Coordinators Coordinators { get; }
 
     public Keyspace Keyspace => _runner.Keyspace;
 
@@ -119,6 +122,7 @@ internal sealed class NodeRunner : IAsyncDisposable
             await served.WaitAsync(Patience);
         }
 
+        Coordinators.Dispose();
         Clients.Dispose();
         await _runner.DisposeAsync();
     }

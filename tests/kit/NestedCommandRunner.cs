@@ -14,19 +14,22 @@ public sealed class NestedCommandRunner : IModule, INestedCommands
     /// <inheritdoc/>
     public string Name => "nested";
 
+    /// <summary>Checks each command before it runs; false ends the run.</summary>
+    public Func<ISession, KeyspaceCall, CommandSpec, CommandArgs, bool>? Admits { get; init; }
+
     /// <inheritdoc/>
     public void Register(IModuleRegistry registry) => _table = (ModuleTable)registry;
 
     /// <inheritdoc/>
-    public NestedCalls Begin(in CommandCall call) => new Calls(_table!, call);
+    public NestedCalls Begin(in CommandCall call) => new Calls(this, call);
 
     private sealed class Calls : NestedCalls
     {
-        private readonly ModuleTable _table;
+        private readonly NestedCommandRunner _runner;
 
-        public Calls(ModuleTable table, in CommandCall call)
+        public Calls(NestedCommandRunner runner, in CommandCall call)
         {
-            _table = table;
+            _runner = runner;
             Begin(call);
         }
 
@@ -36,7 +39,7 @@ public sealed class NestedCommandRunner : IModule, INestedCommands
         {
         }
 
-        protected override CommandSpec? Find(CommandArgs args) => _table.Find(CommandLine.ToText(args));
+        protected override CommandSpec? Find(CommandArgs args) => _runner._table!.Find(CommandLine.ToText(args));
 
         protected override ReadOnlySpan<byte> FindDenial(CommandSpec command, CommandArgs args) => default;
 
@@ -44,8 +47,11 @@ public sealed class NestedCommandRunner : IModule, INestedCommands
         {
         }
 
-        protected override bool Run(CommandSpec command, CommandArgs args, RespWriter writer, out Reply reply) =>
-            Keyspace.TryRun(command, args, Session, writer, out reply);
+        protected override bool Run(CommandSpec command, CommandArgs args, RespWriter writer, out Reply reply)
+        {
+            reply = default;
+            return _runner.Admits?.Invoke(Session, Keyspace, command, args) != false && Keyspace.TryRun(command, args, Session, writer, out reply);
+        }
 
         protected override void End(KeyspaceCall keyspace)
         {

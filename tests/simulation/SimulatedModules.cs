@@ -1,6 +1,7 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Scripts;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Modules.Arrays;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
@@ -26,7 +27,10 @@ internal static class SimulatedModules
 
     private static ModuleTable Create()
     {
-        var nested = new NestedCommandRunner();
+        var nested = new NestedCommandRunner
+        {
+            Admits = static (session, script, command, args) => (session as IRoutedSession)?.Guard.Admits(script, command, args) != false,
+        };
         var maps = new MemorySharedMaps();
 
         // Its clock stands still: how long a script takes here says nothing.

@@ -95,8 +95,8 @@ internal sealed class SimulatedNode : IDisposable
 
     public KeyspaceConnection Connection { get; private set; } = null!;
 
-    /// <summary>Clients whose commands run where the cluster says.</summary>
-    public RoutedClients Clients { get; private set; } = null!;
+    /// <summary>Routes the commands of <see cref="RoutedClient"/>s.</summary>
+    public SimulatedRouting Routing { get; private set; } = null!;
 
     /// <summary>Grows with every start: what was sent to an earlier life does not arrive.</summary>
     public int Life { get; private set; }
@@ -162,9 +162,10 @@ internal sealed class SimulatedNode : IDisposable
             ? new ReadThrough(_keyspace, reads, outbox, _random.Next(), Keeper, Replicator, Reader.Read, wake: static () => { })
             : null;
         cluster.Leases = Keeper.IsPartial ? Reads?.Table : null;
-        Clients = new RoutedClients(this, Replicator, outbox);
+        Routing?.Dispose();
+        Routing = new SimulatedRouting(this, _options, outbox);
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox) { RoundTrips = Replicator.RoundTrips };
-        IPeerProtocol[] protocols = [Keeper, Replicator, Clients.Protocol, clocks];
+        IPeerProtocol[] protocols = [Keeper, Replicator, Routing.Protocol, clocks];
         Conversations = new Conversations(outbox, Reads is null ? protocols : [.. protocols, Reads]);
         Reads?.Holder.Applies = _applier.Queues;
         _applier.Attach(Conversations);
@@ -211,6 +212,7 @@ internal sealed class SimulatedNode : IDisposable
 
         Reader.CatchUp(now);
         _applier.CatchUp(now);
+        Routing.Tick(now);
         Conversations.Tick(now);
         if (now >= _tickAt)
         {

@@ -1,3 +1,4 @@
+using Marekvs.Cluster.Coordination;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Reads;
@@ -9,6 +10,8 @@ namespace Marekvs.Simulation.Tests;
 /// <summary>What a simulated cluster is like; drawn from the seed unless a test says otherwise.</summary>
 internal sealed record SimulationOptions
 {
+    public RoutingSettings Routing { get; init; } = new(RoutesDestructive: true, RoutingSettings.AllCounters) { AllowsGlobalCoordinator = true };
+
     /// <summary>A time between comparisons that lets none come.</summary>
     public const long NeverMilliseconds = 1L << 40;
 

@@ -12,7 +12,7 @@ internal interface IRoutingSink
     void Stop(RoutedRun run, CallStop how);
 
     /// <summary>Soft owners may have changed.</summary>
-    void OwnersChanged(SoftOwners owners);
+    void OwnersChanged(CoordinatorPlacement owners);
 }
 
 /// <summary>Who waits for the reply of a routed command.</summary>

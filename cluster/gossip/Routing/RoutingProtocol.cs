@@ -25,7 +25,8 @@ internal sealed class RoutingProtocol : IPeerProtocol
     private readonly IStreamProgress _streams;
     private readonly Queue<Outgoing> _outbox;
     private readonly SortedList<ushort, Step> _steps = [];
-    private OwnerTable _ownersByView = OwnerTable.Empty;
+    private volatile CoordinatorPlacement _owners = CoordinatorPlacement.None;
+    private RegionLayout _layout = RegionLayout.None;
     private ushort[] _active = [];
     private bool _isAllInStep;
 
@@ -52,7 +53,8 @@ internal sealed class RoutingProtocol : IPeerProtocol
 
     public RoutedRuns Runs { get; }
 
-    public SoftOwners Owners { get; private set; } = SoftOwners.None;
+    /// <summary>Any thread may read it.</summary>
+    public CoordinatorPlacement Owners => _owners;
 
     /// <summary>Active members that are connected and in step both ways, this node among them.</summary>
     public int MembersInStep { get; private set; }
@@ -61,7 +63,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
 
     public void Follow(ClusterView view, long now)
     {
-        _ownersByView = view.Owners;
+        _layout = _layout.Follow(view);
         _active = [.. view.Members.Where(m => m.State == MemberState.Active).Select(m => m.Origin.Node)];
         UpdateOwners();
     }
@@ -173,28 +175,30 @@ internal sealed class RoutingProtocol : IPeerProtocol
         MembersInStep = _active.Count(node =>
             node == _self || _steps.GetValueOrDefault(node) is { IsPeerReady: true, IsSelfReady: true });
 
-        // Whoever lacks what most others have written is the one that was away, and leaves it to them.
-        bool isSelfReady = 2 * _steps.Values.Count(step => step.IsSelfReady) >= _steps.Count;
+        // A node that lacks the writes of most of its region is the one that was away, and leaves coordination to the others.
+        ushort[] region = [.. _steps.Keys.Where(_layout.IsLocal)];
+        bool isSelfReady = 2 * region.Count(node => _steps[node].IsSelfReady) >= region.Length;
         HashSet<ushort> ready = [.. _steps.Where(step => step.Value.IsPeerReady).Select(step => step.Key)];
         if (isSelfReady)
         {
             ready.Add(_self);
         }
-        else if (ready.Count == 0)
+        else if (!ready.Overlaps(region))
         {
-            ready.UnionWith(_steps.Keys);
+            ready.UnionWith(region);
         }
 
-        bool isSame = Owners.IsSame(_ownersByView, ready);
-        if (isSame && Owners.Connected.SetEquals(_steps.Keys))
+        bool isSame = Owners.IsSame(_layout, ready);
+        if (isSame && Owners.Peers.SequenceEqual(_steps.Keys))
         {
             return;
         }
 
-        (SoftOwners before, Owners) = (Owners, new SoftOwners(_ownersByView, ready, _steps.Keys.ToHashSet(), _self));
-        if (isSame && PartitionSet.All.Members.All(partition => before.Of(partition) == Owners.Of(partition)))
+        (CoordinatorPlacement before, _owners) = (Owners, new CoordinatorPlacement(_layout, ready, [.. _steps.Keys], _self));
+        if (isSame && region.Length > before.RegionPeers.Count &&
+            PartitionSet.All.Members.All(partition => before.Of(partition) == Owners.Of(partition)))
         {
-            // Told of a change, a lead would wait for a node that is only catching up.
+            // A global coordinator would renew its claim, and wait for a new peer that is only catching up.
             return;
         }
 

@@ -16,7 +16,6 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
     private readonly Dictionary<RoutedRun, IExecution> _executions = new(ReferenceEqualityComparer.Instance);
     private readonly ICommandExecutor? _executor;
     private readonly Action _wake;
-    private SoftOwners _owners = SoftOwners.None;
     private Action _ownersChanged = () => { };
     private long _local;
 
@@ -25,9 +24,14 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
     /// <param name="outbox">Receives messages.</param>
     /// <param name="wake">Lets the thread of the protocols look up, from any thread.</param>
     public RoutedTraffic(ClusterContext context, IStreamProgress streams, Queue<Outgoing> outbox, Action wake)
+        : this(context.Replica.Origin.Node, context.Executor, streams, outbox, wake)
     {
-        (_executor, _wake) = (context.Executor, wake);
-        Protocol = new RoutingProtocol(context.Replica.Origin.Node, new RoutingOptions(), this, streams, outbox);
+    }
+
+    public RoutedTraffic(ushort self, ICommandExecutor? executor, IStreamProgress streams, Queue<Outgoing> outbox, Action wake)
+    {
+        (_executor, _wake) = (executor, wake);
+        Protocol = new RoutingProtocol(self, new RoutingOptions(), this, streams, outbox);
     }
 
     public RoutingProtocol Protocol { get; }
@@ -51,7 +55,13 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
         new("routed_runs", "Commands running on behalf of other nodes.", Protocol.Runs.Count),
     ];
 
-    public ushort SoftOwnerOf(ushort partition, ushort except) => Volatile.Read(ref _owners).Of(partition, except);
+    public IReadOnlyList<ushort> Peers => Protocol.Owners.Peers;
+
+    public IReadOnlyList<ushort> RegionPeers => Protocol.Owners.RegionPeers;
+
+    public ushort SoftOwnerOf(ushort partition, ushort except) => Protocol.Owners.Of(partition, except);
+
+    public ushort CrossRegionCoordinatorOf(ushort partition, ushort except) => Protocol.Owners.AcrossRegions(partition, except);
 
     public IRoutedCall Send(ushort node, RoutedCommand command)
     {
@@ -86,11 +96,7 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
 
     void IRoutingSink.Stop(RoutedRun run, CallStop how) => _executions.GetValueOrDefault(run)?.Stop(how);
 
-    void IRoutingSink.OwnersChanged(SoftOwners owners)
-    {
-        Volatile.Write(ref _owners, owners);
-        _ownersChanged();
-    }
+    void IRoutingSink.OwnersChanged(CoordinatorPlacement owners) => _ownersChanged();
 
     private void Tell(Action<long> action)
     {

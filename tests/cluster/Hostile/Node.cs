@@ -89,7 +89,7 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
     {
     }
 
-    public void OwnersChanged(SoftOwners owners)
+    public void OwnersChanged(CoordinatorPlacement owners)
     {
     }
 

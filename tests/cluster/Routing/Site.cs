@@ -143,7 +143,7 @@ internal sealed class Site : IStreamProgress, IRoutingSink
 
     void IRoutingSink.Stop(RoutedRun run, CallStop how) => Stopped.Add((run, how));
 
-    void IRoutingSink.OwnersChanged(SoftOwners owners) => OwnerChanges++;
+    void IRoutingSink.OwnersChanged(CoordinatorPlacement owners) => OwnerChanges++;
 
     internal sealed class Caller : IRoutedCaller
     {

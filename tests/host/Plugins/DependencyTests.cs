@@ -25,9 +25,15 @@ public sealed class DependencyTests
             new[] { "Marekvs.Abstractions" }, OwnReferences(typeof(Keyspace).Assembly.Location));
 
     [TestMethod]
-    public void Host_References_AbstractionsAndEngineAlone() =>
+    public void Coordination_References_AbstractionsAndEngineAlone() =>
         CollectionAssert.AreEquivalent(
             new[] { "Marekvs.Abstractions", "Marekvs.Storage.Engine" },
+            OwnReferences(Path.Combine(PluginRoot.HostDirectory, "Marekvs.Cluster.Coordination.dll")));
+
+    [TestMethod]
+    public void Host_References_NoPlugin() =>
+        CollectionAssert.AreEquivalent(
+            new[] { "Marekvs.Abstractions", "Marekvs.Storage.Engine", "Marekvs.Cluster.Coordination" },
             OwnReferences(Path.Combine(PluginRoot.HostDirectory, "Marekvs.Host.dll")));
 
     [TestMethod]
@@ -49,7 +55,7 @@ public sealed class DependencyTests
     [TestMethod]
     public void Plugins_Folders_DoNotHoldWhatTheHostShares()
     {
-        string[] shared = ["Marekvs.Abstractions.dll", "Marekvs.Storage.Engine.dll", "Marekvs.Host.dll",
+        string[] shared = ["Marekvs.Abstractions.dll", "Marekvs.Storage.Engine.dll", "Marekvs.Host.dll", "Marekvs.Cluster.Coordination.dll",
             "Microsoft.Extensions.Logging.Abstractions.dll"];
         string[] found = [.. PluginFiles().Where(f => shared.Contains(Path.GetFileName(f)))];
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Tests.Plugins;
@@ -18,11 +19,13 @@ public sealed class LayerTests
         ["Publishing", "Reads", "Routing"], ["Transport"], [""],
     ];
 
+    private static readonly string[][] Coordination = [["Wire"], ["Calls", "Handoff"], ["Serving"], ["Forwarding"], [""]];
+
     /// <summary>What serves connections knows each other by way of the session and the server's context.</summary>
     private static readonly string[][] Host =
     [
         ["RdbReading", "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
-        ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Replicas", "Routing",
+        ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Replicas",
             "Sharing", "Tracking"],
         ["Backup", "Following", "Http", "Migration", "Sentinel", "WebConsole"], ["Import"], ["Startup"], [""],
     ];
@@ -40,13 +43,16 @@ public sealed class LayerTests
     public void Gossip_Folders_ReferToLowerOnesAlone() => AssertLayers(GossipAssembly, "cluster/gossip", Gossip);
 
     [TestMethod]
+    public void Coordination_Folders_ReferToLowerOnesAlone() => AssertLayers(typeof(CallRouter).Assembly, "cluster/coordination", Coordination);
+
+    [TestMethod]
     public void Host_Folders_ReferToLowerOnesAlone() => AssertLayers(HostAssembly, "host", Host);
 
     /// <summary>To understand one type of a cycle is to understand all.</summary>
     [TestMethod]
     public void LargestCycleOfTypes_IsSmall()
     {
-        foreach (Assembly assembly in new[] { typeof(Keyspace).Assembly, GossipAssembly, HostAssembly })
+        foreach (Assembly assembly in new[] { typeof(Keyspace).Assembly, typeof(CallRouter).Assembly, GossipAssembly, HostAssembly })
         {
             IReadOnlyList<Type> cycle = new TypeGraph(assembly).LargestCycle();
             IEnumerable<string> names = cycle.Select(type => type.Name).Order(StringComparer.Ordinal);

@@ -4,8 +4,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Host.Commands;
-using Marekvs.Host.Routing;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
@@ -21,7 +20,7 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
 
     public RoutedPipelineTests() => _owner = new NodeRunner(_viewOfOwner);
 
-    private static string InDoubt => Testing.Resp.Error(Encoding.ASCII.GetString(CommandErrors.InDoubt));
+    private static string InDoubt => Testing.Resp.Error(Encoding.ASCII.GetString(RoutingErrors.InDoubt));
 
     [TestInitialize]
     public async Task FillAsync() => await _owner.ConverseAsync(Filling("j") + Filling("k") + Filling("l"));
@@ -113,12 +112,14 @@ public sealed class RoutedPipelineTests : IAsyncDisposable
     public async Task Owner_RunsNothingBehindACommandThatIsNotItsOwn()
     {
         _viewOfOwner.OwnerOf[PartitionOf("j")] = 3;
+        _viewOfOwner.Change(1);
         await using NodeRunner node = new(_router);
         MemoryConnection client = node.Connect();
         await client.SendAsync("BAG.LAST k\r\nBAG.LAST j\r\nBAG.LAST k\r\n");
         await ServeAsync(0);
         await ExpectAsync(client, Bulks("d"));
         Assert.AreEqual(":4\r\n:3\r\n", await _owner.ConverseAsync("BAG.COUNT j\r\nBAG.COUNT k\r\n"));
+        _viewOfOwner.OwnerOf.Clear();
         Assert.AreEqual(("j", "k"), (await ServeAsync(1), await ServeAsync(2)));
         await ExpectAsync(client, Bulks("dc"));
     }

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;

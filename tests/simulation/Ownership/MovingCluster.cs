@@ -335,7 +335,10 @@ internal sealed class MovingCluster(SimulationOptions options, int replicas, int
                 continue;
             }
 
-            member.Look(Now);
+            if (Now % member.ViewMilliseconds == 0 || member.View.Self.State != member.State)
+            {
+                member.Look(Now);
+            }
         }
     }
 

@@ -37,6 +37,9 @@ internal sealed class MovingMember(SimulatedNode node, int replicas, long downAf
     /// <summary>Time from one turn of its protocols to the next, while it is starved of processor time.</summary>
     public long TurnMilliseconds { get; set; } = 1;
 
+    /// <summary>The interval at which gossip updates its view; a multiple of the gossip interval delays that.</summary>
+    public long ViewMilliseconds { get; set; } = 1;
+
     /// <summary>Whether it has ever lost its disk.</summary>
     public bool WasWiped { get; private set; }
 

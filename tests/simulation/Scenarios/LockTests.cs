@@ -1,5 +1,4 @@
 using System.Globalization;
-using Marekvs.Abstractions.Records;
 using Marekvs.Simulation.Tests.Workloads;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
@@ -11,7 +10,7 @@ public sealed class LockTests
 {
     private const int Clients = 100;
     private const int Rounds = 5;
-    private const string Ok = "+OK\r\n";
+    private const string Ok = "OK";
 
     [TestMethod]
     [DataRow(Delivery.Stream, 1)]
@@ -27,9 +26,9 @@ public sealed class LockTests
         for (int round = 0; round < Rounds; round++)
         {
             string key = Name("lock", round);
-            List<(int Client, string? Reply)> replies = Race(cluster, random, key, client => Take(key, client));
+            List<(int Client, string? Reply)> replies = Race(cluster, random, client => Take(key, client));
             (int winner, _) = replies.Single(reply => reply.Reply == Ok);
-            Assert.HasCount(Clients - 1, replies.Where(reply => reply.Reply == "$-1\r\n").ToArray());
+            Assert.HasCount(Clients - 1, replies.Where(reply => reply.Reply is null).ToArray());
             cluster.Agree();
             cluster.Expect($"GET {key}", Name("c", winner));
         }
@@ -43,7 +42,7 @@ public sealed class LockTests
     {
         using var cluster = new ScenarioCluster(Delivery.Stream);
         List<(int Client, string? Reply)> replies = Race(
-            cluster, new Random(1), "lock", client => Take("lock", client), isRouted: false);
+            cluster, new Random(1), client => Take("lock", client), isRouted: false);
         Assert.IsGreaterThan(1, replies.Count(reply => reply.Reply == Ok));
     }
 
@@ -53,10 +52,10 @@ public sealed class LockTests
     public void Number_GivenByScripts_IsGivenOnce(Delivery delivery, int seed)
     {
         using var cluster = new ScenarioCluster(delivery, seed: seed);
-        string?[] replies = [.. Race(cluster, new Random(seed), "number", _ => ["EVAL", Scripts.Count, "1", "number", "1"])
+        string?[] replies = [.. Race(cluster, new Random(seed), _ => ["EVAL", Scripts.Count, "1", "number", "1"])
             .Select(reply => reply.Reply)];
         CollectionAssert.AreEquivalent(
-            Enumerable.Range(1, Clients).Select(number => Name(":", number) + "\r\n").ToArray(), replies);
+            Enumerable.Range(1, Clients).Select(number => Name(":", number)).ToArray(), replies);
         cluster.Agree();
         cluster.Check();
     }
@@ -65,22 +64,21 @@ public sealed class LockTests
 
     /// <summary>Each client comes at a moment of its own, within a few messages' time.</summary>
     private static List<(int Client, string? Reply)> Race(
-        ScenarioCluster cluster, Random random, string key, Func<int, string[]> commandOf, bool isRouted = true)
+        ScenarioCluster cluster, Random random, Func<int, string[]> commandOf, bool isRouted = true)
     {
-        ushort partition = KeyAddress.PartitionOf(System.Text.Encoding.Latin1.GetBytes(key));
+        var routed = new List<RoutedClient>();
         var replies = new List<(int, string?)>();
         for (int client = 0; client < Clients; client++)
         {
-            int number = client;
             string[] command = commandOf(client);
             SimulatedNode node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
             if (isRouted)
             {
-                node.Clients.Send(partition, command, cluster.Now, reply => replies.Add((number, reply)));
+                routed.Add(new RoutedClient(node).SendWords(command));
             }
             else
             {
-                replies.Add((number, node.Run(command)));
+                replies.Add((client, ReplyText.Read(node.Run(command)).Text));
             }
 
             if (random.Next(10) == 0)
@@ -89,8 +87,8 @@ public sealed class LockTests
             }
         }
 
-        cluster.WaitUntil(() => replies.Count == Clients, "every client has an answer");
-        return replies;
+        cluster.WaitUntil(() => routed.TrueForAll(client => client.IsIdle), "every client has an answer");
+        return [.. replies, .. routed.Select((client, number) => (number, client.Reply.Text))];
     }
 
     private static string Name(string prefix, int number) => string.Create(CultureInfo.InvariantCulture, $"{prefix}{number}");

@@ -1,0 +1,271 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Storage.Engine;
+
+namespace Marekvs.Cluster.Coordination;
+
+/// <summary>The dispatcher's hook: decides whether a client's call runs here, is forwarded, or waits for a handoff.</summary>
+internal sealed class CallRouter : IDisposable
+{
+    private readonly RoutingContext _context;
+    private readonly RoutingRules _rules;
+    private readonly PeerExecutor _executor;
+    private readonly Coordinators _coordinators;
+    private readonly Forwarder _forwarder;
+
+    /// <summary>Starts routing.</summary>
+    /// <param name="executor">Serves the peers.</param>
+    /// <param name="coordinators">The roles.</param>
+    /// <param name="peersChanged">Called when the connected peers may have changed.</param>
+    public CallRouter(PeerExecutor executor, Coordinators coordinators, Action? peersChanged = null)
+    {
+        (_context, _rules, _executor, _coordinators) = (executor.Context, executor.Context.Rules, executor, coordinators);
+        _forwarder = new Forwarder(_context, coordinators);
+        Action follow = coordinators.Follow + peersChanged;
+        coordinators.Router.OnOwnersChange(follow);
+        follow();
+        executor.Open(coordinators);
+    }
+
+    public RoutingRules Rules => _rules;
+
+    /// <summary>Routes a call that has just arrived, or that was blocked here and has been woken.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="call">A call for which <see cref="RoutingRules.MayRoute"/> holds.</param>
+    /// <param name="input">The client's input after the call.</param>
+    public Route Begin(ClientRouting client, in Call call, ReadOnlySpan<byte> input = default)
+    {
+        if (RoutingRules.CountsAcknowledgements(call.Command))
+        {
+            return CountAcknowledgements(client, call);
+        }
+
+        if (RoutingRules.RunsOnEveryNode(call.Command))
+        {
+            return Broadcast(client, call);
+        }
+
+        if ((call.Transaction is null ? _rules.IsCoordinated(call) : _rules.Settings.RoutesDestructive && !client.IsPinned) &&
+            Coordinate(client, call, input) == Route.Wait)
+        {
+            return Route.Wait;
+        }
+
+        if (client.IsPrepared || call.Prepare() is not { } prepared)
+        {
+            return Route.RunHere;
+        }
+
+        client.Begin(_context.Time);
+        client.IsPrepared = true;
+        return client.Await(PendingCall.After(prepared));
+    }
+
+    /// <summary>Routes a call that was rolled back here: it met a large remote collection, or <see cref="CallGuard.HasEscaped"/>.</summary>
+    public Route Redirect(ClientRouting client, in Call call, ReadOnlySpan<byte> input)
+    {
+        client.Begin(_context.Time);
+        if (client.Guard.HasEscaped)
+        {
+            client.Guard.Leave();
+            client.UsesUndeclaredKeys = true;
+            return Begin(client, call);
+        }
+
+        ushort partition = client.Session.Ticket.ForwardPartition;
+        if (client.Refusals?.AreExhausted != true && RoutingRules.CanRunAtReplica(call) && _rules.PartitionsOf(call).Contains(partition) &&
+            (!client.Guard.IsEntered || TakesLock(call)) && _forwarder.ReplicaOf(client, partition) is > 0 and var replica)
+        {
+            return _forwarder.Send(client, call, replica, new Destination(Role.Replica, partition), input);
+        }
+
+        client.Pin();
+        return Route.RunHere;
+    }
+
+    /// <summary>Continues a call whose pending step has completed.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="call">The call.</param>
+    /// <param name="reply">For <see cref="Route.Replied"/>, the reply of the commands that were forwarded.</param>
+    public Route Resume(ClientRouting client, in Call call, out byte[] reply)
+    {
+        IRoutedCall step = client.TakePending();
+        RoutedReply outcome = step.Reply.GetAwaiter().GetResult();
+        CallTicket ticket = client.Session.Ticket;
+        ticket.ForgetGlances();
+        reply = outcome.Bytes;
+        if (client.Acknowledgements is { } count)
+        {
+            count.Take(outcome);
+        }
+        else if (outcome.End == RoutedEnd.Answered)
+        {
+            return Complete(client, call, step.Node, outcome);
+        }
+        else if (outcome.End == RoutedEnd.InDoubt && !call.IsReadOnly)
+        {
+            reply = RoutingErrors.AsReply(RoutingErrors.InDoubt);
+            return Route.Replied;
+        }
+        else if (client.Destination is { } destination)
+        {
+            client.Begin(_context.Time);
+
+            // A coordinator may have refused only because one of the two views is behind.
+            Task<bool> agreement = destination.Role == Role.Replica || TakesLock(call)
+                ? Task.FromResult(destination.Role != Role.Replica)
+                : _coordinators.AgreeAsync(step.Node, destination, _rules.ReadSetOf(call));
+            return client.Await(PendingCall.After(CountRefusalAsync(client, step.Node, agreement)));
+        }
+
+        Route route = Begin(client, call);
+        ticket.WaitedMilliseconds = route == Route.RunHere ? _forwarder.MillisecondsWaited(client) : 0;
+        return route;
+    }
+
+    public void Dispose() => _coordinators.Dispose();
+
+    private Route Coordinate(ClientRouting client, in Call call, ReadOnlySpan<byte> input)
+    {
+        CallPartitions readSet = _rules.ReadSetOf(call);
+        if (call.Transaction is { } transaction &&
+            (readSet.IsEmpty || !TransactionParts.MayGo(transaction, _context.Keyspace.UsesFences && readSet.OfGlobalKey is null)))
+        {
+            return Route.RunHere;
+        }
+
+        client.Begin(_context.Time);
+        Destination destination = _coordinators.DestinationOf(readSet);
+        readSet.HasUnknown |= client.UsesUndeclaredKeys || (call.IsScript && destination.Role == Role.GlobalCoordinator);
+        client.Guard.Confinement = _coordinators.ConfinementOf(call, destination, readSet);
+        if (destination.Role == Role.PartitionCoordinator && readSet.SpansCoordinators)
+        {
+            // When sharded, the engine takes a distributed lock instead.
+            return _coordinators.CanUseGlobal && !client.LacksGlobal ? client.Await(PendingCall.AfterHandoff(SwitchAsync(client))) : Route.RunHere;
+        }
+
+        // A coordinator refuses a call such as LMOVE if it would have to fetch a large collection for it.
+        return readSet.IsEmpty || (client.Refusals is not null && TakesLock(call))
+            ? Route.RunHere
+            : RunAtCoordinator(client, call, destination, readSet, input);
+    }
+
+    private bool TakesLock(in Call call) => _context.Keyspace.UsesFences && _rules.TakesLock(call);
+
+    private Route RunAtCoordinator(ClientRouting client, in Call call, Destination destination, in CallPartitions readSet, ReadOnlySpan<byte> input)
+    {
+        Refusals? refusals = client.Refusals;
+        refusals?.Follow(_coordinators.Epoch);
+        if (refusals?.AreExhausted != true)
+        {
+            if (readSet.IsDivisible && (readSet.IsSeveral || readSet.OfGlobalKey is not null) && TryDivide(client, call, readSet) is { } pop)
+            {
+                return client.Await(pop);
+            }
+
+            ushort node = _coordinators.CoordinatorOf(destination);
+            if (node == _coordinators.Self)
+            {
+                return _coordinators.TryEnter(client.Guard, destination, readSet, out Destination missing)
+                    ? Route.RunHere
+                    : client.Await(PendingCall.AfterHandoff(_coordinators.WhenHeld(missing)));
+            }
+
+            node = node == refusals?.Excluded ? _coordinators.CoordinatorOf(destination, except: node) : node;
+            if (node != 0 && node != _coordinators.Self)
+            {
+                return _forwarder.Send(client, call, node, destination, input);
+            }
+        }
+
+        // No coordinator accepts the call, and availability comes first.
+        if (!client.Session.Ticket.IsBlocked)
+        {
+            _coordinators.Router.CountLocal();
+        }
+
+        client.Guard.Enter(readSet);
+        return Route.RunHere;
+    }
+
+    private DividedPop? TryDivide(ClientRouting client, in Call call, in CallPartitions readSet)
+    {
+        List<int> keys = RoutingRules.KeysOf(call);
+        var first = PopPart.ReceiverOf(call.Args[keys[0]], _coordinators, _rules);
+        foreach (int key in keys)
+        {
+            if (PopPart.ReceiverOf(call.Args[key], _coordinators, _rules) != first)
+            {
+                var command = new ManyKeysCommand(call.Command, call.Args, keys, client.Session.Database);
+                return new DividedPop(_coordinators, _executor, command, _forwarder.Header(client, readSet, isOrdered: true));
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<HandoffResult> SwitchAsync(ClientRouting client)
+    {
+        HandoffResult result = await _coordinators.WhenGlobal();
+        client.LacksGlobal = result == HandoffResult.Unavailable;
+        return result;
+    }
+
+    private async Task CountRefusalAsync(ClientRouting client, ushort node, Task<bool> agreement)
+    {
+        bool agrees = await agreement;
+        (client.Refusals ??= new Refusals()).Add(agrees ? (ushort)0 : node, _coordinators.Epoch);
+    }
+
+    private Route Complete(ClientRouting client, in Call call, ushort node, RoutedReply reply)
+    {
+        // During the switch, a partition coordinator of protocol version 7 passes calls on to the global coordinator. The write is
+        // then in a journal that the reply has not waited for; the reply to any request does.
+        if (node != 0 && reply.JournalPosition == 0 && client.Destination?.Role == Role.PartitionCoordinator && _coordinators.IsGlobal &&
+            _coordinators.CoordinatorOf(Destination.Global) is > 0 and var global && global != _coordinators.Self)
+        {
+            return client.Await(new PendingCall(global, CatchUpAsync(global, reply)), Destination.Global);
+        }
+
+        _forwarder.Observe(client, call, node, reply);
+        return Route.Replied;
+    }
+
+    private async Task<RoutedReply> CatchUpAsync(ushort node, RoutedReply reply)
+    {
+        RoutedReply probe = await _coordinators.Router.Send(node, HandoffMessages.Write(new ProbeRequest())).Reply;
+        return reply with { JournalPosition = probe.Reach, Reach = probe.Reach };
+    }
+
+    private Route Broadcast(ClientRouting client, in Call call)
+    {
+        if (_coordinators.Router.RegionPeers.Count == 0 || client.IsPinned)
+        {
+            return Route.RunHere;
+        }
+
+        client.Begin(_context.Time);
+        client.Pin();
+        var request = new RoutedCommand(RoutedArguments.Write(call.Args)) { ProtocolVersion = client.Session.ProtocolVersion };
+        return client.Await(new EveryNodeCall(_coordinators.Router, _executor, request));
+    }
+
+    /// <summary>WAIT and WAITAOF ask each node at which the client has written, and then run here.</summary>
+    private Route CountAcknowledgements(ClientRouting client, in Call call)
+    {
+        if (client.Writes is not { } writes)
+        {
+            return Route.RunHere;
+        }
+
+        client.Begin(_context.Time);
+        client.Acknowledgements ??= new AcknowledgementCount(writes) { WaitsHere = call.Command.Name == "WAIT" && _context.Host.HasRedisReplicas };
+        return client.Acknowledgements.Next() is not var (node, write)
+            ? Route.RunHere
+            : client.Await(_coordinators.Router.Send(node, new RoutedCommand(client.Acknowledgements.QuestionFor(call.Args))
+            {
+                LastWrite = write.Position,
+                LastPartition = write.Partition,
+                WaitedMilliseconds = _forwarder.MillisecondsWaited(client),
+            }));
+    }
+}

@@ -1,0 +1,231 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Marekvs.Abstractions.Cluster;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Cluster.Coordination;
+
+/// <summary>Tells calls who their coordinator is and when this node may act as one. It drives the <see cref="HandoffProtocol"/> with a
+/// lock, a timer and the provider's transport.</summary>
+internal sealed class Coordinators : IHandoffNode, IDisposable
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(2);
+
+    private readonly RoutingContext _context;
+    private readonly RoutingSettings _settings;
+    private readonly ISharedMap _policies;
+    private readonly byte[] _policyKey;
+    private readonly HandoffProtocol _protocol;
+    private readonly ConcurrentDictionary<long, CallGuard> _peerCalls = new();
+    private readonly Lock _lock = new();
+    private readonly ITimer _timer;
+    private readonly long _started;
+    private long _lastPeerCall;
+    private bool _isTimerSet;
+    private bool _isDisposed;
+    private bool _isPolicyStored;
+
+    /// <param name="context">The node.</param>
+    /// <param name="router">Placement and transport.</param>
+    /// <param name="policies">Records the regions that have switched to a global coordinator.</param>
+    /// <param name="region">This node's region.</param>
+    public Coordinators(RoutingContext context, ICommandRouter router, ISharedMap policies, string region)
+    {
+        (_context, _settings, Router, _policies) = (context, context.Rules.Settings, router, policies);
+        (Self, _started) = (context.Keyspace.Origin.Node, context.Time.GetTimestamp());
+        _policyKey = Encoding.UTF8.GetBytes(region.Length == 0 ? "lead" : $"lead:{region}");
+        _protocol = new HandoffProtocol(this, context.Logger);
+        _timer = context.Time.CreateTimer(_ => Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        policies.OnChange(ReadPolicy);
+        ReadPolicy();
+    }
+
+    public ushort Self { get; }
+
+    public ICommandRouter Router { get; }
+
+    public bool CanUseGlobal => Supports(Role.GlobalCoordinator) && !_context.Keyspace.UsesFences;
+
+    /// <inheritdoc cref="HandoffProtocol.IsGlobal"/>
+    public bool IsGlobal => _protocol.IsGlobal;
+
+    /// <inheritdoc cref="HandoffProtocol.Epoch"/>
+    public int Epoch => _protocol.Epoch;
+
+    private IEnumerable<CallGuard> Guards => _context.Host.Clients.Select(static client => client.Guard).Concat(_peerCalls.Values);
+
+    /// <inheritdoc cref="HandoffProtocol.Follow"/>
+    public void Follow() => Run(_protocol.Follow);
+
+    public bool Supports(Role role) => role switch
+    {
+        Role.GlobalCoordinator => _settings.RoutesDestructive && _settings.AllowsGlobalCoordinator,
+        Role.CrossRegionCoordinator => _settings.HasGlobalKeys,
+        _ => true,
+    };
+
+    /// <summary>The role that serializes a call with this read set.</summary>
+    public Destination DestinationOf(in CallPartitions readSet) =>
+        readSet.OfGlobalKey is { } partition ? new(Role.CrossRegionCoordinator, partition)
+        : IsGlobal ? Destination.Global
+        : new(Role.PartitionCoordinator, readSet[0]);
+
+    public ushort CoordinatorOf(Destination destination) => CoordinatorOf(destination, except: 0);
+
+    /// <summary>The coordinator if one node is left out.</summary>
+    public ushort CoordinatorOf(Destination destination, ushort except) => destination.Role switch
+    {
+        Role.CrossRegionCoordinator => Router.CrossRegionCoordinatorOf(destination.Partition, except),
+        Role.GlobalCoordinator => Router.SoftOwnerOf(Destination.Global.Partition, except),
+        _ => Router.SoftOwnerOf(destination.Partition, except),
+    };
+
+    /// <summary>Admits a call to run here as its coordinator.</summary>
+    /// <param name="guard">The call's guard, which is entered on success.</param>
+    /// <param name="destination">Its role.</param>
+    /// <param name="readSet">Its read set.</param>
+    /// <param name="missing">On failure, a role that this node does not hold.</param>
+    public bool TryEnter(CallGuard guard, Destination destination, in CallPartitions readSet, out Destination missing)
+    {
+        guard.Enter(readSet);
+        missing = destination;
+        for (int i = 1; _protocol.Holds(missing); i++)
+        {
+            if (!readSet.IsDivisible || i >= readSet.Count)
+            {
+                return true;
+            }
+
+            missing = destination with { Partition = readSet[i] };
+        }
+
+        guard.Leave();
+        return false;
+    }
+
+    /// <summary>A script outside the global coordinator must keep to its declared partition, if it could be sent there instead.</summary>
+    public CallPartitions? ConfinementOf(in Call call, Destination destination, in CallPartitions readSet) =>
+        call.IsScript && destination.Role == Role.PartitionCoordinator && !readSet.IsSeveral && CanUseGlobal ? readSet : null;
+
+    /// <summary>Includes a peer's call in handoffs.</summary>
+    /// <returns>The ID for <see cref="Remove"/>.</returns>
+    public long Add(CallGuard guard)
+    {
+        long id = Interlocked.Increment(ref _lastPeerCall);
+        _peerCalls[id] = guard;
+        return id;
+    }
+
+    public void Remove(long id) => _peerCalls.TryRemove(id, out _);
+
+    /// <inheritdoc cref="HandoffProtocol.AwaitRole"/>
+    public Task<HandoffResult> WhenHeld(Destination role) => Await<HandoffResult>((done, now) => _protocol.AwaitRole(role, done, now));
+
+    /// <inheritdoc cref="HandoffProtocol.AwaitGlobal"/>
+    public Task<HandoffResult> WhenGlobal() => Await<HandoffResult>(_protocol.AwaitGlobal);
+
+    /// <summary>Waits until a peer that refused a call names the same coordinators for it as this node.</summary>
+    /// <returns>False if the call has to do without that peer.</returns>
+    public async Task<bool> AgreeAsync(ushort peer, Destination destination, CallPartitions readSet)
+    {
+        bool isDivided = readSet.IsDivisible && destination.Role != Role.GlobalCoordinator;
+        for (int i = 0; i < (isDivided ? readSet.Count : 1); i++)
+        {
+            Destination role = isDivided ? destination with { Partition = readSet[i] } : destination;
+            if (await Await<HandoffResult>((done, now) => _protocol.AwaitAgreement(peer, role, done, now)) != HandoffResult.Done)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    public Task<HandoffReply> AnswerAsync(HandoffRequest request) => Await<HandoffReply>((reply, now) => _protocol.Receive(request, reply, now));
+
+    public IReadOnlyList<ushort> PeersOf(Role role) => role == Role.CrossRegionCoordinator ? Router.Peers : Router.RegionPeers;
+
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+            _timer.Dispose();
+        }
+    }
+
+    void IHandoffNode.Send(ushort peer, HandoffRequest request, ReplyHandler replied) => _context.Host.Queue(new Work(async () =>
+    {
+        RoutedReply reply = await Router.Send(peer, HandoffMessages.Write(request)).Reply;
+        Run(now => replied(HandoffMessages.Read(reply, Router.Peers.Contains(peer)), now));
+    }));
+
+    Func<bool> IHandoffNode.Drain(PartitionSet partitions)
+    {
+        Interlocked.MemoryBarrierProcessWide();
+        List<Func<bool>> calls = [.. Guards.Select(guard => guard.Watch(partitions)).OfType<Func<bool>>()];
+        return () => calls.TrueForAll(static hasEnded => hasEnded());
+    }
+
+    void IHandoffNode.Reroute()
+    {
+        foreach (CallGuard guard in Guards)
+        {
+            guard.Wake();
+        }
+    }
+
+    private Task<T> Await<T>(Action<Action<T>, long> begin)
+    {
+        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Run(now => begin(done.SetResult, now));
+        return done.Task;
+    }
+
+    private void Run(Action<long> step)
+    {
+        lock (_lock)
+        {
+            step((long)_context.Time.GetElapsedTime(_started).TotalMilliseconds);
+            if (!_isTimerSet && !_isDisposed && _protocol.IsBusy)
+            {
+                _isTimerSet = _timer.Change(TickInterval, Timeout.InfiniteTimeSpan);
+            }
+
+            if (!_isPolicyStored && _protocol.Holds(Destination.Global))
+            {
+                _isPolicyStored = true;
+                _context.Host.Queue(new Work(StorePolicy));
+            }
+        }
+    }
+
+    private void Tick(long now)
+    {
+        _isTimerSet = false;
+        _protocol.Tick(now);
+    }
+
+    private void ReadPolicy()
+    {
+        if (_policies.Entries.ContainsKey(_policyKey) && Supports(Role.GlobalCoordinator))
+        {
+            Run(_protocol.Adopt);
+        }
+    }
+
+    private Task StorePolicy()
+    {
+        try
+        {
+            return _policies.Entries.ContainsKey(_policyKey)
+                ? Task.CompletedTask
+                : _policies.Change(new Dictionary<byte[], byte[]?> { [_policyKey] = [1] });
+        }
+        catch (SharedMapException e)
+        {
+            _context.Logger.LogWarning("Cannot persist the switch to a global coordinator: {Reason}", e.Message);
+            return Task.CompletedTask;
+        }
+    }
+}

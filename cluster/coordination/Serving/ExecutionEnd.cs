@@ -1,0 +1,19 @@
+using Marekvs.Abstractions.Cluster;
+
+namespace Marekvs.Cluster.Coordination;
+
+/// <summary>Waits for the end of what runs here.</summary>
+internal sealed class ExecutionEnd : IExecutionListener
+{
+    private readonly TaskCompletionSource<RoutedReply> _ended =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task<RoutedReply> WhenEnded => _ended.Task;
+
+    public void Waits()
+    {
+    }
+
+    public void Ended(byte[]? reply, long journalPosition) => _ended.SetResult(
+        new RoutedReply(reply is null ? RoutedEnd.NotRun : RoutedEnd.Answered, reply ?? [], journalPosition));
+}

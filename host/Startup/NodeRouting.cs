@@ -1,0 +1,39 @@
+using System.Text;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Coordination;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Commands;
+using Marekvs.Host.Settings;
+using Marekvs.Storage.Engine;
+
+namespace Marekvs.Host.Startup;
+
+/// <summary>Composes command routing from the node's settings.</summary>
+internal static class NodeRouting
+{
+    public static PeerExecutor CreateExecutor(NodeBlueprint blueprint, Keyspace keyspace)
+    {
+        (ServerContext server, NodeSettings settings) = (blueprint.Server, blueprint.Settings);
+        var rules = new RoutingRules(new RoutingSettings(settings.Get(SettingTable.RoutesDestructive), settings.Get(SettingTable.RoutedCounters))
+        {
+            SendsInParallel = settings.Get(SettingTable.RoutesInParallel),
+            AllowsGlobalCoordinator = settings.Get(SettingTable.LeadsAsOne),
+            GlobalPrefixes = [.. settings.Get(SettingTable.GlobalPrefixes).Select(Encoding.UTF8.GetBytes)],
+        });
+        var host = new RoutingHost(server.Table, server.Clients, () => server.Replicas.History.Backlog is not null);
+        var context = new RoutingContext(keyspace, host, rules, server.Time, blueprint.Logs.CreateLogger("routing"));
+        return new PeerExecutor(context, blueprint.Shared, blueprint.Lookups);
+    }
+
+    /// <returns>Null if the cluster provider does not route.</returns>
+    public static CallRouter? Start(NodeBlueprint blueprint, PeerExecutor executor)
+    {
+        if (blueprint.Server.Cluster is not ICommandRouter router)
+        {
+            return null;
+        }
+
+        var coordinators = new Coordinators(executor.Context, router, blueprint.Shared.Open("routing"), blueprint.Server.Cluster.View.Self.Region);
+        return new CallRouter(executor, coordinators, blueprint.Shared.Compare);
+    }
+}

@@ -1,0 +1,37 @@
+namespace Marekvs.Simulation.Tests.Coordination;
+
+/// <summary>MAREKVS_HANDOFF_SEEDS selects more seeds, and MAREKVS_HANDOFF_SEED traces one.</summary>
+[TestClass]
+public sealed class HandoffTests
+{
+    [TestMethod]
+    public void LocksJobsAndNumbers_AreHandedOutOnce_WhileCoordinatorsChange()
+    {
+        List<string> faults = Seeds.RunNamed("MAREKVS_HANDOFF_SEED", "MAREKVS_HANDOFF_SEEDS", count: 12, seed => Run(seed));
+        Assert.IsEmpty(faults, string.Join('\n', faults));
+    }
+
+    [TestMethod]
+    [DataRow("@owner", 1, DisplayName = "no handoff between partition coordinators")]
+    [DataRow("@cross", 2, DisplayName = "no handoff between regions")]
+    [DataRow("@lead", 3, DisplayName = "no global coordinator")]
+    public void PlantedFault_IsCaught(string ignored, int firstSeed) => Assert.Contains(
+        fault => fault?.EndsWith("twice", StringComparison.Ordinal) == true,
+        Enumerable.Range(0, 10).Select(i => Run(firstSeed + (3 * i), ignored).Fault));
+
+    [TestMethod]
+    public void Seed_RunsTheSameEachTime() => CollectionAssert.AreEqual(Run(3).History.ToArray(), Run(3).History.ToArray());
+
+    private static (string? Fault, IReadOnlyList<string> History) Run(int seed, string? ignored = null)
+    {
+        using var run = new HandoffRun(seed, ignored);
+        try
+        {
+            return (run.Run(), run.History);
+        }
+        catch (Exception e)
+        {
+            return (e.ToString(), run.History);
+        }
+    }
+}
