@@ -280,6 +280,21 @@ public static class Limits
     /// <summary>The same for elements of a collection larger than memory that comes to light again.</summary>
     public const int ResentElementsMax = 100_000;
 
+    /// <summary>Past totals of counters that a node keeps, so that a blind write can reset a counter which has grown since.</summary>
+    public const int CounterHistoryMax = 131_072;
+
+    /// <summary>Keys in one report of what clients have used, which peers need for LRU and LFU eviction.</summary>
+    public const int UsageReportKeysMax = 8192;
+
+    /// <summary>Bytes of the key names in one such report.</summary>
+    public const int UsageReportBytesMax = 512 * 1024;
+
+    /// <summary>Such reports that may wait for the evictor; more are dropped.</summary>
+    public const int UsageReportsQueuedMax = 32;
+
+    /// <summary>A peer gets no such report while so many bytes wait to be sent to it.</summary>
+    public const int UsageBacklogBytesMax = 8 * 1024 * 1024;
+
     /// <summary>Shared maps that peers may make known to a node.</summary>
     public const int SharedMapsMax = 64;
 

@@ -156,6 +156,11 @@ public interface IKeyCopies
     /// that comes or goes as a whole.</returns>
     bool TryDrop(ushort partition, ReadOnlySpan<byte> name);
 
+    /// <summary>Drops the elements that all owners have from a copy that is in memory and not leased.</summary>
+    /// <param name="key">The key.</param>
+    /// <returns>Whether there were any.</returns>
+    bool TryTrim(KeyName key) => false;
+
     /// <summary>Whether it is worth bringing a copy into memory for <see cref="TryDrop"/>; no disk is waited for.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="name">The key.</param>

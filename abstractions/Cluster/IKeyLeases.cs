@@ -25,6 +25,9 @@ public interface IKeyLeases
     {
     }
 
+    /// <summary>Lets keys be written without a lease; null if they never may.</summary>
+    IBlindWrites? BlindWrites => null;
+
     /// <summary>Whether no owner could answer for a key just now, and what is here must not be taken for it: it may
     /// be written, and not looked at.</summary>
     /// <param name="name">A key that is not leased.</param>

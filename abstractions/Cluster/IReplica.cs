@@ -57,6 +57,9 @@ public interface IReplica
     /// <summary>Its recent writes, for consistent reads in a sharded cluster.</summary>
     IWriteHistory History => throw new NotSupportedException("This replica keeps no write history.");
 
+    /// <summary>Its input to eviction; null if it never evicts.</summary>
+    IKeyUsage? Usage => null;
+
     /// <summary>Which partitions it keeps.</summary>
     IPartitionHoldings Holdings { get; }
 

@@ -15,6 +15,7 @@ public sealed class CommandSpec
 {
     private string _group = "generic";
     private bool _isRepeatable;
+    private RoutingTest? _isBlindWrite;
 
     /// <summary>A row of a command table.</summary>
     /// <param name="name">Redis's name in capitals; a subcommand is written <c>CLIENT|LIST</c>.</param>
@@ -102,6 +103,16 @@ public sealed class CommandSpec
     /// <param name="routing">Which; null: all.</param>
     public CommandSpec Routed(CommandRouting? routing = null) =>
         With(row => row.Routing = routing ?? CommandRouting.Always);
+
+    /// <summary>The same descriptor for a blind write: it replaces or deletes its keys (<see cref="KeyUse.OW"/>,
+    /// <see cref="KeyUse.RM"/>) or puts elements, whatever they held. With <c>cluster.consistency=local</c> it runs without
+    /// fetching remote keys.</summary>
+    /// <param name="when">Selects the calls for which that holds; null for all.</param>
+    public CommandSpec Blind(RoutingTest? when = null) => With(row => row._isBlindWrite = when ?? (static _ => true));
+
+    /// <summary>Whether a call is a <see cref="Blind"/> write.</summary>
+    /// <param name="args">The whole command; the arity fits.</param>
+    public bool IsBlindWrite(CommandArgs args) => _isBlindWrite?.Invoke(args) == true;
 
     /// <summary>The same row for a command that may have to wait for other nodes before it runs.</summary>
     /// <param name="preparation">Begins to bring what a call lacks.</param>

@@ -287,6 +287,12 @@ internal static class SettingTable
         "keyspace.remoteEvents", "MAREKVS_NOTIFY_REMOTE_EVENTS", "false", TrueOrFalse,
         "Also publish notifications for writes from other nodes: \"replicated\", and \"del\" when the key is deleted.");
 
+    public static readonly Setting<bool> IsLocal = new(
+        "cluster.consistency", "MAREKVS_CLUSTER_CONSISTENCY", "coordinated", OneOf(("coordinated", false), ("local", true)),
+        "coordinated (connected nodes answer like one Redis) or local (no coordinator, no distributed lock, and no round trip for " +
+        "blind writes; two clients can get the same lock, job or number). With local, routing.destructive, routing.counters, " +
+        "routing.leads, routing.pipelines, streams.read and copies.read default to their fastest values.");
+
     public static readonly Setting<bool> RoutesDestructive = new(
         "routing.destructive", "MAREKVS_ROUTING_DESTRUCTIVE", "owner", OneOf(("owner", true), ("local", false)),
         "Where pops, conditional writes and other read-modify-write commands run: owner (on the key's coordinator, " +
@@ -488,7 +494,7 @@ internal static class SettingTable
         SentinelNames, SentinelPassword,
         LogFile, PidFile, Daemonizes,
         Users, AclFile, RenamedCommands, AclLogLength, AllowsChannelsAtFirst, DebugCommand,
-        RoutesDestructive, RoutedCounters, GlobalPrefixes, LeadsAsOne, RoutesInParallel, ReadsStable, ReadsWhole,
+        IsLocal, RoutesDestructive, RoutedCounters, GlobalPrefixes, LeadsAsOne, RoutesInParallel, ReadsStable, ReadsWhole,
         IdempotencySeconds, IdempotentIdsMax,
         ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, ClientMemoryMax, Events, RemoteEvents,

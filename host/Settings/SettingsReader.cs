@@ -27,6 +27,7 @@ internal sealed class SettingsReader
     };
 
     private readonly Dictionary<Setting, string> _sources = [];
+    private readonly HashSet<Setting> _explicit = [];
     private readonly List<GivenSetting> _strays = [];
     private readonly List<string> _mistakes;
 
@@ -45,9 +46,7 @@ internal sealed class SettingsReader
         var reader = new SettingsReader(mistakes);
         foreach (Setting setting in SettingTable.All)
         {
-            reader._values[setting] = setting.TryRead(setting.Default, out object? value)
-                ? value
-                : throw new InvalidOperationException($"the default of {setting.Name} is not {setting.Expected}");
+            reader.SetDefault(setting, setting.Default);
         }
 
         JsonSettings.Read(file, reader);
@@ -62,6 +61,7 @@ internal sealed class SettingsReader
         List<Directive> parameters = start.Take(conf.Directives.Where(directive => !directive.IsArgument));
         List<(string, string)> overridden = reader.OverrideFrom(environment);
         parameters.AddRange(start.Take(conf.Directives.Where(directive => directive.IsArgument)));
+        LocalConsistency.Apply(reader);
         reader.CheckBounds();
         var settings = new NodeSettings(
             reader._values, reader.Choice("storage", SettingTable.Storage),
@@ -90,6 +90,7 @@ internal sealed class SettingsReader
         {
             _values[setting] = value;
             _sources[setting] = source;
+            _explicit.Add(setting);
         }
         else
         {
@@ -111,6 +112,17 @@ internal sealed class SettingsReader
     }
 
     public void Report(string mistake) => _mistakes.Add(mistake);
+
+    /// <summary>Sets a value, unless a source has given one.</summary>
+    public void SetDefault(Setting setting, string text)
+    {
+        if (!_explicit.Contains(setting))
+        {
+            _values[setting] = setting.TryRead(text, out object? value)
+                ? value
+                : throw new InvalidOperationException($"the default of {setting.Name} is not {setting.Expected}");
+        }
+    }
 
     /// <summary>Reads the environment, and returns the sources whose values it has replaced.</summary>
     private List<(string Source, string Variable)> OverrideFrom(IReadOnlyDictionary<string, string> environment)

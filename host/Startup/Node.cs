@@ -230,6 +230,7 @@ internal sealed class Node : IAsyncDisposable
 
         knowledge.Ask(cluster, awaitsWriters: settings.Get(SettingTable.ReadsStable));
         knowledge.ReadsWhole = settings.Get(SettingTable.ReadsWhole);
+        LocalConsistency.Configure(knowledge, settings);
         keyspace.Observer = blueprint.Server.Clients.Tracking;
         blueprint.Messages.Relay = cluster as IMessageRelay;
         keyspace.NotifiesRemote = settings.Get(SettingTable.RemoteEvents);

@@ -69,7 +69,7 @@ public sealed class ListsModule : IModule
             Row("LPOS", -3, ReadOnly, KeySpec.One, ListSearch.Find, "6.0.6", EveryElement,
                 "Returns the indexes of elements with a value."),
             Row("LPUSH", -3, Write | DenyOom | Fast, Inserts, ListPushes.Left, "1.0.0", EachValue,
-                "Adds elements to the front of a list; creates it when absent."),
+                "Adds elements to the front of a list; creates it when absent.").Blind(),
             Row("LPUSHX", -3, Write | DenyOom | Fast, Inserts, ListPushes.LeftIfExists, "2.2.0", EachValue,
                 "Adds elements to the front of a list that exists."),
             Row("LRANGE", 4, ReadOnly, KeySpec.One, ListReads.Range, "1.0.0",
@@ -88,7 +88,7 @@ public sealed class ListsModule : IModule
             Row("RPOPLPUSH", 3, Write | DenyOom, Moves, ListMoves.MoveRightToLeft, "1.2.0", "O(1)",
                 "Moves the last element of a list to the front of another.").Routed(),
             Row("RPUSH", -3, Write | DenyOom | Fast, Inserts, ListPushes.Right, "1.0.0", EachValue,
-                "Adds elements to the end of a list; creates it when absent."),
+                "Adds elements to the end of a list; creates it when absent.").Blind(),
             Row("RPUSHX", -3, Write | DenyOom | Fast, Inserts, ListPushes.RightIfExists, "2.2.0", EachValue,
                 "Adds elements to the end of a list that exists."));
     }

@@ -33,7 +33,7 @@ public sealed class SetsModule : IModule
         registry.AddCommands(
             "set",
             Row("SADD", -3, Write | DenyOom | Fast, KeySpec.One.Used(RW | Insert), SetMembers.Add, "1.0.0", EachMember,
-                "Adds members to a set; creates it when absent."),
+                "Adds members to a set; creates it when absent.").Blind(),
             Row("SCARD", 2, ReadOnly | Fast, KeySpec.One.Used(RO), SetMembers.Count, "1.0.0", "O(1)",
                 "Returns the number of members of a set."),
             Row("SDIFF", -2, ReadOnly, KeySpec.All, SetAlgebra.Difference, "1.0.0", EveryMember,

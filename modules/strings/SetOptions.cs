@@ -77,6 +77,10 @@ internal struct SetOptions
         TryParseSet(args, out SetOptions options) &&
         (options.IfAbsent || options.IfPresent || options.ReturnOld || options.Condition is not null);
 
+    /// <summary>Whether SET needs nothing of the old value, not even its TTL.</summary>
+    internal static bool IsBlind(CommandArgs args) => TryParseSet(args, out SetOptions options) &&
+        options is { IfAbsent: false, IfPresent: false, ReturnOld: false, Condition: null, KeepDeadline: false };
+
     /// <summary>Reads GETEX's options.</summary>
     /// <returns>False for an unknown word or a combination that makes no sense.</returns>
     internal static bool TryParseGetEx(CommandArgs args, out SetOptions options)

@@ -73,6 +73,12 @@ internal readonly struct AddOptions
     internal static bool IsIncrement(CommandArgs args) =>
         TryParse(args, increments: false, out AddOptions options, out _, out _) && options.Increments;
 
+    /// <summary>Whether ZADD has no options; each of them depends on the old scores.</summary>
+    internal static bool IsBlind(CommandArgs args) => TryParse(args, increments: false, out _, out int first, out _) && first == 2;
+
+    /// <summary>The same for GEOADD.</summary>
+    internal static bool IsBlindForPlaces(CommandArgs args) => TryParseForPlaces(args, out _, out int first) && first == 2;
+
     /// <summary>Reads the options.</summary>
     /// <param name="args">The command.</param>
     /// <param name="increments">Whether the command is ZINCRBY.</param>

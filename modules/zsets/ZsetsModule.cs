@@ -47,7 +47,7 @@ public sealed class ZsetsModule : IModule
             Group,
             Row("ZADD", -4, Write | DenyOom | Fast, KeySpec.One.Used(RW | Update), ZsetMembers.Add, "1.2.0", EachMember,
                 "Adds members to a sorted set or gives them other scores; creates it when absent.")
-                .Routed(CommandRouting.CounterWhen(AddOptions.IsIncrement)),
+                .Routed(CommandRouting.CounterWhen(AddOptions.IsIncrement)).Blind(AddOptions.IsBlind),
             Row("ZCARD", 2, ReadOnly | Fast, KeySpec.One.Used(RO), ZsetMembers.Count, "1.2.0", "O(1)",
                 "Returns the number of members of a sorted set."),
             Row("ZINCRBY", 4, Write | DenyOom | Fast, KeySpec.One.Used(RW | Access | Update), ZsetMembers.Increment,

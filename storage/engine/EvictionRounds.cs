@@ -22,10 +22,11 @@ internal sealed class EvictionRounds
         KeyspaceData data, CausalContext context, CallRunner runner, ColdReader reader, Random random, ILogger logger)
     {
         (_data, _context) = (data, context);
-        _evictor = new Evictor(data, context, runner, new VictimChoice(data, reader, random));
+        Usage = new SharedUsage(data, random);
+        _evictor = new Evictor(data, context, runner, new VictimChoice(data, reader, random), Usage);
         var census = new KeyCensus(data, reader, context.Times);
         _evictions = new BackgroundRounds(logger, EvictAsync);
-        _censuses = new BackgroundRounds(logger, () => Task.Run(() => TakeCensus(census)));
+        _censuses = new BackgroundRounds(logger, () => Schedule(() => TakeCensus(census)));
         data.Allowance.Ask = Ask;
     }
 
@@ -41,6 +42,11 @@ internal sealed class EvictionRounds
             }
         }
     } = new();
+
+    public SharedUsage Usage { get; }
+
+    /// <summary>Starts background work; a simulation runs it on its own thread.</summary>
+    public Func<Action, Task> Schedule { get; set; } = Task.Run;
 
     public long Evicted => _evictor.Evicted;
 
@@ -81,7 +87,7 @@ internal sealed class EvictionRounds
     {
         if (Interlocked.Exchange(ref _isAsked, 1) == 0)
         {
-            _ = Task.Run(AnswerAsync);
+            _ = Schedule(() => _ = AnswerAsync());
         }
     }
 

@@ -192,6 +192,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <inheritdoc/>
     IRecordKinds IReplica.Kinds => _data.Kinds;
 
+    IKeyUsage IReplica.Usage => _eviction.Usage;
+
+    internal EvictionRounds EvictionRounds => _eviction;
+
     /// <inheritdoc/>
     public VersionVector Applied
     {

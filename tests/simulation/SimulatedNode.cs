@@ -165,7 +165,7 @@ internal sealed class SimulatedNode : IDisposable
         Routing?.Dispose();
         Routing = new SimulatedRouting(this, _options, outbox);
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox) { RoundTrips = Replicator.RoundTrips };
-        IPeerProtocol[] protocols = [Keeper, Replicator, Routing.Protocol, clocks];
+        IPeerProtocol[] protocols = [Keeper, Replicator, Routing.Protocol, clocks, new UsageReports(Replica.Usage, Keeper, outbox)];
         Conversations = new Conversations(outbox, Reads is null ? protocols : [.. protocols, Reads]);
         Reads?.Holder.Applies = _applier.Queues;
         _applier.Attach(Conversations);
@@ -173,6 +173,7 @@ internal sealed class SimulatedNode : IDisposable
         Follow(view, now);
         cluster.IsActive = Replicator.IsActive;
         cluster.StableThrough = Replicator.StableThrough;
+        Reads?.BlindWrites.Clocks = clocks;
         cluster.ClocksBehind = () => clocks.Behind;
         cluster.AwaitedWriters = _options.ReadsStable ? () => Replicator.ConnectedWriters : null;
         Connection = new KeyspaceConnection(1, _keyspace, SimulatedModules.Table);

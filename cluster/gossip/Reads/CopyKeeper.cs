@@ -24,6 +24,7 @@ internal sealed class CopyKeeper(
     /// <param name="release">Gives up the lease on a copy that was dropped.</param>
     public void Tick(long now, Action<KeyLease> renew, Action<KeyName, Grant?> release)
     {
+        AdoptBlindWrites();
         while (table.Glancer?.TryTakeWritten(out KeyName written) == true)
         {
             Adopt(written, now);
@@ -55,6 +56,13 @@ internal sealed class CopyKeeper(
             wake();
         }
     }
+
+    /// <summary>Keys that were only written count as idle from the start.</summary>
+    public void AdoptBlindWrites() => table.BlindWrites?.Register(lease =>
+    {
+        lease.Use(table.Now - options.DropAfterMilliseconds);
+        LookAt(lease, table.Now + options.DropBlindAfterMilliseconds);
+    });
 
     private void Look(KeyLease lease, long now, Action<KeyLease> renew)
     {
@@ -111,7 +119,10 @@ internal sealed class CopyKeeper(
         (KeyLease lease, long lookAt, long usedAt) = first.Copy;
         if (IsCurrent(lease, lookAt) && !(lease.UsedAt == usedAt && partitions.HasCopies(lease.Key.Partition) && TryDrop(lease, release)))
         {
-            LookAt(lease, now + options.RenewBeforeMilliseconds);
+            // A collection under constant blind writes can never be dropped whole, and never learns of removals.
+            bool isTrimmed = lease is { HasBlindWrite: true, IsFetching: false, IsUpdating: false } && partitions.HasCopies(lease.Key.Partition) &&
+                replica.Copies.TryTrim(lease.Key);
+            LookAt(lease, now + (isTrimmed ? options.DropBlindAfterMilliseconds : options.RenewBeforeMilliseconds));
         }
 
         return true;

@@ -58,6 +58,15 @@ internal sealed class KeyLease(KeyName key, long now)
     /// <summary>Whether a <see cref="CacheUpdate"/> of it is unfinished.</summary>
     public bool IsUpdating { get; set; }
 
+    /// <summary>Whether owners are being asked for it.</summary>
+    public bool IsFetching { get; set; }
+
+    /// <summary>Whether it was written without a lease since it was last fetched. No earlier lease counts then.</summary>
+    public bool HasBlindWrite { get; set; }
+
+    /// <summary>The last such write, and a position behind it in this node's journal.</summary>
+    public (Dot Dot, long Position) BlindWrite { get; set; }
+
     /// <summary>When it is looked at next.</summary>
     public long LookAt { get; set; }
 

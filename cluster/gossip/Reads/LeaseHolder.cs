@@ -33,7 +33,7 @@ internal sealed class LeaseHolder
         (_replica, _options, _outbox, _table, _partitions) = (replica, options, outbox, table, partitions);
         (_barrier, _large) = (barrier, large);
         _sources = new LeaseSources(replica, options, replicas, partitions);
-        _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, wake) { GiveUp = GoOnAlone };
+        _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, barrier, wake) { GiveUp = GoOnAlone };
         _wholes = new WholeLeases(replica, options, table, _questions);
         _keeper = new CopyKeeper(replica, options, table, partitions, strays, wake);
         Refreshes = new CacheRefreshes(table, options, outbox);
@@ -167,8 +167,10 @@ internal sealed class LeaseHolder
 
     public void Tick(long now)
     {
+        _questions.SendDeferred();
         while (_table.TryTakeRequest(out BringRequest? request))
         {
+            _keeper.AdoptBlindWrites();
             foreach (KeyName key in request!.Keys)
             {
                 Bring(key, request, now);
@@ -240,6 +242,12 @@ internal sealed class LeaseHolder
             Doubt(source, fetch, now);
         }
 
+        if (LacksBlindWrite(source, fetch.Lease!, fetched.Applied))
+        {
+            _questions.Fail(source, fetched.Id, now);
+            return;
+        }
+
         var group = new CacheUpdate.Group(0, fetch.Key.Partition, fetched.Applied) { Chunks = { message.Slice(chunk) }, Leases = { fetch.Lease! } };
         Update(message, [group], now, at => TakePiece(question, fetched, group.IsJoined, message.Notes, at));
     }
@@ -263,6 +271,14 @@ internal sealed class LeaseHolder
         {
             Confirm(source, fetched.Id, notes, now);
         }
+    }
+
+    /// <summary>Whether an owner's answer may show what a blind write has replaced. An owner whose vector has a gap proves the
+    /// opposite by its acknowledgement.</summary>
+    private bool LacksBlindWrite(LeaseSource source, KeyLease lease, VersionVector applied)
+    {
+        _keeper.AdoptBlindWrites();
+        return lease.HasBlindWrite && !applied.Covers(lease.BlindWrite.Dot) && !_barrier.IsWith(source.Node, lease.BlindWrite.Position);
     }
 
     /// <summary>An owner does not say that it has what was let go of here. If it still does not when it has taken in this
@@ -348,6 +364,7 @@ internal sealed class LeaseHolder
             using (_replica.Copies.Freeze(lease.Key.Partition))
             {
                 (lease.Grant, lease.PushedBy, lease.WritableThrough) = (grant, source, notes.WritableThrough);
+                lease.HasBlindWrite = false;
                 Describe(lease, source, notes, group: 0);
             }
 

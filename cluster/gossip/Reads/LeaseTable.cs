@@ -43,6 +43,10 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
     /// <summary>Null where every key is copied that is used.</summary>
     public Glancer? Glancer { get; set; }
 
+    public BlindWrites? BlindWrites { get; set; }
+
+    IBlindWrites? IKeyLeases.BlindWrites => BlindWrites;
+
     public bool Glances => Glancer is not null;
 
     public VersionVector AppliedElsewhere
@@ -170,7 +174,7 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
             : null;
 
     private Grant? ValidGrantOf(KeyLease lease, long now) =>
-        lease.Grant is { } grant && grant.IsKept(now, options.SilenceMilliseconds) &&
+        lease.Grant is { } grant && grant.IsKept(now, options.SilenceMilliseconds) && (!lease.HasBlindWrite || grant.Source is null) &&
         (now < grant.Until || now < EndOf(lease.Key.Partition, grant))
             ? grant
             : null;

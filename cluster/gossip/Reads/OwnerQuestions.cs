@@ -10,13 +10,14 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// </summary>
 internal sealed class OwnerQuestions(
     IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseSources sources, PartitionKeeper partitions,
-    Action wake)
+    CausalBarrier barrier, Action wake)
 {
     private readonly Dictionary<KeyLease, KeyFetch> _keys = [];
     private readonly Dictionary<ushort, KeyFetch> _partitions = [];
     private readonly Dictionary<uint, OwnerQuestion> _asked = [];
     private readonly PriorityQueue<KeyFetch, long> _slow = new();
     private readonly Queue<KeyFetch> _awaitingStore = new();
+    private readonly Queue<Outgoing> _behindStreams = new();
     private uint _lastId;
 
     /// <summary>Questions to owners.</summary>
@@ -38,6 +39,7 @@ internal sealed class OwnerQuestions(
         if (fetch is null)
         {
             ushort partition = lease.Key.Partition;
+            lease.IsFetching = true;
             fetch = new KeyFetch(lease.Key, lease, sources.ToAsk(partition, lease.Grant?.Source), sources.PatienceFor(partition, now))
             {
                 HopefulUntil = now + options.AnswerMilliseconds,
@@ -129,6 +131,7 @@ internal sealed class OwnerQuestions(
         if (fetch.Lease is { } lease)
         {
             _keys.Remove(lease);
+            lease.IsFetching = false;
         }
         else
         {
@@ -136,6 +139,15 @@ internal sealed class OwnerQuestions(
         }
 
         fetch.Waiting.ForEach(request => request.Brought());
+    }
+
+    /// <summary>Sends the questions that had to follow a blind write, now that the replication streams have had their turn.</summary>
+    public void SendDeferred()
+    {
+        while (_behindStreams.TryDequeue(out Outgoing question))
+        {
+            outbox.Enqueue(question);
+        }
     }
 
     public void Tick(long now)
@@ -249,6 +261,15 @@ internal sealed class OwnerQuestions(
             IsReadOnly = owner.SendsNotes && fetch.Lease is { WantsPermit: false },
             SkipsLarge = owner.SendsNotes && fetch.Lease is { WantsLarge: false } && !replica.Copies.IsAwaited(fetch.Key.Partition, fetch.Key.Name),
         };
-        outbox.Enqueue(new Outgoing(owner.Node, Lane.Prompt, message.Write()));
+        var outgoing = new Outgoing(owner.Node, Lane.Prompt, message.Write());
+        if (fetch.Lease is { HasBlindWrite: true })
+        {
+            barrier.HurryTo(owner.Node);
+            _behindStreams.Enqueue(outgoing);
+        }
+        else
+        {
+            outbox.Enqueue(outgoing);
+        }
     }
 }

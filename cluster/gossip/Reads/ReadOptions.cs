@@ -52,6 +52,9 @@ internal sealed record ReadOptions
     /// <summary>A copy that was not used for so long is dropped.</summary>
     public long DropAfterMilliseconds { get; init; } = 60_000;
 
+    /// <summary>The same for a copy that holds only blind writes; the owners have normally confirmed them by then.</summary>
+    public long DropBlindAfterMilliseconds { get; init; } = 3000;
+
     /// <summary>Time between signs of life of one who has given leases.</summary>
     public long BeatMilliseconds { get; init; } = 250;
 

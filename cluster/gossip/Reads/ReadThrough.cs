@@ -45,6 +45,7 @@ internal sealed class ReadThrough : IPeerProtocol
         Barrier = new CausalBarrier(replica, streams, _peers, outbox, wake);
         Locks = new LockTable(replica.Copies, options, wake);
         Table = new LeaseTable(options, seed, Locks, wake);
+        Table.BlindWrites = BlindWrites = new BlindWrites(Table, replica.Copies);
         _replicas = new ReplicaChoice(options, Table);
         Table.LargeKeys = _large = new LargeKeyHints(options, Table, _replicas, outbox);
         Fences = new DistributedLocks(replica, options, outbox, Locks, Table.Forwarded, Barrier, _peers);
@@ -71,6 +72,8 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public LeaseGrantor Giver { get; }
 
+    public BlindWrites BlindWrites { get; }
+
     public Glancer Glancer { get; }
 
     public DistributedLocks Fences { get; }
@@ -94,6 +97,7 @@ internal sealed class ReadThrough : IPeerProtocol
     {
         FollowKeeping();
         Holder.Follow(view);
+        BlindWrites.Follow(view);
         _replicas.Follow(view);
         _peers.Follow(view);
     }
@@ -106,6 +110,7 @@ internal sealed class ReadThrough : IPeerProtocol
         _peers.Connect(node, version);
         Giver.Connect(node, version);
         Holder.Connect(node, now, version);
+        BlindWrites.Connect(node, version);
         if (version >= MessageVersions.Of(MessageKind.Survey))
         {
             _surveyor.Connect(node);

@@ -30,6 +30,9 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
 
     private const long TellEvery = 2000;
 
+    /// <summary>Covers rounding, and the drift between two readings.</summary>
+    private const long ErrorMilliseconds = 2;
+
     /// <summary>After a standstill of this process, what others said before looks old for a moment.</summary>
     private const long PatienceMilliseconds = 5000;
 
@@ -39,6 +42,8 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
     private long _disagreesSince = -1;
     private long _tellAt;
     private long _behind;
+    private long _tickedAt;
+    private volatile (ushort Node, long Offset)[] _offsets = [];
 
     /// <summary>Receives the round-trip time of each echo.</summary>
     public RoundTripTimes RoundTrips { get; init; } = new();
@@ -61,6 +66,16 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
         ];
     }
 
+    /// <summary>See <see cref="IBlindWrites.RaiseToClocks"/>; any thread may call it.</summary>
+    public void RaiseToClocks(VersionVector horizon)
+    {
+        long now = elapsed?.Invoke() ?? _tickedAt;
+        foreach ((ushort node, long offset) in _offsets)
+        {
+            horizon.Raise(new Origin(node, 0), Stamp.FromUnixMilliseconds(Math.Max(0, now + offset - ErrorMilliseconds)));
+        }
+    }
+
     public bool Takes(MessageKind kind) => kind == MessageKind.Clock;
 
     public void Follow(ClusterView view, long now)
@@ -77,6 +92,7 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
     public void Disconnect(ushort node)
     {
         _peers.Remove(node);
+        PublishOffsets();
         RoundTrips.Forget(node);
     }
 
@@ -95,6 +111,7 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
         Glance own = Look(now);
         bool isAnswer = echo > 0;
         _peers[node] = new Reading(theirs, own.At, isAnswer ? Math.Max(0, own.Clock - echo - held) : Reading.Unknown);
+        PublishOffsets();
         if (isAnswer)
         {
             RoundTrips.Add(node, _peers[node].Uncertain);
@@ -109,6 +126,7 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
 
     public void Tick(long now)
     {
+        _tickedAt = now;
         if (now < _tellAt)
         {
             return;
@@ -147,6 +165,10 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
         message.WriteInt64(heard.Clock == 0 ? 0 : Math.Max(0, own.At - own.Took - heard.HeardAt));
         outbox.Enqueue(new Outgoing(node, Lane.Prompt, message.ToArray()));
     }
+
+    /// <summary>Assumes that readings took no time to arrive, which gives a lower bound for each clock.</summary>
+    private void PublishOffsets() =>
+        _offsets = [.. _peers.Where(peer => peer.Value.Clock > 0).Select(peer => (peer.Key, peer.Value.Clock - peer.Value.HeardAt))];
 
     private void Judge(long now)
     {

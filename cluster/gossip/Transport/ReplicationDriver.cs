@@ -118,8 +118,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _reads.Teller.Backlog = Backlog;
         _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
+        _reads.BlindWrites.Clocks = _clocks;
         _conversations = new Conversations(
-            outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks);
+            outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks,
+            new UsageReports(context.Replica.Usage, _keeper, outbox) { Backlog = Backlog });
         _catchUp = new CatchUp(context.Replica, _keeper);
         _ordered = _conversations.DeferApplies(_replicator.Applies, Refuse);
         _postponed = new PostponedEvents<MeshEvent>(_ordered.IsBehind);

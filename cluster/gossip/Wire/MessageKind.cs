@@ -155,6 +155,9 @@ internal enum MessageKind : byte
 
     /// <summary>Collections that have become too large to cache.</summary>
     LargeKeys = 83,
+
+    /// <summary>Keys that the sender's clients have used.</summary>
+    Usage = 100,
 }
 
 /// <summary>Two kinds of traffic, so that one never waits for the other.</summary>

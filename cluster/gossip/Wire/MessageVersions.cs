@@ -38,6 +38,7 @@ internal static class MessageVersions
         [MessageKind.RoutedRequestAfter] = 5,
         [MessageKind.Pause] = 6,
         [MessageKind.Met] = 7,
+        [MessageKind.Usage] = 8,
     };
 
     /// <summary>The version that brought a kind.</summary>

@@ -20,7 +20,7 @@ internal static class GeoRows
         "geo",
         Row("GEOADD", -5, Write | DenyOom, KeySpec.One.Used(RW | Update), GeoMembers.Add, "3.2.0",
             "O(log(N)) for each location added, where N is the number of locations there are.",
-            "Adds locations to a sorted set or moves them; creates it when absent."),
+            "Adds locations to a sorted set or moves them; creates it when absent.").Blind(AddOptions.IsBlindForPlaces),
         Row("GEODIST", -4, ReadOnly, KeySpec.One, GeoMembers.Distance, "3.2.0", "O(1)",
             "Returns the distance between two locations."),
         Row("GEOHASH", -2, ReadOnly, KeySpec.One, GeoMembers.Hashes, "3.2.0", "O(1) for each location.",

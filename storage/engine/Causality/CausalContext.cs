@@ -40,6 +40,8 @@ internal sealed class CausalContext
         Clears = clears;
         Presence = presence;
         Cluster = cluster;
+        Horizon = new WriteHorizon(applied);
+        Counters = new CounterHistory(data, cluster);
     }
 
     /// <summary>The node's clock.</summary>
@@ -56,6 +58,12 @@ internal sealed class CausalContext
 
     /// <summary>Deletes that something may still arrive for.</summary>
     public PendingClears Clears { get; }
+
+    /// <summary>The writes that a blind write made here replaces.</summary>
+    public WriteHorizon Horizon { get; }
+
+    /// <summary>Recent totals of counters, for the blind writes of peers.</summary>
+    public CounterHistory Counters { get; }
 
     /// <summary>Whose writes this node has heard of.</summary>
     public KnownOrigins Origins { get; } = new();

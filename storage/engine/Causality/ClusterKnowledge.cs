@@ -58,7 +58,8 @@ public sealed class ClusterKnowledge
     /// <summary>Whether a plain command that reads several keys, cached ones among them, sees transactions whole.</summary>
     public bool ReadsWhole { get; set; } = true;
 
-    /// <summary>Whether calls use distributed locks, barriers, write permits and read validation at all.</summary>
+    /// <summary>Whether calls use distributed locks, barriers, write permits and read validation at all. Without them,
+    /// blind writes do not fetch remote keys either.</summary>
     public bool UsesLocks { get; set; } = true;
 
     /// <summary>Whether a read-modify-write that no coordinator serializes takes a distributed lock.</summary>

@@ -23,6 +23,9 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
 
     public KeySizes Sizes { get; } = new();
 
+    /// <summary>Uses that have yet to be reported to peers; null if the policy ignores uses.</summary>
+    public UsageLog? Uses { get; } = marks.Order is EvictionOrder.LeastRecentlyUsed or EvictionOrder.LeastFrequentlyUsed ? new() : null;
+
     /// <summary>Whether the keys are in it that were there before it.</summary>
     public bool IsComplete { get; set; }
 
@@ -77,10 +80,12 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
         }
     }
 
-    public void Use(KeyEntry entry, Random random)
+    public void Use(KeyEntry entry, Random random) => Use(entry.Partition, entry.Hash, count: 1, random);
+
+    public void Use(ushort partition, ulong hash, int count, Random random)
     {
-        ref LedgerRow row = ref RowOf(entry);
-        row.Mark = Marks.Used(row.Mark, random);
+        ref LedgerRow row = ref this[partition].Find(hash);
+        row.Mark = Marks.Used(row.Mark, random, count);
     }
 
     /// <summary>How often a key is used; null where that is not counted.</summary>

@@ -40,10 +40,10 @@ internal sealed class UsageMarks(EvictionOptions options, DeadlineClock clock)
 
     public uint Changed(uint mark, long deadline) => Order == EvictionOrder.LeastFrequentlyUsed ? mark : First(deadline);
 
-    public uint Used(uint mark, Random random) => Order switch
+    public uint Used(uint mark, Random random, int count = 1) => Order switch
     {
         EvictionOrder.LeastRecentlyUsed => OfIdleTime(0),
-        EvictionOrder.LeastFrequentlyUsed => OfFrequency(Raise(FrequencyIn(mark), random)),
+        EvictionOrder.LeastFrequentlyUsed => OfFrequency(Raise(FrequencyIn(mark), count, random)),
         _ => mark,
     };
 
@@ -70,9 +70,14 @@ internal sealed class UsageMarks(EvictionOptions options, DeadlineClock clock)
 
     private static long IdleSecondsIn(uint mark, long now) => (now - (mark >> FrequencyBits)) & ((1 << SecondsBits) - 1);
 
-    private int Raise(int frequency, Random random)
+    private int Raise(int frequency, int count, Random random)
     {
-        long odds = Math.Max(0L, frequency - FirstFrequency) * options.LogFactor;
-        return frequency < byte.MaxValue && random.NextDouble() * (odds + 1) < 1 ? frequency + 1 : frequency;
+        for (; count > 0 && frequency < byte.MaxValue; count--)
+        {
+            long odds = Math.Max(0L, frequency - FirstFrequency) * options.LogFactor;
+            frequency += random.NextDouble() * (odds + 1) < 1 ? 1 : 0;
+        }
+
+        return frequency;
     }
 }

@@ -15,12 +15,15 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
 {
     private bool _hasRemoved;
 
+    // Slots updated from here on may yet be rolled back, and stay out of the counter history.
+    private Stamp _began;
+
     /// <summary>The newest stamp the call has taken.</summary>
     public Dot Dot { get; private set; }
 
     public void Begin(Dot dot)
     {
-        Dot = dot;
+        (Dot, _began) = (dot, dot.Stamp);
         _hasRemoved = false;
     }
 
@@ -94,6 +97,11 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     public RecordState Increment(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, CounterSum amount)
     {
+        if (context.Counters.IsKept && CounterHistory.SlotIn(old, Dot.Origin) is { } own)
+        {
+            context.Counters.Note(entry, element, own, _began);
+        }
+
         if (!TryCount(old, amount, out RecordState counted))
         {
             return Join(entry, kind, element, old, CellDelta.Increment(old.ToCell(), Dot, amount));
@@ -108,6 +116,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// <summary>Advances the call's own counter slot, which the record has.</summary>
     public CounterSlot Increment(KeyEntry entry, RecordKind kind, in CounterSlot current, CounterSum amount)
     {
+        context.Counters.Note(entry, element: default, current, _began);
         CounterSlot next = CounterSlot.Add(current, Dot, amount);
         int token = BeginRecord(entry, kind.Tag, default);
         CellCodec.WriteIncrement(effects.Body, next);
@@ -253,6 +262,15 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         EndRecord(token);
         _hasRemoved = true;
         return clear;
+    }
+
+    /// <summary>Writes an <see cref="OverwriteRecord"/>.</summary>
+    public void Overwrite(KeyEntry entry, ReadOnlySpan<byte> element)
+    {
+        var none = new VersionVector();
+        int token = BeginRecord(entry, JournalEntry.ClearTag, element);
+        none.Write(effects.Body.Reserve(none.EncodedLength));
+        EndRecord(token);
     }
 
     /// <summary>Deletes everything this node has applied, up to and with this write.</summary>

@@ -109,6 +109,7 @@ internal sealed class CallKeys(
         }
 
         Use(entry);
+        ReportUse(key);
 
         return new Key(call, name, entry);
     }
@@ -224,7 +225,13 @@ internal sealed class CallKeys(
         call.Footprint.Add(key);
         if (call.IsReading && state.IsVisible)
         {
+            if (!context.Cluster.UsesLocks)
+            {
+                context.Horizon.NoteRead(state);
+            }
+
             Hits++;
+            ReportUse(key);
             _glanced.StandFor(key.Hash, key.Partition, digestSeed: 0);
             _glanced.Value = state;
             return _glanced;
@@ -308,6 +315,15 @@ internal sealed class CallKeys(
         if (data.Ledger is { } ledger && !NoTouch)
         {
             ledger.Use(entry, random);
+        }
+    }
+
+    /// <summary>Logs a use for the other nodes that may evict the key.</summary>
+    private void ReportUse(scoped in KeyIdentity key)
+    {
+        if (data.Ledger is { Uses: { } uses } && !NoTouch && !context.Cluster.IsAlone)
+        {
+            uses.Add(key);
         }
     }
 

@@ -6,7 +6,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>The keys of a call that lie elsewhere: each needs a copy that is current, or an owner to get one from.</summary>
-internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallFootprint footprint, ColdNeeds needs)
+internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallFootprint footprint, ColdNeeds needs, CallBlindWrites blind)
 {
     /// <summary>Keys that the running command has opened and for which no owner answers; null for none.</summary>
     private List<KeyName>? _outOfReach;
@@ -22,7 +22,7 @@ internal sealed class CallLeases(KeyspaceData data, CausalContext context, CallF
             footprint.Add(used);
         }
 
-        if (context.Presence.IsHere(used.Partition, used.Name, footprint.Token))
+        if (context.Presence.IsHere(used.Partition, used.Name, footprint.Token) || blind.TryOpen(used))
         {
             return;
         }

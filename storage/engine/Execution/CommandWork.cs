@@ -49,6 +49,7 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
 
     public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)
     {
+        call.BeginCommand(command, _args);
         Reply reply = command.Run(new CommandCall(command, _args, call, writer, session, retry));
         call.EndCommand(command, _args);
         return reply;

@@ -78,11 +78,12 @@ internal sealed class EngineCall : KeyspaceCall
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
-        _leases = new CallLeases(data, context, Footprint, Needs);
+        Notices = new CallNotices(notifications);
+        BlindWrites = new CallBlindWrites(data, context, _deltas, _effects, _values, Needs, Notices);
+        _leases = new CallLeases(data, context, Footprint, Needs, BlindWrites);
         Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
         Keys = new CallKeys(this, data, context, _leases, Expiry, random);
         Names = new CallNames(data);
-        Notices = new CallNotices(notifications);
         Pages = new CallPages(data, reader, Needs, _effects);
         Flushes = new CallFlushes(this, data, context, reader, _deltas);
     }
@@ -185,6 +186,8 @@ internal sealed class EngineCall : KeyspaceCall
 
     public CallKeys Keys { get; }
 
+    public CallBlindWrites BlindWrites { get; }
+
     public CallExpiry Expiry { get; }
 
     public CallNames Names { get; }
@@ -276,6 +279,7 @@ internal sealed class EngineCall : KeyspaceCall
     public void End()
     {
         _elements.End();
+        BlindWrites.Reset();
         if (_undos.Count > 0)
         {
             _undos.Clear();
@@ -402,6 +406,10 @@ internal sealed class EngineCall : KeyspaceCall
         return isDone;
     }
 
+    /// <summary>The handler of a single command, or of one in a transaction, is about to run.</summary>
+    public void BeginCommand(CommandSpec command, CommandArgs args) =>
+        BlindWrites.BeginCommand(command, args, isOfClient: Footprint.IsFollowing && !IsOfMaster);
+
     /// <summary>The handler of a command has returned.</summary>
     public void EndCommand(CommandSpec command, CommandArgs args)
     {
@@ -410,6 +418,7 @@ internal sealed class EngineCall : KeyspaceCall
             return;
         }
 
+        BlindWrites.EndCommand();
         _leases.EndCommand(command, args);
         Footprint.AddGroupOf(command);
 
@@ -633,7 +642,16 @@ internal sealed class EngineCall : KeyspaceCall
     public override bool Discard(Key key)
     {
         bool existed = Delete(key);
-        if (_presence.IsPartial && Needs.IsEmpty)
+        if (!_presence.IsPartial || !Needs.IsEmpty)
+        {
+            return existed;
+        }
+
+        if (_types.Single is { } single && BlindWrites.HasJustOpened(NameOf(key.Name)))
+        {
+            BlindWrites.Delete(Keys.ForWrite(key), single.Kind);
+        }
+        else
         {
             Expiry.DeleteMissingPast(key);
         }

@@ -9,9 +9,11 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Deletes keys while the data is beyond its bound, and tells the writes that wait whether there is room. It
 /// deletes as DEL does, so journal, peers, watches and tracking need know nothing of eviction.</summary>
-internal sealed class Evictor(KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice)
+internal sealed class Evictor(KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage)
 {
-    private readonly EvictionPlan _plan = new(context.Presence.IsHere, partition => context.Cluster.Leads(partition));
+    private readonly EvictionPlan _plan =
+        new(context.Presence.IsHere, partition => usage.IsInEvictingRegion && context.Cluster.Leads(partition));
+
     private readonly List<Action<bool>> _waiting = [];
     private readonly List<Victim> _victims = [];
     private readonly CallTicket _ticket = new();
@@ -29,6 +31,8 @@ internal sealed class Evictor(KeyspaceData data, CausalContext context, CallRunn
         {
             do
             {
+                usage.ApplyReports();
+
                 // Before the survey, so that nobody is refused for what was deleted before it came.
                 while (data.Allowance.Waiting.TryDequeue(out Action<bool>? write))
                 {

@@ -69,7 +69,11 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
         {
             CommandArgs args = transaction.ArgsAt(i);
             indexes.Clear();
-            transaction.CommandAt(i).Keys.TryFind(args, indexes);
+            if (!call.BlindWrites.Allows(transaction.CommandAt(i), args))
+            {
+                transaction.CommandAt(i).Keys.TryFind(args, indexes);
+            }
+
             foreach (int index in indexes)
             {
                 call.RequireLease(call.NameOf(args[index]));
@@ -157,6 +161,7 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
         long started = time.GetTimestamp();
         int mark = writer.Length;
         object? found = transaction.FoundAt(index);
+        call.BeginCommand(command, transaction.ArgsAt(index));
         if (!call.TryRun(command, transaction.ArgsAt(index), session, writer, ref found, out Reply answer))
         {
             return;

@@ -196,12 +196,15 @@ internal sealed class EntryApplier(
             {
                 mayScan = true;
             }
-            else if (Preload.NeedKey(records.Partition, records.Name) is { Elements.IsPaged: true } key && !JournalEntry.IsMoment(records, out _))
+            else if (Preload.NeedKey(records.Partition, records.Name) is { Elements.IsPaged: true } key &&
+                !JournalEntry.IsMoment(records, out _) && !OverwriteRecord.IsOfElements(records))
             {
                 mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key);
                 if (records.Tag == JournalEntry.ClearTag)
                 {
-                    Preload.NeedSurvivors(key, VersionVector.Read(records.Delta, out _));
+                    Preload.NeedSurvivors(key, OverwriteRecord.Is(records.Tag, records.Element)
+                        ? OverwriteJoins.Settled(context, records.Partition, new OverwriteRecord(records.Element))
+                        : VersionVector.Read(records.Delta, out _));
                 }
                 else
                 {

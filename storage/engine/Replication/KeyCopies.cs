@@ -236,6 +236,34 @@ internal sealed class KeyCopies(
         }
     }
 
+    public bool TryTrim(KeyName key)
+    {
+        Shard shard = data.ShardOf(key.Partition);
+        lock (shard.Lock)
+        {
+            if (context.Presence.IsWhole(key.Partition) || IsAwaited(shard, key.Name) ||
+                shard.Find(data.HashOf(key.Name), key.Name) is not { Elements: not null } entry)
+            {
+                return false;
+            }
+
+            Stamp seen = context.Cluster.Leases!.SeenThrough(key.Partition);
+            bool isDelivered(StoredElement record) => record.State is { Cell: null } state && state.LastDot.Stamp <= seen;
+            if (!_ranges.ElementsOf(entry).Any(isDelivered))
+            {
+                return false;
+            }
+
+            List<StoredElement> kept = _ranges.Read(entry, from: [], to: null).FindAll(record => !isDelivered(record));
+            stamps.NoteDropped(key.Partition, seen);
+            context.Applied.ForgetOwn(key.Partition, new Dot(context.ClosedStamp(), context.Origin));
+            _effects.Drop(entry);
+            kept.ForEach(record => _effects.Set(entry, record.Suffix, record.State));
+            changes.Conclude(_effects, ChangeCause.Departure);
+            return true;
+        }
+    }
+
     public bool MayDrop(ushort partition, ReadOnlySpan<byte> name)
     {
         (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(name));
@@ -305,6 +333,9 @@ internal sealed class KeyCopies(
                 break;
             case JournalEntry.ClearTag when JournalEntry.IsMoment(record, out _):
                 break;
+            case JournalEntry.ClearTag when OverwriteRecord.Is(record.Tag, record.Element):
+                ReportOverwrite(key, new OverwriteRecord(record.Element), take);
+                break;
             case JournalEntry.ClearTag:
                 take(origin, key, default);
                 break;
@@ -312,6 +343,21 @@ internal sealed class KeyCopies(
                 WriteSuffix(record);
                 take(origin, key, _record.Written);
                 break;
+        }
+    }
+
+    /// <summary>What a blind write has removed is news to its writer too, so it is reported without an origin.</summary>
+    private void ReportOverwrite(ChangedKey key, in OverwriteRecord overwrite, ChangeTaker take)
+    {
+        if (overwrite.Elements.IsEmpty)
+        {
+            take(default, key, default);
+        }
+
+        for (var names = new RecordReader(overwrite.Elements); names.Remaining > 0;)
+        {
+            OverwriteJoins.ReadSuffix(data.Types, ref names, _record);
+            take(default, key, _record.Written);
         }
     }
 

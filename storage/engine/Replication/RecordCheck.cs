@@ -18,7 +18,7 @@ internal static class RecordCheck
     {
         if (tag == JournalEntry.ClearTag)
         {
-            return Clear(origins, delta);
+            return Stamp.Max(Clear(origins, delta), OverwriteRecord.Is(tag, element) ? OverwriteJoins.Check(types, element) : Stamp.Zero);
         }
 
         RecordKind? kind = tag == StorageKeys.RegisterTag ? null : KindOf(types, tag);

@@ -20,6 +20,7 @@ internal sealed class RecordJoins(
     private readonly KeyRange _ranges = new(data, reader);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly PurgingFlush _purge = new(data, context, reader, changes);
+    private OverwriteJoins? _overwrites;
     private bool _isReplay;
     private bool _isOfComparison;
     private long _moment = long.MaxValue;
@@ -51,7 +52,11 @@ internal sealed class RecordJoins(
 
         _isReplay = isReplay;
         long then = Math.Min(_moment, stamp.UnixMilliseconds);
-        if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
+        if (OverwriteRecord.Is(record.Tag, record.Element))
+        {
+            (_overwrites ??= new OverwriteJoins(data, context, reader, this)).Join(entry, new OverwriteRecord(record.Element));
+        }
+        else if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
         {
             _deadlines.MakeWay(entry, then, Effects);
             ExpireElements(entry, then, record.Tag, record.Element);
@@ -281,7 +286,9 @@ internal sealed class RecordJoins(
                 return;
             }
 
-            Put(entry, [tag], Joined(entry.Value.Hiding(null), delta, kind, entry));
+            RecordState value = Joined(entry.Value.Hiding(null), delta, kind, entry);
+            context.Counters.Note(entry, element, entry.Value, value);
+            Put(entry, [tag], value);
             return;
         }
 
@@ -297,6 +304,7 @@ internal sealed class RecordJoins(
             : Joined(old, delta, kind, entry);
         if (!joined.IsEmpty || !old.IsEmpty)
         {
+            context.Counters.Note(entry, element, old, joined);
             Put(entry, _suffix.Written, joined);
         }
     }
@@ -391,7 +399,7 @@ internal sealed class RecordJoins(
         !context.Faults.HasFlag(ReplicationFault.ApplyTwice) && context.IsApplied(partition, dot);
 
     /// <summary>Takes out of a collection what a clear vector covers, element by element where much stays.</summary>
-    private void ClearKey(KeyEntry entry, VersionVector clear, bool withCounters = false)
+    public void ClearKey(KeyEntry entry, VersionVector clear, bool withCounters = false)
     {
         if (entry.Elements is not { IsBlank: false } elements || TryEmpty(entry, clear, withCounters))
         {

@@ -165,6 +165,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Events:
                 EventsMessage.Add(_message, new KeyEvent(KeyEventKinds.Expired, new KeyName(0, [1]), TypeOrder: 0));
                 break;
+            case MessageKind.Usage:
+                return [(byte)kind, 7, (byte)HashKey.Name.Length, .. HashKey.Name];
             case MessageKind.Glance:
                 return GlanceMessages.Ask(id: 1, sender.Replica.Origin, [new(HashKey, replaces: false), new(new(0, [1]), replaces: true)]);
             case MessageKind.Glanced:

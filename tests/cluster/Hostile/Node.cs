@@ -39,6 +39,7 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
             outbox, keeper, replicator,
             new ReadThrough(
                 Site.Keyspace, new ReadOptions(), outbox, seed: number, keeper, replicator, replicator.Background, wake: static () => { }),
+            new UsageReports(((IReplica)Site.Keyspace).Usage, keeper, outbox),
             new Publication(new MessageHub(), outbox, static _ => 0, static () => { }),
             new RoutingProtocol(number, new RoutingOptions(), this, replicator, outbox),
             new ClockWatch(() => Site.Now, outbox));

@@ -16,7 +16,10 @@ public sealed class SettingTableTests
             Assert.StartsWith("MAREKVS_", setting.Variable);
             Assert.EndsWith(".", setting.Meaning);
             Assert.IsFalse(setting.Variable.StartsWith("MAREKVS_STORAGE_", StringComparison.Ordinal), setting.Variable);
-            Assert.IsFalse(setting.Variable.StartsWith("MAREKVS_CLUSTER_", StringComparison.Ordinal), setting.Variable);
+
+            // The prefix belongs to the cluster provider's settings, except for this one name.
+            Assert.AreEqual(
+                setting == SettingTable.IsLocal, setting.Variable.StartsWith("MAREKVS_CLUSTER_", StringComparison.Ordinal), setting.Variable);
         }
     }
 

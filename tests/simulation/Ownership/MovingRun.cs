@@ -7,8 +7,9 @@ internal static class MovingRun
 {
     /// <param name="seed">Where chance comes from.</param>
     /// <param name="watched">A key of which the history tells whenever it changes on a node.</param>
+    /// <param name="configure">Called whenever a node has started.</param>
     /// <returns>Null, or what is wrong; and what happened, line by line.</returns>
-    public static (string? Fault, IReadOnlyList<string> History) Run(int seed, string? watched = null)
+    public static (string? Fault, IReadOnlyList<string> History) Run(int seed, string? watched = null, Action<SimulatedNode>? configure = null)
     {
         var random = new Random(seed);
         var pace = new Pace(new Random(~seed), widest: seed % 10 == 5 ? 10 : 3);
@@ -25,6 +26,7 @@ internal static class MovingRun
         var chaos = new MovingChaos(cluster, workload, random);
         var joins = new JoinCheck(cluster, workload.Texts);
         (cluster.Started, cluster.Joined) = (joins.Started, joins.Joined);
+        cluster.Started += configure;
         return Observe(cluster, watched, () =>
         {
             cluster.Trace($"{cluster.Replicas} copies; journals keep {options.RetainBytes} bytes for peers");

@@ -10,6 +10,7 @@ internal static class HastyReads
         LeaseMilliseconds = random.Next(500, 3000),
         RenewBeforeMilliseconds = 200,
         DropAfterMilliseconds = random.Next(100, 2000),
+        DropBlindAfterMilliseconds = 200,
         NextOwnerMilliseconds = 150,
         AloneMilliseconds = 100,
         BeatMilliseconds = 50,

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Replication;
+
+namespace Marekvs.Cluster.Gossip.Reads;
+
+/// <summary>Tracks the remote keys that commands have written without a lease, for read-your-writes.</summary>
+/// <remarks>A fetch sets <see cref="KeyLease.IsFetching"/> and then takes the key's lock. So every write either waits for the fetch,
+/// or is queued here before the owner is asked.</remarks>
+internal sealed class BlindWrites(LeaseTable table, IKeyCopies copies) : IBlindWrites
+{
+    /// <summary>Owners of earlier protocol versions would not remove what a blind write replaces.</summary>
+    private const byte FirstVersion = 8;
+
+    private readonly ConcurrentQueue<(KeyName Key, Dot Write)> _written = new();
+    private readonly HashSet<ushort> _oldPeers = [];
+    private volatile bool _hasOldPeers;
+
+    public ClockWatch? Clocks { get; set; }
+
+    public bool MayWrite(ReadOnlySpan<byte> name) => !_hasOldPeers && table.Find(name) is not { IsFetching: true };
+
+    public void RaiseToClocks(VersionVector horizon) => Clocks?.RaiseToClocks(horizon);
+
+    public void NoteWritten(KeyName key, Dot write)
+    {
+        // The lease of a silent owner would otherwise count again as soon as that owner is heard.
+        table.Find(key.Name)?.HasBlindWrite = true;
+        _written.Enqueue((key, write));
+    }
+
+    public void Connect(ushort node, byte version)
+    {
+        _ = version < FirstVersion ? _oldPeers.Add(node) : _oldPeers.Remove(node);
+        _hasOldPeers = _oldPeers.Count > 0;
+    }
+
+    public void Follow(ClusterView view)
+    {
+        _oldPeers.RemoveWhere(node => view.Find(node) is null or { State: MemberState.Left });
+        _hasOldPeers = _oldPeers.Count > 0;
+    }
+
+    /// <summary>Enters the queued writes in the lease table.</summary>
+    /// <param name="adopt">Receives each key that was not in the table.</param>
+    public void Register(Action<KeyLease> adopt)
+    {
+        for (int left = _written.Count; left > 0 && _written.TryDequeue(out (KeyName Key, Dot Write) written); left--)
+        {
+            if (table.Find(written.Key.Name) is not { } lease)
+            {
+                adopt(lease = table.GetOrAdd(written.Key));
+            }
+
+            (lease.HasBlindWrite, lease.BlindWrite) = (true, (written.Write, copies.End));
+        }
+    }
+}

@@ -1,0 +1,256 @@
+using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Simulation.Tests.Reads;
+
+namespace Marekvs.Simulation.Tests.Local;
+
+/// <summary>Blind writes to remote keys wait for no peer, and leave the data that a single node would have.</summary>
+[TestClass]
+public sealed class BlindWriteTests
+{
+    [TestMethod]
+    [DataRow("INCRBY $k 5", "SET $k 10", "GET $k", "10")]
+    [DataRow("INCRBY $k 5", "MSET $k 10 {$k}2 x", "MGET $k {$k}2", "10 x")]
+    [DataRow("SET $k old EX 50", "SET $k new", "GET $k; TTL $k", "new :-1")]
+    [DataRow("SET $k old", "SET $k new EXAT 2000000000", "EXPIRETIME $k", ":2000000000")]
+    [DataRow("SET $k old EX 50; PERSIST $k", "PSETEX $k 50 new", "EXISTS $k", ":0")]
+    [DataRow("SADD $k a; EXPIRE $k 50", "SETEX $k 9 v; DEL $k; SADD $k b", "SCARD $k; TTL $k", ":1 :-1")]
+    [DataRow("INCRBY $k 5", "DEL $k", "EXISTS $k", ":0")]
+    [DataRow("HINCRBY $k f 5; HSET $k g 1 h 2", "UNLINK $k", "EXISTS $k", ":0")]
+    [DataRow("XADD $k * f v; XGROUP CREATE $k g 0", "DEL $k", "EXISTS $k", ":0")]
+    [DataRow("HINCRBY $k f 5; HINCRBY $k g 6", "HSET $k f 1", "HMGET $k f g", "1 6")]
+    [DataRow("HSET $k f 5; HPEXPIRE $k 100 FIELDS 1 f", "HMSET $k f 1", "HGET $k f", "1")]
+    [DataRow("HSET $k g 1; EXPIREAT $k 2000000000", "HSET $k f 1", "HLEN $k; EXPIRETIME $k", ":2 :2000000000")]
+    [DataRow("SADD $k a; PEXPIRE $k 10", "SADD $k b", "SCARD $k; TTL $k", ":1 :-1")]
+    [DataRow("ZINCRBY $k 5 m; ZADD $k 3 n", "ZADD $k 1 m", "ZRANGE $k 0 -1 WITHSCORES", "m 1 n 3")]
+    [DataRow("ZINCRBY $k 5 m", "GEOADD $k 13.361389 38.115556 m", "ZSCORE $k m", "3479099956230698")]
+    [DataRow("RPUSH $k b c", "RPUSH $k d; LPUSH $k a", "LRANGE $k 0 -1", "a b c d")]
+    public void Write_OverUnseenData_HasTheResultOfOneNode(string before, string write, string read, string expected)
+    {
+        using var mode = new LocalMode();
+        mode.Run(mode.Other, before);
+        mode.Cluster.Run(40);
+
+        mode.RunAtOnce(mode.Writer, write);
+
+        mode.Expect(read, expected);
+    }
+
+    [TestMethod]
+    [DataRow("SET $k 5 EXAT 2000000000", "SET $k 6 KEEPTTL; EXPIRETIME $k", "OK :2000000000")]
+    [DataRow("SET $k 5", "SET $k 6 GET", "5")]
+    [DataRow("ZADD $k 5 m", "ZADD $k GT 1 m", ":0")]
+    [DataRow("SADD $k m", "EVAL \"return redis.call('SADD', ARGV[1], 'm')\" 0 $k", ":0")]
+    public void Write_ThatUsesTheValue_FetchesIt(string before, string write, string expected)
+    {
+        using var mode = new LocalMode();
+        mode.Run(mode.Other, before);
+        mode.Cluster.Run(40);
+
+        Assert.AreEqual(expected, mode.Run(mode.Writer, write));
+    }
+
+    [TestMethod]
+    [DataRow("SET $k 10", "GET $k", "10")]
+    [DataRow("SET $k 10", "INCR $k", ":11")]
+    [DataRow("DEL $k", "GET $k", "")]
+    public void Read_WhileTheOwnersLackTheWrite_SeesIt(string write, string read, string expected)
+    {
+        using var mode = new LocalMode();
+        mode.Run(mode.Owners[0], "INCRBY $k 5");
+        mode.Cluster.Run(3000);
+        HoldStreams(mode, (from, _) => from == mode.Writer.Number);
+        mode.RunAtOnce(mode.Writer, write);
+
+        SteppedClient reader = mode.Send(mode.Writer, read);
+        mode.Cluster.RunUntil(reader.GoOn, 200);
+        mode.Cluster.Network.Release(mode.Cluster.Now);
+
+        Assert.AreEqual(expected, mode.Finish(reader));
+    }
+
+    [TestMethod]
+    [DataRow("INCR $k", "SET $k 100", "GET $k", "120")]
+    [DataRow("INCR $k", "DEL $k", "GET $k", "20")]
+    [DataRow("HINCRBY $k f 1", "HSET $k f 100", "HGET $k f", "120")]
+    public void Increments_ThatOvertakeTheWrite_AllCount_AndEarlierOnesDoNot(string increment, string write, string read, string expected)
+    {
+        using var mode = new LocalMode();
+        void count()
+        {
+            for (int i = 0; i < 10; i++, mode.Cluster.Step())
+            {
+                mode.Run(mode.Owners[0], increment);
+                mode.Run(mode.Other, increment);
+            }
+        }
+
+        count();
+        mode.Cluster.Run(40);
+        HoldStreams(mode, (from, _) => from == mode.Writer.Number);
+        mode.RunAtOnce(mode.Writer, write);
+        count();
+        mode.Cluster.Network.Release(mode.Cluster.Now);
+
+        mode.Expect(read, expected);
+    }
+
+    [TestMethod]
+    public void Delete_AtANodeWithAFastClock_SparesALaterWrite()
+    {
+        using var mode = new LocalMode();
+        mode.Writer.Time.Jump(TimeSpan.FromSeconds(3));
+
+        mode.RunAtOnce(mode.Writer, "DEL $k");
+        mode.RunAtOnce(mode.Owners[0], "SADD $k later");
+
+        mode.Expect("SMEMBERS $k", "later");
+    }
+
+    [TestMethod]
+    public void Delete_DuringANetworkPartition_SparesTheOtherSidesWrites()
+    {
+        using var mode = new LocalMode();
+        mode.Run(mode.Owners[0], "SADD $k before");
+        mode.Cluster.Run(300);
+        mode.Cluster.CutOff(mode.Writer);
+        mode.Cluster.Run(1000);
+        mode.Run(mode.Owners[0], "SADD $k during");
+        mode.Cluster.Run(300);
+
+        mode.RunAtOnce(mode.Writer, "DEL $k");
+        mode.Cluster.Heal();
+        mode.Cluster.Run(2000);
+
+        mode.Expect("SMEMBERS $k", "during");
+    }
+
+    [TestMethod]
+    public void Write_ThatOnlyOneOwnerHadWhenItWasReplaced_GoesEverywhere()
+    {
+        using var mode = new LocalMode();
+        HoldStreams(mode, (from, to) => (from, to) == (mode.Owners[0].Number, mode.Owners[1].Number));
+        mode.Run(mode.Owners[0], "INCRBY $k 5");
+        mode.Cluster.Run(40);
+        mode.RunAtOnce(mode.Writer, "SET $k 10");
+        mode.Cluster.Run(40);
+        mode.Cluster.Network.Release(mode.Cluster.Now);
+        mode.Cluster.Run(4000);
+
+        mode.Expect("GET $k", "10");
+    }
+
+    [TestMethod]
+    [DataRow(0)]
+    [DataRow(50)]
+    public void Write_SurvivesACrashOfAllNodes(int crashAfter)
+    {
+        using var mode = new LocalMode();
+        mode.Run(mode.Owners[0], "INCRBY $k 5");
+        mode.Cluster.Run(40);
+        mode.RunAtOnce(mode.Writer, "SET $k 10");
+        mode.Cluster.Run(crashAfter);
+
+        mode.Cluster.Nodes.ForEach(node => mode.Cluster.Kill(node, backAfter: 100));
+        mode.Cluster.Settle(withCopies: true);
+
+        mode.Expect("GET $k", "10");
+    }
+
+    [TestMethod]
+    [DataRow("SET $k v")]
+    [DataRow("PSETEX $k 50 v")]
+    public void StaleCopy_OfAnotherType_DoesNotDecideTheReply(string stale)
+    {
+        using var mode = new LocalMode();
+        mode.RunAtOnce(mode.Writer, stale);
+        mode.Cluster.Run(40);
+        mode.Run(mode.Owners[0], "DEL $k; SADD $k a");
+        mode.Cluster.Run(40);
+
+        Assert.AreEqual(":1", mode.Run(mode.Writer, "SADD $k b"));
+        mode.Expect("SCARD $k", ":2");
+    }
+
+    [TestMethod]
+    public void Write_BesideANodeOfAnEarlierVersion_AsksAnOwner()
+    {
+        using var mode = new LocalMode();
+        mode.Other.Version = 7;
+        mode.Cluster.Kill(mode.Other, backAfter: 100);
+        mode.Cluster.Settle();
+
+        Assert.IsFalse(mode.Send(mode.Writer, "SET $k v").GoOn());
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Delete_OfALargeCollection_MovesNoElements_AndLeavesNoTombstonesForThem(bool isCold)
+    {
+        using var mode = new LocalMode(isCold: isCold);
+        mode.Run(mode.Owners[0], $"SADD $k {string.Join(' ', Enumerable.Range(0, 2000))}");
+        mode.Cluster.Run(6000);
+        mode.Cluster.Network.Traffic.Clear();
+
+        mode.RunAtOnce(mode.Writer, "DEL $k");
+        mode.Cluster.Run(30);
+
+        Assert.IsLessThan(2, mode.Owners.Max(owner => owner.Keyspace.Data.Tombstones.Count));
+        mode.Expect("EXISTS $k", ":0");
+        Assert.IsLessThan(10_000, mode.Cluster.Network.Traffic.Bytes(_ => true));
+    }
+
+    [TestMethod]
+    public void NewKeys_AtASustainedRate_CauseNoRequests_AndDoNotPileUp()
+    {
+        using var mode = new LocalMode();
+        mode.Cluster.Network.Traffic.Clear();
+        for (int i = 0; i < 1500; i++, mode.Cluster.Step())
+        {
+            mode.RunAtOnce(mode.Writer, (i % 3) switch { 0 => $"SET {{$k}}{i} v", 1 => $"HSET {{$k}}{i} f v", _ => $"DEL {{$k}}{i}" });
+            Assert.IsTrue(mode.Cluster.Nodes.TrueForAll(node => node.Keyspace.Context.Clears.IsEmpty));
+        }
+
+        Assert.AreEqual(0, Requests(mode), $"{mode.Cluster.Network.Traffic}");
+        Assert.IsLessThan(600, mode.Writer.Reads!.Table.Count);
+        mode.Cluster.Run(100);
+        Assert.AreEqual(1000, mode.Owners[0].Keyspace.Statistics.Keys);
+    }
+
+    [TestMethod]
+    public void Producer_ThatOnlyPushes_KeepsOnlyItsRecentElements()
+    {
+        using var mode = new LocalMode();
+        for (int i = 0; i < 1500; i++, mode.Cluster.Step())
+        {
+            Assert.IsLessThan(600, mode.Send(mode.Writer, $"RPUSH $k {i}").Reply!.Number);
+        }
+
+        mode.Expect("LLEN $k; LINDEX $k 0; LINDEX $k -1", ":1500 0 1499");
+    }
+
+    [TestMethod]
+    public void OnlyTheFirstUseOfAValue_TakesARoundTrip()
+    {
+        using var mode = new LocalMode();
+        string far = mode.Cluster.Keys("far").First(key => !mode.Writer.Replica.Holdings.IsHeld(Ownership.MovingCluster.PartitionOf(key)));
+        string script = $"EVAL \"return redis.call('INCR', KEYS[1]) + redis.call('INCR', KEYS[2])\" 2 $k {far}";
+        mode.Cluster.SetLatency(withinRegion: 50, betweenRegions: 0);
+        long start = mode.Cluster.Now;
+        mode.RunAtOnce(mode.Writer, "SET $k 10");
+        Assert.AreEqual((":12", 1), (mode.Run(mode.Writer, script), (mode.Cluster.Now - start) / 100));
+
+        mode.Cluster.Network.Traffic.Clear();
+        Assert.AreEqual(":14", mode.RunAtOnce(mode.Writer, script));
+        Assert.AreEqual("12 2", mode.RunAtOnce(mode.Writer, $"MGET $k {far}"));
+        Assert.AreEqual(":13 :1", mode.RunAtOnce(mode.Writer, "INCR $k; EXPIRE $k 100"));
+        mode.Cluster.Run(200);
+        Assert.AreEqual(0, Requests(mode), $"{mode.Cluster.Network.Traffic}");
+    }
+
+    private static long Requests(LocalMode mode) => mode.Cluster.Network.Traffic.Messages(
+        flow => flow.From == mode.Writer.Number && flow.Kind != MessageKind.Taken && mode.Writer.Reads!.Takes(flow.Kind));
+
+    private static void HoldStreams(LocalMode mode, Func<ushort, ushort, bool> isHeld) =>
+        mode.Cluster.Network.Holds = (from, to, bytes) => (MessageKind)bytes[0] == MessageKind.Batch && isHeld(from, to);
+}
