@@ -90,7 +90,11 @@ internal sealed class KeyspaceData
     public bool IsTooLargeToCache(KeyEntry? entry) => entry?.Elements is { IsVisible: true } elements &&
         (elements.Cost > Limits.CachedCollectionBytesMax ||
             (elements.Counts.Total > Limits.CachedElementsMax && Types.TypeOf(entry) is { } type &&
-                elements.CountOf(type.Kind.Tag) > Limits.CachedElementsMax));
+                HasManyOfOneKind(elements, type)));
+
+    /// <summary>The first kind alone does not tell: that of a stream is its header.</summary>
+    private static bool HasManyOfOneKind(Collection elements, KeyType type) =>
+        type.Kinds.Any(kind => elements.CountOf(kind.Tag) > Limits.CachedElementsMax);
 
     /// <summary>Elements up to which a delete that no applied vector tells of leaves a tombstone for each. A larger one is
     /// remembered as a vector, which every record that is joined in its partition has to pass.</summary>

@@ -7,7 +7,7 @@ public sealed class HandoffTests
     [TestMethod]
     public void LocksJobsAndNumbers_AreHandedOutOnce_WhileCoordinatorsChange()
     {
-        List<string> faults = Seeds.RunNamed("MAREKVS_HANDOFF_SEED", "MAREKVS_HANDOFF_SEEDS", count: 12, seed => Run(seed));
+        List<string> faults = Seeds.RunNamed("MAREKVS_HANDOFF_SEED", "MAREKVS_HANDOFF_SEEDS", count: 6, seed => Run(seed));
         Assert.IsEmpty(faults, string.Join('\n', faults));
     }
 

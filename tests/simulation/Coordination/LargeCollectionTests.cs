@@ -87,7 +87,7 @@ public sealed class LargeCollectionTests : IDisposable
     [TestMethod]
     public void BlockedRead_IsWokenAtTheOwner()
     {
-        _timed.Time(new RoutedClient(Cluster.Nodes[1]), Enumerable.Range(1, 300).Select(i => $"XADD {_key} {i}-0 f {new string('v', 4000)}"));
+        _timed.Time(new RoutedClient(Cluster.Nodes[1]), Enumerable.Range(1, Size).Select(i => $"XADD {_key} {i}-0 f v"));
         Cluster.Run(1000);
         Cluster.Network.Traffic.Clear();
         _client.Send(Lines("XREAD BLOCK 0 STREAMS K $"));
