@@ -104,9 +104,11 @@ case "$command" in
   compat) dotnet run -c Release --project tests/compat -- suite "$@" ;;
   sim)
     export MAREKVS_TEST_LONG=1
-    # Nodes keep a part each, unless MAREKVS_SIM_KIND names seeds in which they keep everything.
+    # Nodes keep a part each, unless MAREKVS_SIM_KIND names regions, or seeds in which they keep everything.
     variable=MAREKVS_OWNERSHIP_SEED one=ManySeeds_NothingIsLost many=ManySeeds_NothingIsLost
-    if [[ -n ${MAREKVS_SIM_KIND:-} ]]; then
+    if [[ ${MAREKVS_SIM_KIND:-} == regions ]]; then
+      variable=MAREKVS_REGIONS_SEED one=ManySeeds_EveryRegion many=ManySeeds_EveryRegion
+    elif [[ -n ${MAREKVS_SIM_KIND:-} ]]; then
       variable=MAREKVS_SIM_SEED one=OneSeed many=ManySeeds_Becomes
     fi
     if [[ ${1:-} == *-* ]]; then

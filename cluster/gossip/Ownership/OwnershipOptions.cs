@@ -54,7 +54,7 @@ internal sealed record OwnershipOptions
     /// <summary>Time between two looks at whether all members are at rest.</summary>
     public long RestMilliseconds { get; init; } = 2000;
 
-    /// <summary>What a node holds is told again after this time, though nothing has changed.</summary>
+    /// <summary>What a node holds is told again after this time, though nothing has changed, until the node is quiet.</summary>
     public long TellMilliseconds { get; init; } = 5000;
 
     /// <summary>Time without a change of members or replicas after which a node reports less often.</summary>

@@ -21,7 +21,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly IReplica _replica;
     private readonly OwnershipOptions _options;
     private readonly IPartitionHoldings _holdings;
-    private readonly Dictionary<ushort, PeerHoldings> _peers = [];
+    private readonly PeerDirectory _peers = new();
     private readonly TakeOver _takeOver;
     private readonly HandOver _handOver;
     private readonly Deliveries _deliveries;
@@ -30,8 +30,6 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly RetiredOrigins _retired;
     private readonly long[] _changedAt = new long[Limits.Partitions];
     private readonly Dictionary<ushort, long> _leftAt = [];
-    private PeerHoldings[] _ordered = [];
-    private PeerHoldings[] _regional = [];
     private ClusterView? _view;
     private Shares? _shares;
     private PartitionSet _wanted = PartitionSet.None;
@@ -92,7 +90,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool TracksHoldings => _tracksHoldings;
 
     /// <summary>Whether a connected node of this region is sharded.</summary>
-    public bool HasShardedPeer => Array.Exists(_regional, static peer => peer.IsSharded);
+    public bool HasShardedPeer => Array.Exists(_peers.Regional, static peer => peer.IsSharded);
 
     /// <summary>Whether no migration or handoff depends on frequent reports, as of the last tick.</summary>
     public bool IsQuiet { get; private set; }
@@ -102,7 +100,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Whether some partition of this node has no serving holder in its region to catch up with.</summary>
     public bool NeedsOtherRegions => _hasOtherRegions &&
-        !_holdings.Held.Union(_wanted).Intersect(_options.Partitions).IsWithin(HeldBy(_regional.Where(peer => peer.IsServing)));
+        !_holdings.Held.Union(_wanted).Intersect(_options.Partitions).IsWithin(_peers.ServedInRegion);
 
     /// <summary>See <see cref="OwnershipPlan.IsRegionClosing"/>.</summary>
     public bool IsRegionClosing { get; private set; }
@@ -153,17 +151,17 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public HolderMap Holders => Volatile.Read(ref _holders);
 
     /// <summary>Why partitions are not here yet, for people.</summary>
-    public string Missing => _takeOver.Describe(_ordered);
+    public string Missing => _takeOver.Describe(_peers.All);
 
     /// <summary>What the owners of a partition have of what this node wrote there, for people.</summary>
     public string DescribeDelivery(ushort partition) => _deliveries.Describe(
         partition, OtherOwners(partition), HandOver.OwnPast(_replica));
 
     /// <summary>Why partitions are still here that go to others, for people.</summary>
-    public string LeftOver => _view is null ? "" : _handOver.Describe(_view, _peers);
+    public string LeftOver => _view is null ? "" : _handOver.Describe(_view, _peers.ByNode);
 
     /// <summary>What is known of the peers.</summary>
-    public IReadOnlyCollection<PeerHoldings> Peers => _ordered;
+    public IReadOnlyCollection<PeerHoldings> Peers => _peers.All;
 
     /// <summary>See <see cref="IKeyLeases.AppliedElsewhere"/>; a new vector after every change.</summary>
     public VersionVector AppliedElsewhere { get; private set; } = new();
@@ -191,7 +189,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public int OutOfReach => _takeOver.BegunAnew.Union(IsAnyDown ? MissingInRegion : PartitionSet.None).Count;
 
     /// <summary>Partitions that neither this node nor a connected one holds.</summary>
-    public PartitionSet WithoutReplica => _options.Partitions.Except(_holdings.Held).Except(HeldBy(_ordered));
+    public PartitionSet WithoutReplica => _options.Partitions.Except(_holdings.Held).Except(_peers.HeldAnywhere);
 
     /// <summary>Whether all that this node wrote at copies was with the owners when it looked last.</summary>
     public bool HasDelivered => _deliveries.Count == 0;
@@ -201,7 +199,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool IsHandedOver => !TracksHoldings || _view is null || _view.Self.State switch
     {
         MemberState.Active => false,
-        MemberState.Leaving => _deliveries.Offered.Count == 0 && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)),
+        MemberState.Leaving => _deliveries.Offered.Count == 0 && _holdings.Held.IsWithin(_shares!.WithOwners(_peers.ByNode)),
         _ => true,
     };
 
@@ -210,7 +208,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     private bool IsAllHeldElsewhere => _holdings.Held.Count == 0 || (_view is not null &&
         _view.Members.Any(m => m is { IsSelf: false, State: MemberState.Active }) &&
-        _view.Self.State != MemberState.Active && _holdings.Held.IsWithin(_shares!.WithOwners(_peers)));
+        _view.Self.State != MemberState.Active && _holdings.Held.IsWithin(_shares!.WithOwners(_peers.ByNode)));
 
     /// <summary>Whether a node that leaves has nothing to wait for. When all stop at once, nobody takes anything over.</summary>
     public bool MayStop => IsHandedOver || AreAllLeaving;
@@ -224,7 +222,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether a replica may exist that commands cannot reach.</summary>
     private bool IsAnyDown => _isAnyDown || _hasOtherRegions || AwaitsBackups;
 
-    private PartitionSet MissingInRegion => _options.Partitions.Except(_holdings.Held).Except(HeldBy(_regional));
+    private PartitionSet MissingInRegion => _options.Partitions.Except(_holdings.Held).Except(_peers.HeldInRegion);
 
     /// <summary>Whether this node may hold all partitions in name only, as an empty fully replicated one does. It then reports
     /// none, or a sharded region could take its empty partitions for complete.</summary>
@@ -233,23 +231,14 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Whether a new node has to wait because its region lacks partitions that exist, or may exist, in another one.</summary>
     private bool IsRegionIncomplete => IsUnproven
-        ? AwaitsOwners && !_options.Partitions.IsWithin(HeldBy(_ordered)) && _takeOver.IsAnyAbsent(_ordered)
-        : IsBootstrapping && !_regional.Any(peer => peer.IsServing) && !MissingInRegion.IsWithin(WithoutReplica);
+        ? AwaitsOwners && !_options.Partitions.IsWithin(_peers.HeldAnywhere) && _takeOver.IsAnyAbsent(_peers.All)
+        : IsBootstrapping && !_peers.Regional.Any(peer => peer.IsServing) && !MissingInRegion.IsWithin(WithoutReplica);
 
     /// <summary>Whether a drain must hand this node's data to a peer.</summary>
     public bool IsSuccessor(ushort node) => PeerOf(node) is var peer && (!peer.IsInOtherRegion || (IsRegionClosing && peer.IsServing));
 
     /// <summary>How many reachable members of this region have a complete copy of a partition, this node included.</summary>
-    public int CopiesOf(ushort partition)
-    {
-        int copies = _holdings.IsHeld(partition) ? 1 : 0;
-        foreach (PeerHoldings peer in _regional)
-        {
-            copies += peer.Holds(partition) ? 1 : 0;
-        }
-
-        return copies;
-    }
+    public int CopiesOf(ushort partition) => (_holdings.IsHeld(partition) ? 1 : 0) + _peers.HoldersInRegion(partition);
 
     /// <summary>Whether nobody who can be reached has a partition, while somebody is down who may.</summary>
     public bool IsOutOfReach(ushort partition) => IsAnyDown && CopiesOf(partition) == 0;
@@ -259,7 +248,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         PartitionSet held = _holdings.Held;
         bool lacksOwn = held.Except(Holding.Whole).Members.Any(partition => !_holdings.IsWhole(partition, []));
-        _freshStarts.Look(lacksOwn || _regional.Any(peer => peer.IsHollowBeyond(held)), now);
+        _freshStarts.Look(lacksOwn || _peers.Regional.Any(peer => peer.IsHollowBeyond(held)), now);
     }
 
     /// <summary>Finds out what the owners of the partitions not held here have of what this node wrote there.</summary>
@@ -294,7 +283,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether a peer in this region has a complete copy of a partition, and no other one has a copy that is fresher.</summary>
     public bool IsHeldBy(ushort node, ushort partition)
     {
-        int freshness = _peers.GetValueOrDefault(node) is { IsInOtherRegion: false } peer ? peer.FreshnessOf(partition) : 0;
+        int freshness = _peers.ByNode.GetValueOrDefault(node) is { IsInOtherRegion: false } peer ? peer.FreshnessOf(partition) : 0;
         return freshness > 0 && (freshness == PeerHoldings.FreshnessMax || _options.Fault == OwnershipFault.AskAnyHolder ||
             freshness == BestFreshnessOf(partition));
     }
@@ -347,14 +336,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Follow(ClusterView view, long now)
     {
         (_view, _movedAt) = (view, now);
+        _peers.Follow(view);
         string region = view.Self.Region;
-        foreach (ClusterMember member in view.Members.Where(m => !m.IsSelf))
-        {
-            PeerHoldings peer = PeerOf(member.Origin.Node);
-            (peer.IsServing, peer.IsInOtherRegion) = (member.State is MemberState.Active or MemberState.Leaving, member.Region != region);
-        }
-
-        SortPeers();
         (_hasOtherRegions, IsRegionClosing) = (view.Regions.Any(other => other != region), OwnershipPlan.IsRegionClosing(view));
         if (Keeps == Keeping.AllWhileFew && OwnershipPlan.IsLarge(view))
         {
@@ -364,7 +347,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             (m.Keeps == Keeping.Part || PeerOf(m.Origin.Node).IsSharded)))
         {
             TrackHoldings();
-            _own.Update(_ordered);
+            _own.Update(_peers.All);
             TellAll(now);
         }
 
@@ -450,7 +433,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     public void Tick(long now)
     {
-        FinalRepair.Answer(_ordered, _holdings);
+        FinalRepair.Answer(_peers.All, _holdings);
         if (!TracksHoldings || _view is null || !IsSettled || now < _lookAt)
         {
             return;
@@ -470,7 +453,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         ForgetLeft(now);
-        _takeOver.Look(_ordered);
+        _takeOver.Look(_peers.All);
         if (!IsPartial)
         {
             _isStale |= HasHoles || _replica.Partitions.IsUneven;
@@ -478,8 +461,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
         else if (!IsInOrder())
         {
             _isStale = true;
-            PartitionSet withOwners = _shares!.WithOwners(_peers);
-            _handOver.Look(_view, _peers, withOwners.Except(_wanted));
+            PartitionSet withOwners = _shares!.WithOwners(_peers.ByNode);
+            _handOver.Look(_view, _peers.ByNode, withOwners.Except(_wanted));
             if (!IsLoading)
             {
                 GiveUp(withOwners, now);
@@ -515,15 +498,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         _isStale = false;
-        if (_own.Update(_ordered))
+        if (_own.Update(_peers.All))
         {
             TellAll(_lookAt);
         }
 
-        Volatile.Write(ref _holders, HolderMap.Of(Holding, _replica.Origin, _ordered, _view));
+        Volatile.Write(ref _holders, HolderMap.Of(Holding, _replica.Origin, _peers.All, _view));
     }
-
-    private static PartitionSet HeldBy(IEnumerable<PeerHoldings> peers) => peers.Aggregate(PartitionSet.None, (held, peer) => held.Union(peer.Held));
 
     private void FollowOwners(ClusterView view, long now)
     {
@@ -575,7 +556,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private void GoOver()
     {
         KeepPart();
-        _own.Update(_ordered);
+        _own.Update(_peers.All);
         TellAll(_lookAt);
         WentOver();
     }
@@ -632,9 +613,9 @@ internal sealed class PartitionKeeper : IPeerProtocol
             Array.TrueForAll(OtherOwners(partition), owner => _deliveries.HasPast(owner, partition, written, past)));
     }
 
-    private int BestFreshnessOf(ushort partition) => _regional.Max(peer => peer.FreshnessOf(partition));
+    private int BestFreshnessOf(ushort partition) => _peers.Regional.Max(peer => peer.FreshnessOf(partition));
 
-    private bool IsWriter(Origin origin) => origin == _replica.Origin || _peers.GetValueOrDefault(origin.Node)?.Origin == origin;
+    private bool IsWriter(Origin origin) => origin == _replica.Origin || _peers.ByNode.GetValueOrDefault(origin.Node)?.Origin == origin;
 
     /// <summary>Whether a member may be one that keeps everything, and so takes it that all others do.</summary>
     private bool MayKeepAll(ClusterMember member) => !member.IsSelf && PeerOf(member.Origin.Node) is var peer && member.State switch
@@ -669,7 +650,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private void TakeIn(long now)
     {
         bool isJoining = _view!.Self.State == MemberState.Joining;
-        PartitionSet spared = OwnershipPlan.IsPassing(_view) ? HeldBy(_regional) : PartitionSet.None;
+        PartitionSet spared = OwnershipPlan.IsPassing(_view) ? _peers.HeldInRegion : PartitionSet.None;
         long delayOf(ushort partition) =>
             Math.Max(_options.TakeOverMilliseconds, spared.Contains(partition) ? _options.StandInMilliseconds : 0);
         PartitionSet due = _wanted.Except(_holdings.Held).Except(_takeOver.Partitions).Filter(partition =>
@@ -679,7 +660,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         _handOver.Forget(due);
         foreach (ushort partition in due.Members)
         {
-            foreach (PeerHoldings peer in _ordered)
+            foreach (PeerHoldings peer in _peers.All)
             {
                 peer.SetCompared(partition, false);
             }
@@ -687,7 +668,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         // What came of a partition until the view changed goes as it would if it had all come.
         var abandoned = new List<ushort>();
-        List<ushort> complete = _takeOver.TakeComplete(_wanted, _ordered, now, abandoned);
+        List<ushort> complete = _takeOver.TakeComplete(_wanted, _peers.All, now, abandoned);
         PartitionSet attached = _holdings.Attached;
         _handOver.Add(abandoned.Where(partition => !attached.Contains(partition)));
         _freshStarts.BeforeHolding(complete);
@@ -742,27 +723,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private void TellAll(long now)
     {
         (_tellAt, _wasUnproven) = (now + _options.TellMilliseconds, IsUnproven);
-        foreach (PeerHoldings peer in _ordered.Where(peer => peer.IsConnected))
+        foreach (PeerHoldings peer in _peers.All.Where(peer => peer.IsConnected))
         {
             _own.Tell(peer.Node, IsPartial, IsUnproven);
         }
     }
 
-    private void SortPeers()
-    {
-        _ordered = [.. _peers.Values.OrderBy(peer => peer.Node)];
-        _regional = Array.FindAll(_ordered, peer => !peer.IsInOtherRegion);
-    }
-
-    private PeerHoldings PeerOf(ushort node)
-    {
-        if (!_peers.TryGetValue(node, out PeerHoldings? peer))
-        {
-            peer = new PeerHoldings(node);
-            _peers.Add(node, peer);
-            SortPeers();
-        }
-
-        return peer;
-    }
+    private PeerHoldings PeerOf(ushort node) => _peers.GetOrAdd(node);
 }
