@@ -220,7 +220,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private bool IsUnknown => !_hasMet && _view is null or { Self.State: MemberState.Joining };
 
     /// <summary>Whether a replica may exist that commands cannot reach.</summary>
-    private bool IsAnyDown => _isAnyDown || _hasOtherRegions || AwaitsBackups;
+    private bool IsAnyDown => _isAnyDown || _hasOtherRegions || AwaitsBackups || Array.Exists(_peers.All, static peer => peer.HasUnmetMembers);
 
     private PartitionSet MissingInRegion => _options.Partitions.Except(_holdings.Held).Except(_peers.HeldInRegion);
 

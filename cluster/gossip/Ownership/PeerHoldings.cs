@@ -63,6 +63,9 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>Those of this connection.</summary>
     public SyncRequests Syncs { get; private set; } = new();
 
+    /// <summary>Its last reported <see cref="StatusMessage.HasUnmetMembers"/>.</summary>
+    public bool HasUnmetMembers => _status?.HasUnmetMembers == true;
+
     /// <summary>The origin it writes under; null until it is known.</summary>
     public Origin? Origin => _status?.Origin;
 

@@ -154,10 +154,11 @@ internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
 
     /// <summary>Whether it is not known of some member what it has. Who left has handed everything over.</summary>
     public bool IsAnyAbsent(IReadOnlyCollection<PeerHoldings> peers) =>
-        AwaitsBackups || _view!.Unmet.Count > 0 || _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
+        AwaitsBackups || _view!.Unmet.Count > 0 || peers.Any(peer => peer.HasUnmetMembers) ||
+        _view.Members.Any(m => !m.IsSelf && m.State != MemberState.Left && !HasTold(m, peers));
 
     private static bool HasTold(ClusterMember member, IReadOnlyCollection<PeerHoldings> peers) =>
-        peers.Any(peer => peer.Node == member.Origin.Node && peer is { IsConnected: true, Holding: not null });
+        peers.Any(peer => peer.Node == member.Origin.Node && peer is { IsConnected: true, Holding: not null, Origin: not null });
 
     /// <summary>All holders, but those of other regions only if none in this region is serving.</summary>
     private static void FindDonors(ushort partition, PeerHoldings[] peers, List<PeerHoldings> donors)

@@ -33,6 +33,7 @@ internal sealed class Replicator(
     private ushort[] _left = [];
     private ushort[] _serving = [];
     private ushort[] _joining = [];
+    private bool _hasUnmetMembers;
     private uint _rounds;
     private long _activeAt;
     private long? _throttledAt;
@@ -115,6 +116,7 @@ internal sealed class Replicator(
         ILookup<bool, ushort> others = view.Members.Where(m => !m.IsSelf)
             .ToLookup(m => m.State == MemberState.Left, m => m.Origin.Node);
         _members = [.. others[false], .. unmet];
+        _hasUnmetMembers = view.Unmet.Count > 0;
         _left = [.. others[true]];
         _serving = [.. view.Members.Where(m => m.State == MemberState.Active).Select(m => m.Origin.Node)];
         _joining = [.. view.Members.Where(m => m.State == MemberState.Joining).Select(m => m.Origin.Node)];
@@ -317,6 +319,7 @@ internal sealed class Replicator(
                 ExpiredThrough = expired,
                 SyncAsked = syncs.Asked,
                 SyncDone = syncDone,
+                HasUnmetMembers = _hasUnmetMembers,
             }.Write(_message);
             Send(session, Lane.Prompt, _message.ToArray());
         }

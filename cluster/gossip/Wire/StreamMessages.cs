@@ -94,7 +94,7 @@ internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Sy
 
 /// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |
 /// expired through u64 | sync asked u64 | sync done u64</c>. Earlier versions neither send nor read the last three, and
-/// nothing waits for them then.</summary>
+/// nothing waits for them then. A trailing byte 1, which they ignore, is <see cref="HasUnmetMembers"/>.</summary>
 /// <param name="Origin">Who writes.</param>
 /// <param name="End">Where its journal ends.</param>
 /// <param name="Holding">The version of what it holds (see HoldingMessage).</param>
@@ -110,6 +110,9 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
     /// <summary>The last such request of the receiver that it has done.</summary>
     public ulong SyncDone { get; init; } = ulong.MaxValue;
 
+    /// <summary>Whether it remembers members that it has not seen since its start, and so cannot gossip about.</summary>
+    public bool HasUnmetMembers { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Status);
@@ -120,6 +123,10 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
         writer.WriteUInt64(ExpiredThrough.Value);
         writer.WriteUInt64(SyncAsked);
         writer.WriteUInt64(SyncDone);
+        if (HasUnmetMembers)
+        {
+            writer.WriteByte(1);
+        }
     }
 
     public static StatusMessage Read(ref RecordReader reader, ReadOnlySpan<byte> message)
@@ -131,6 +138,7 @@ internal readonly record struct StatusMessage(Origin Origin, JournalCursor End, 
             ExpiredThrough = new Stamp(reader.ReadUInt64()),
             SyncAsked = reader.ReadUInt64(),
             SyncDone = reader.ReadUInt64(),
+            HasUnmetMembers = reader.Remaining > 0 && reader.ReadByte() == 1,
         };
     }
 }

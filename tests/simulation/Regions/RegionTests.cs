@@ -106,6 +106,27 @@ public sealed class RegionTests : IDisposable
     }
 
     [TestMethod]
+    [DataRow("eu", Keeping.Part)]
+    [DataRow("us", Keeping.Part)]
+    [DataRow("us", Keeping.All)]
+    public void NewNode_StartsNoPartitionEmpty_WhileOnlyItsPeerRemembersTheHolders(string region, Keeping keeps)
+    {
+        SimulatedNode[] eu = AddRegion("eu", 3, Keeping.Part);
+        string key = _cluster.KeyOf(eu[1..]);
+        Write(eu[1]);
+        _cluster.Run(eu[1], "SET", key, "v");
+        _cluster.Settle();
+        Array.ForEach(eu, node => _cluster.Kill(node, backAfter: node == eu[0] ? 100 : 9000));
+
+        SimulatedNode joiner = _cluster.Add(keeps, region);
+        _cluster.Run(5000);
+
+        Assert.IsTrue(!_cluster.Active.Contains(joiner) || _cluster.Run(joiner, "GET", key).IsError);
+        _cluster.Settle();
+        AssertAllKeysEverywhere();
+    }
+
+    [TestMethod]
     public void NewShardedRegion_Serves_OnlyOnceItHasEveryPartition()
     {
         Write(AddRegion("eu", 1, Keeping.Part)[0]);
