@@ -84,6 +84,7 @@ internal sealed class RegionsRun(ProcessCluster cluster, NodeNetwork network, Ti
             _rows.Add((commands.Name, $"{Percentiles(took)} ({100 * slow / took.Length}% of {took.Length})"));
         }
 
+        await AwaitReplicationAsync(client);
         _rows.Add(("Write visible at the other site, ms", Percentiles(Propagation.Measure(cluster.Nodes[0], cluster.Nodes[^1], step))));
         _rows.Add(("Idle WAN traffic, kB/s", $"{idle / 1000:F1}"));
         await MeasureStreamAsync(client, "100 B of JSON", () => Json(100));
