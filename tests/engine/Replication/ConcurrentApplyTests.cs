@@ -91,6 +91,8 @@ public sealed class ConcurrentApplyTests
         KeyspaceRunner[] writers = sites.All[1..];
         Stamp[][] written = Array.ConvertAll(writers, writer => Write(writer, rounds));
 
+        // The crash below rewinds a finished checkpoint, which therefore must not truncate the journal.
+        target.Keyspace.Journal.Retain(0);
         Task applying = Task.WhenAll(writers.Select(writer => OnThread(() => ApplyAll(target, writer))));
         Task unloading = OnThread(() =>
         {
@@ -156,7 +158,7 @@ public sealed class ConcurrentApplyTests
         while (target.Keyspace.Streams.CursorOf(writer.Keyspace.Origin.Node).Position < writer.Keyspace.Journal.OwnEnd)
         {
             using IPendingBatch batch = NextBatch(target, writer);
-            for (bool isDone = batch.TryApplyInline(); !isDone; Thread.Yield())
+            for (bool isDone = batch.TryApplyInline(); !isDone;)
             {
                 isDone = batch.ApplySome();
             }
