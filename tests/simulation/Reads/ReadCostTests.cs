@@ -17,12 +17,17 @@ public sealed class ReadCostTests
     public void Messages_DependOnTheKeys_NotOnTheClusterSize(int nodes)
     {
         using var rig = new ShardedCluster(nodes);
+        AssertMessagesPerCommand(rig);
+    }
+
+    internal static void AssertMessagesPerCommand(ShardedCluster rig)
+    {
         (SimulatedNode client, string[] keys) = (rig.Nodes[0], rig.Keys(10, "k", rig.Nodes[0]));
         long count(string command, Func<Flow, bool> counts)
         {
             rig.Traffic.Clear();
             rig.Run(client, command);
-            rig.Cluster.Run(50);
+            rig.Cluster.Run(5 * rig.Cluster.StepMilliseconds);
             return rig.Traffic.Messages(counts);
         }
 
@@ -31,7 +36,7 @@ public sealed class ReadCostTests
         Assert.AreEqual(0, count($"MGET {string.Join(' ', keys)}", ShardedCluster.IsCoordination));
         Assert.AreEqual(3 * owners, count($"MSETNX {keys[0]} 1 {keys[1]} 1", flow => flow.Kind is >= MessageKind.Fence and <= MessageKind.Lift));
         Assert.AreEqual(3 * owners, count($"EVAL \"return 1\" 2 {keys[0]} {keys[1]}", ShardedCluster.IsCoordination));
-        Assert.AreEqual(2 * 2, count($"XREAD STREAMS {keys[2]} 0", flow => flow.Kind is >= MessageKind.Fence and <= MessageKind.Lift));
+        Assert.AreEqual(2 * rig.Cluster.Replicas, count($"XREAD STREAMS {keys[2]} 0", flow => flow.Kind is >= MessageKind.Fence and <= MessageKind.Lift));
     }
 
     [TestMethod]

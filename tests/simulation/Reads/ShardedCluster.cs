@@ -18,6 +18,9 @@ internal sealed class ShardedCluster : IDisposable
         Cluster.Network.Silence = 10_000;
     }
 
+    /// <summary>Takes over a cluster that has settled.</summary>
+    public ShardedCluster(MovingCluster cluster) => (Cluster, Nodes) = (cluster, [.. cluster.Nodes]);
+
     public MovingCluster Cluster { get; }
 
     /// <summary>Those of the first region.</summary>

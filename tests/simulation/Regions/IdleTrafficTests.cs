@@ -1,4 +1,5 @@
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Regions;
 
@@ -6,11 +7,12 @@ namespace Marekvs.Simulation.Tests.Regions;
 public sealed class IdleTrafficTests(TestContext context)
 {
     [TestMethod]
-    public void FiftyIdleNodes_SendEachPeerFewMessages()
+    public void FiftyNodes_SendEachPeerFewMessagesWhenIdle_AndNoMorePerCommand()
     {
         const int Nodes = 50;
         const int Seconds = 4;
-        using MovingCluster cluster = LargeCluster.Form(Nodes);
+        using var rig = new ShardedCluster(LargeCluster.Form(Nodes));
+        MovingCluster cluster = rig.Cluster;
         cluster.Run(cluster.Options.Ownership.QuietMilliseconds + 1000);
 
         TrafficCounts traffic = cluster.Network.Traffic;
@@ -22,5 +24,6 @@ public sealed class IdleTrafficTests(TestContext context)
         context.WriteLine(report);
         Assert.IsInRange(Nodes, 4 * Nodes, messages, report);
         Assert.IsLessThan(1000 * Nodes, bytes, report);
+        ReadCostTests.AssertMessagesPerCommand(rig);
     }
 }
