@@ -18,20 +18,15 @@ internal static class LocalConsistency
     /// <summary>Replaces the defaults, once all sources are read. A setting that is given explicitly keeps its value.</summary>
     public static void Apply(SettingsReader reader)
     {
-        if (!reader.Get(SettingTable.IsLocal))
-        {
-            return;
-        }
-
-        foreach ((Setting setting, string text) in Defaults)
+        foreach ((Setting setting, string text) in reader.Get(SettingTable.IsLocal) ? Defaults : [])
         {
             reader.SetDefault(setting, text);
         }
 
         if (reader.Get(SettingTable.GlobalPrefixes).Count > 0 && !reader.Get(SettingTable.RoutesDestructive))
         {
-            reader.Report(
-                $"{SettingTable.GlobalPrefixes.Name} needs coordinators, which {SettingTable.IsLocal.Name}=local turns off; use only one of them");
+            string cause = reader.Get(SettingTable.IsLocal) ? SettingTable.IsLocal.Name : SettingTable.RoutesDestructive.Name;
+            reader.Report($"{SettingTable.GlobalPrefixes.Name} needs coordinators, which {cause}=local turns off; use only one of them");
         }
     }
 

@@ -38,6 +38,11 @@ public sealed class LocalConsistencyTests
         """{ "routing": { "global": ["lock:"] } }""", "local",
         "routing.global needs coordinators, which cluster.consistency=local turns off; use only one of them");
 
+    [TestMethod]
+    public void GlobalPrefixes_WithoutForwarding_AreRefused() => Read(
+        """{ "routing": { "global": ["lock:"], "destructive": "local" } }""", "coordinated",
+        "routing.global needs coordinators, which routing.destructive=local turns off; use only one of them");
+
     private static NodeSettings Read(string json, string consistency, string error = "")
     {
         using var directory = new TemporaryDirectory();
