@@ -44,6 +44,9 @@ public sealed class KeyspaceConnection : ISession
     /// <inheritdoc/>
     public bool NoTouch { get; set; }
 
+    /// <inheritdoc/>
+    public bool TracksReads { get; set; }
+
     /// <summary>2 or 3.</summary>
     public int ProtocolVersion
     {

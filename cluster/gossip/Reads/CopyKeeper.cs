@@ -25,7 +25,7 @@ internal sealed class CopyKeeper(
     public void Tick(long now, Action<KeyLease> renew, Action<KeyName, Grant?> release)
     {
         AdoptBlindWrites();
-        while (table.Glancer?.TryTakeWritten(out KeyName written) == true)
+        while (table.UncachedReader?.TryTakeWritten(out KeyName written) == true)
         {
             Adopt(written, now);
         }

@@ -41,13 +41,13 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
     public ILargeKeys? LargeKeys { get; set; }
 
     /// <summary>Null where every key is copied that is used.</summary>
-    public Glancer? Glancer { get; set; }
+    public UncachedReader? UncachedReader { get; set; }
 
     public BlindWrites? BlindWrites { get; set; }
 
     IBlindWrites? IKeyLeases.BlindWrites => BlindWrites;
 
-    public bool Glances => Glancer is not null;
+    public bool Glances => UncachedReader is not null;
 
     public VersionVector AppliedElsewhere
     {
@@ -79,7 +79,7 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
         wake();
     }
 
-    public void ReadUncached(IReadOnlyList<KeyGlance> reads, CausalToken? token, Action<bool> done) => Glancer!.Glance(reads, token, done);
+    public void ReadUncached(IReadOnlyList<KeyGlance> reads, CausalToken? token, Action<bool> done) => UncachedReader!.Glance(reads, token, done);
 
     public void Survey(KeyQuery query, Action<KeyListing?> done)
     {

@@ -51,18 +51,18 @@ internal sealed class ReadThrough : IPeerProtocol
         Fences = new DistributedLocks(replica, options, outbox, Locks, Table.Forwarded, Barrier, _peers);
         var strays = new StrayCopies(replica, options, partitions, background);
         Holder = new LeaseHolder(replica, options, outbox, Table, partitions, Barrier, strays, _replicas, _large, wake);
-        Giver = new LeaseGrantor(replica, options, outbox, seed, Barrier, _peers, Fences, Locks.Permits, wake);
-        Fences.HasUnpushed = Giver.HasUnpushed;
+        Grantor = new LeaseGrantor(replica, options, outbox, seed, Barrier, _peers, Fences, Locks.Permits, wake);
+        Fences.HasUnpushed = Grantor.HasUnpushed;
         Table.Validation = Validator = new ReadValidator(replica, options, Table, _peers, Barrier, Holder, wake);
-        _copies.ReportOvertaken(Giver.Note);
+        _copies.ReportOvertaken(Grantor.Note);
         _surveyor = new Surveyor(replica, options, Table, partitions, _peers, Send);
         _surveyServer = new SurveyServer(replica, options, partitions, Barrier, Send, wake);
         _listener = new EventListener(replica, partitions, outbox);
         Teller = new EventTeller(replica.Copies, options, outbox, wake);
-        Glancer = new Glancer(replica, options, outbox, Table, Locks, _replicas);
+        UncachedReader = new UncachedReader(replica, options, outbox, Table, Locks, _replicas);
 
         // Who answers without owners needs copies of all that was used.
-        Table.Glancer = partitions.AwaitsOwners && options.RecentKeysMax > 0 ? Glancer : null;
+        Table.UncachedReader = partitions.AwaitsOwners && options.RecentKeysMax > 0 ? UncachedReader : null;
     }
 
     /// <summary>What may be answered from here.</summary>
@@ -70,11 +70,11 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public LeaseHolder Holder { get; }
 
-    public LeaseGrantor Giver { get; }
+    public LeaseGrantor Grantor { get; }
 
     public BlindWrites BlindWrites { get; }
 
-    public Glancer Glancer { get; }
+    public UncachedReader UncachedReader { get; }
 
     public DistributedLocks Fences { get; }
 
@@ -88,7 +88,7 @@ internal sealed class ReadThrough : IPeerProtocol
 
     /// <summary>Whether a call waits for other nodes.</summary>
     public bool IsAwaited =>
-        Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited || Glancer.IsAwaited || Validator.IsAwaited;
+        Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited || UncachedReader.IsAwaited || Validator.IsAwaited;
 
     public bool Takes(MessageKind kind) =>
         kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.LargeKeys);
@@ -108,7 +108,7 @@ internal sealed class ReadThrough : IPeerProtocol
     {
         Barrier.Connect(node);
         _peers.Connect(node, version);
-        Giver.Connect(node, version);
+        Grantor.Connect(node, version);
         Holder.Connect(node, now, version);
         BlindWrites.Connect(node, version);
         if (version >= MessageVersions.Of(MessageKind.Survey))
@@ -119,7 +119,7 @@ internal sealed class ReadThrough : IPeerProtocol
 
         if (version >= MessageVersions.Of(MessageKind.Glance))
         {
-            Glancer.Connect(Holder.SourceOf(node));
+            UncachedReader.Connect(Holder.SourceOf(node));
         }
     }
 
@@ -128,9 +128,9 @@ internal sealed class ReadThrough : IPeerProtocol
         Barrier.Disconnect(node);
         _peers.Disconnect(node);
         Fences.Disconnect(node);
-        Giver.Disconnect(node);
+        Grantor.Disconnect(node);
         Holder.Disconnect(node);
-        Glancer.Disconnect(node);
+        UncachedReader.Disconnect(node);
         _surveyor.Disconnect(node);
         _surveyServer.Disconnect(node);
         _listener.Disconnect(node);
@@ -144,16 +144,16 @@ internal sealed class ReadThrough : IPeerProtocol
         switch (kind)
         {
             case MessageKind.Fetch:
-                Giver.Take(node, FetchMessage.Read(ref reader), now);
+                Grantor.Take(node, FetchMessage.Read(ref reader), now);
                 break;
             case MessageKind.Taken:
-                Giver.Taken(node, reader.ReadUInt64());
+                Grantor.Taken(node, reader.ReadUInt64());
                 break;
             case MessageKind.Released:
-                Giver.Release(node, KeyNames.Read(ref reader));
+                Grantor.Release(node, KeyNames.Read(ref reader));
                 break;
             case MessageKind.Update:
-                Giver.Take(node, UpdateMessage.Read(ref reader, message), now);
+                Grantor.Take(node, UpdateMessage.Read(ref reader, message), now);
                 break;
             case MessageKind.Hurry:
                 Barrier.TakeHurry(node, ref reader);
@@ -180,10 +180,10 @@ internal sealed class ReadThrough : IPeerProtocol
                 _listener.Take(node, ref reader);
                 break;
             case MessageKind.Glance:
-                Glancer.Answer(node, message.ToArray());
+                UncachedReader.Answer(node, message.ToArray());
                 break;
             case MessageKind.Glanced:
-                Glancer.Take(node, message.ToArray(), mayRunHere: false);
+                UncachedReader.Take(node, message.ToArray(), mayRunHere: false);
                 break;
             case MessageKind.LargeKeys:
                 _large.Take(ref reader);
@@ -202,7 +202,7 @@ internal sealed class ReadThrough : IPeerProtocol
             _seenAt = now + _options.SeenMilliseconds;
             _partitions.LookForHoles(now);
             _partitions.FindSeen(now, Table.SetSeen);
-            Giver.Doubt(_copies.TakeOvertaken([.. _partitions.Peers.Select(peer => peer.Origin).OfType<Origin>()]));
+            Grantor.Doubt(_copies.TakeOvertaken([.. _partitions.Peers.Select(peer => peer.Origin).OfType<Origin>()]));
         }
 
         // Before a fence is granted: a peer says what it holds first.
@@ -214,17 +214,17 @@ internal sealed class ReadThrough : IPeerProtocol
         Fences.Tick(now);
         Validator.Tick(now);
         _large.Tick(_peers);
-        Glancer.Tick(now);
+        UncachedReader.Tick(now);
         Holder.Tick(now);
         Teller.Gather();
-        Giver.Tick(now);
+        Grantor.Tick(now);
 
         // Behind the changes of copies, which a client may read as soon as it hears of them.
         Teller.Tell();
         _listener.Tick();
         _surveyor.Tick(now);
         _surveyServer.Tick(now);
-        if (Giver.HasMore)
+        if (Grantor.HasMore)
         {
             _wake();
         }
@@ -233,11 +233,11 @@ internal sealed class ReadThrough : IPeerProtocol
     public IReadOnlyList<ClusterFigure> ReadFigures() =>
     [
         new("copied_keys", "Cached remote keys, including those cached as missing.", Table.Count),
-        new("leases_given", "Leases that other nodes have on keys and partitions held here.", Giver.Leases),
-        new("glances_total", "Keys read remotely for one command, without caching.", Glancer.Asked),
+        new("leases_given", "Leases that other nodes have on keys and partitions held here.", Grantor.Leases),
+        new("glances_total", "Keys read remotely for one command, without caching.", UncachedReader.Asked),
         new("fetches_waiting", "Remote keys that commands are waiting for.", Holder.Waiting),
         new("fetches_total", "Requests to owners to fetch or revalidate cached remote keys.", Holder.Asked),
-        new("fetches_served_total", "Keys fetched by other nodes.", Giver.Fetches),
+        new("fetches_served_total", "Keys fetched by other nodes.", Grantor.Fetches),
         new("fetches_alone_total", "Remote reads for which no owner was reachable.", Holder.AnsweredAlone),
         new("copies_told_total", "Change notifications received for cached remote keys.", Holder.Told),
         new("fences_total", "Commands that requested a distributed lock.", Fences.Raised),

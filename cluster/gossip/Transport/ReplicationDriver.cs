@@ -116,7 +116,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         context.Replica.History.AskWritersWith(_reads.Barrier.AfterAllWriters);
         _reads.Holder.Applies = _replicator.Applies;
         _reads.Teller.Backlog = Backlog;
-        _reads.Glancer.SendAtOnce = _batches.SendAtOnce;
+        _reads.UncachedReader.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
         _reads.BlindWrites.Clocks = _clocks;
         _conversations = new Conversations(
@@ -256,7 +256,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 return true;
             case MessageKind.Glanced:
                 // A long script leaves the thread of a socket, but would keep one of the pool, and so the lane.
-                _reads.Glancer.Take(link.Node, message, mayRunHere: !Thread.CurrentThread.IsThreadPoolThread);
+                _reads.UncachedReader.Take(link.Node, message, mayRunHere: !Thread.CurrentThread.IsThreadPoolThread);
                 return true;
             default:
                 return false;

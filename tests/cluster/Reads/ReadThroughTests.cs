@@ -247,7 +247,7 @@ public sealed class ReadThroughTests
         sites.Advance(9000);
         Assert.AreEqual(0, sites.Copier.Reads.Table.Count);
         Assert.AreEqual(0, sites.Copier.Copies);
-        Assert.AreEqual(0, sites.First.Reads.Giver.Leases);
+        Assert.AreEqual(0, sites.First.Reads.Grantor.Leases);
         Assert.AreEqual("$1\r\nv\r\n", sites.First.Runner.Run("GET k"), "a copy is let go of, not deleted");
         Assert.AreEqual("$1\r\nv\r\n", sites.Run("GET k"));
     }
@@ -395,7 +395,7 @@ public sealed class ReadThroughTests
         sites.Follow(2);
         sites.Advance(3000);
         Assert.AreEqual(0, sites.First.Holdings.Held.Count);
-        Assert.AreEqual(0, sites.First.Reads.Giver.Leases);
+        Assert.AreEqual(0, sites.First.Reads.Grantor.Leases);
         sites.Second.Runner.Run("SET k 2");
         sites.Advance(50);
         Assert.AreEqual("$1\r\n2\r\n", sites.Run("GET k"));
@@ -500,7 +500,7 @@ public sealed class ReadThroughTests
             sites.Advance(20);
         }
 
-        Assert.AreEqual(2, sites.First.Reads.Giver.Leases);
+        Assert.AreEqual(2, sites.First.Reads.Grantor.Leases);
         sites.First.Runner.Run("SET a 1");
         sites.Advance(20);
         Assert.AreEqual("$1\r\n1\r\n", sites.Run("GET a"));

@@ -1,6 +1,8 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 
 namespace Marekvs.Simulation.Tests.Reads;
@@ -62,6 +64,22 @@ public sealed class AtomicReadTests
         }
 
         Assert.IsGreaterThan(0, reader.Reads!.Validator.Repairs);
+    }
+
+    [TestMethod]
+    public void TrackedRead_OfASnapshot_IsInvalidatedAtOnce()
+    {
+        using var rig = new ShardedCluster();
+        (var client, string[] keys) = (new SteppedClient(rig.Nodes[0]) { TracksReads = true }, rig.Keys(4, "k", rig.Nodes[0]));
+        WriteAtEveryStep(rig, n => [.. keys.Select(key => $"SET {key} {n}")]);
+        rig.Run(client.Node, $"MGET {string.Join(' ', keys)}");
+        rig.Cluster.Await(() => !client.Send($"MGET {string.Join(' ', keys)}").GoOn());
+        rig.Cluster.Run(500);
+        var invalidations = new Invalidations();
+        client.Node.Keyspace.Observer = invalidations;
+
+        Assert.IsTrue(client.GoOn());
+        Assert.AreEqual(keys.Length, invalidations.Count);
     }
 
     [TestMethod]
@@ -138,5 +156,16 @@ public sealed class AtomicReadTests
         }
 
         return reads.Min() < 5 ? $"a reader starves: {string.Join(' ', reads)}" : rig.Locks > 0 ? "a read took a lock" : null;
+    }
+
+    private sealed class Invalidations : KeyspaceObserver
+    {
+        public Invalidations() => IsWatching = true;
+
+        public int Count { get; private set; }
+
+        public override void Changed(ISession? by, IReadOnlyList<byte[]> names) => Count += names.Count;
+
+        public override void Flushed(ISession? by) => Assert.Fail("nothing is flushed");
     }
 }

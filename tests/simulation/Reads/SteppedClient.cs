@@ -23,6 +23,11 @@ internal sealed class SteppedClient(SimulatedNode node)
         init => _session.Database = value;
     }
 
+    public bool TracksReads
+    {
+        init => _session.TracksReads = value;
+    }
+
     public CallTicket Ticket => _session.Ticket;
 
     /// <summary>The answer to the last call; null while there is none.</summary>

@@ -11,7 +11,7 @@ namespace Marekvs.Cluster.Gossip.Reads;
 /// meanwhile goes into the next. If an owner is late, its keys go to a better one. A call that gets no answer fetches its key.
 /// </summary>
 /// <remarks>Any thread may ask and take answers, for to wake that of the protocols costs more than a glance.</remarks>
-internal sealed class Glancer(
+internal sealed class UncachedReader(
     IReplica replica, ReadOptions options, Queue<Outgoing> outbox, LeaseTable table, LockTable locks, ReplicaChoice replicas)
 {
     private readonly Lock _lock = new();
