@@ -6,6 +6,9 @@ namespace Marekvs.Cluster.Coordination;
 /// <summary>The dispatcher's hook: decides whether a client's call runs here, is forwarded, or waits for a handoff.</summary>
 internal sealed class CallRouter : IDisposable
 {
+    /// <summary>An ordered pipeline takes a round trip per change of coordinator. After this many, one coordinator is cheaper.</summary>
+    private const int CoordinatorChangesMax = 8;
+
     private readonly RoutingContext _context;
     private readonly RoutingRules _rules;
     private readonly PeerExecutor _executor;
@@ -141,6 +144,13 @@ internal sealed class CallRouter : IDisposable
         {
             // When sharded, the engine takes a distributed lock instead.
             return _coordinators.CanUseGlobal && !client.LacksGlobal ? client.Await(PendingCall.AfterHandoff(SwitchAsync(client))) : Route.RunHere;
+        }
+
+        // Clusters without region names keep the placement that they had before regions existed.
+        if (client.CoordinatorChanges >= CoordinatorChangesMax && _coordinators is { IsInNamedRegion: true, CanUseGlobal: true, IsGlobal: false })
+        {
+            client.CoordinatorChanges = 0;
+            return client.Await(PendingCall.AfterHandoff(SwitchAsync(client)));
         }
 
         // A coordinator refuses a call such as LMOVE if it would have to fetch a large collection for it.

@@ -37,6 +37,9 @@ internal sealed class ClientRouting(IRoutedSession session)
     /// <summary>Whether the call has found that a peer does not support a global coordinator.</summary>
     public bool LacksGlobal { get; set; }
 
+    /// <summary>How many batches in a row ended because the client's next command had another partition coordinator.</summary>
+    public int CoordinatorChanges { get; set; }
+
     /// <summary>Whether <see cref="Call.Prepare"/> has been awaited.</summary>
     public bool IsPrepared { get; set; }
 

@@ -14,6 +14,9 @@ internal sealed class ForwardedBatch : IRoutedCall
     /// <summary>The commands that the connection has not taken yet.</summary>
     public int Count => _commands.Count;
 
+    /// <summary>Whether the next command was left out because it has another partition coordinator.</summary>
+    public bool EndsAtOtherCoordinator { get; set; }
+
     ushort IRoutedCall.Node => 0;
 
     /// <summary>Completes, without a result, when all requests have ended.</summary>

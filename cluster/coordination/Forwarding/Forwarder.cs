@@ -25,11 +25,14 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
         byte[] arguments = Encode(client.Session, call, destination);
         Task? cached = CacheCounters(client.Session, call);
         int room = Math.Min(input.Length, Limits.RoutedPipelineBytesMax - arguments.Length);
+        (int changes, client.CoordinatorChanges) = (client.CoordinatorChanges, 0);
         if (room > 0 && CanBatch(call.Command))
         {
             var batch = new ForwardedBatch();
             batch.Add(node, destination, arguments, cached);
-            if (TrySendBatch(client, batch, (node, destination), partitions, input[..room]))
+            bool isSent = TrySendBatch(client, batch, (node, destination), partitions, input[..room]);
+            client.CoordinatorChanges = batch.EndsAtOtherCoordinator ? changes + 1 : 0;
+            if (isSent)
             {
                 return client.Await(batch);
             }
@@ -137,9 +140,14 @@ internal sealed class Forwarder(RoutingContext context, Coordinators coordinator
             }
 
             CallPartitions key = context.Rules.PartitionsOf(call);
-            if (FindReceiver(client, call, key) is not var (node, destination) ||
-                (node != first.Node && !context.Rules.Settings.SendsInParallel) || (!nodes.TryAdd(key[0], node) && nodes[key[0]] != node))
+            if (FindReceiver(client, call, key) is not var (node, destination) || (!nodes.TryAdd(key[0], node) && nodes[key[0]] != node))
             {
+                return false;
+            }
+
+            if (node != first.Node && !context.Rules.Settings.SendsInParallel)
+            {
+                batch.EndsAtOtherCoordinator = destination.Role == Role.PartitionCoordinator && first.Role.Role == Role.PartitionCoordinator;
                 return false;
             }
 

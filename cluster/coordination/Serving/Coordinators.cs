@@ -34,6 +34,7 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
         (_context, _settings, Router, _policies) = (context, context.Rules.Settings, router, policies);
         (Self, _started) = (context.Keyspace.Origin.Node, context.Time.GetTimestamp());
         _policyKey = Encoding.UTF8.GetBytes(region.Length == 0 ? "lead" : $"lead:{region}");
+        IsInNamedRegion = region.Length > 0;
         _protocol = new HandoffProtocol(this, context.Logger);
         _timer = context.Time.CreateTimer(_ => Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         policies.OnChange(ReadPolicy);
@@ -43,6 +44,8 @@ internal sealed class Coordinators : IHandoffNode, IDisposable
     public ushort Self { get; }
 
     public ICommandRouter Router { get; }
+
+    public bool IsInNamedRegion { get; }
 
     public bool CanUseGlobal => Supports(Role.GlobalCoordinator) && !_context.Keyspace.UsesFences;
 

@@ -33,9 +33,24 @@ public sealed class CoordinationCostTests
     }
 
     [TestMethod]
-    public void PipelineOfIncrements_TakesOneLocalRoundTripPerChangeOfCoordinator()
+    public void PipelineOfIncrements_InANamedRegion_SoonTakesOneLocalRoundTrip()
     {
         using var timed = new TimedCluster(Keeping.All, ("a", 3), ("b", 3));
+        string[] increments = [.. timed.Cluster.Keys("k").Take(100).Select(key => $"INCR {key}")];
+        Assert.IsLessThan(20 * OneRoundTrip, timed.Time(new RoutedClient(timed.Cluster.Nodes[3]), increments));
+        Assert.AreEqual(0, timed.CrossRegionRequests);
+        foreach (SimulatedNode node in timed.Cluster.Nodes[3..])
+        {
+            var client = new RoutedClient(node);
+            Assert.IsLessThan(2 * OneRoundTrip, timed.Time(client, increments));
+            Assert.AreEqual(node.Number - 2, client.Replies.Select(reply => reply.Number).Distinct().Single());
+        }
+    }
+
+    [TestMethod]
+    public void PipelineOfIncrements_WithoutARegionName_TakesOneLocalRoundTripPerChangeOfCoordinator()
+    {
+        using var timed = new TimedCluster(Keeping.All, ("a", 3), ("", 3));
         var client = new RoutedClient(timed.Cluster.Nodes[3]);
         string[] keys = [.. timed.Cluster.Keys("k").Take(100)];
         SimulatedNode[] nodes = [.. keys.Select(key => timed.CoordinatorOf(key, client.Node))];
@@ -53,7 +68,7 @@ public sealed class CoordinationCostTests
         Assert.AreEqual(0, timed.CrossRegionRequests);
         foreach (SimulatedNode node in timed.Cluster.Nodes)
         {
-            timed.Time(new RoutedClient(node), keys.Select(key => $"INCR {key}"));
+            timed.Time(new RoutedClient(node), keys.Take(12).Select(key => $"INCR {key}"));
             Assert.AreEqual(node.Region == "b", timed.Requests <= 1);
         }
     }
