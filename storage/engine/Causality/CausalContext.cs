@@ -103,14 +103,13 @@ internal sealed class CausalContext
         return new Stamp(closed);
     }
 
-    /// <summary>Whether a dot is applied in a partition, or in all of them. Where a partition is not held nothing is:
-    /// what is not there may never have been. One that is on its way has a vector of its own.</summary>
+    /// <summary>Whether a dot is applied in a partition, or in all of them. A partition that is not stored here has an empty vector.
+    /// That of an incoming one counts before it is held, or a late stream would bring back what repair has removed.</summary>
     public bool IsApplied(ushort partition, Dot dot) =>
         partition == JournalEntry.EveryPartition
             ? dot.Origin == Origin || dot.Stamp <= Applied.BaseOf(dot.Origin)
-            : HasVector(partition) && (Applied.Covers(partition, dot) ||
-                (dot.Origin == Origin && Presence.IsHere(partition) &&
-                    Applied.IsContinuous(partition, Origin)));
+            : Applied.Covers(partition, dot) ||
+                (dot.Origin == Origin && Presence.IsHere(partition) && Applied.IsContinuous(partition, Origin));
 
     /// <summary>Whether the applied vector will go on saying that a dot is applied, so that its removal need not be
     /// remembered: that of a partition which is not held is forgotten one day.</summary>

@@ -31,6 +31,25 @@ public sealed class UntidyTakeOverTests
     }
 
     [TestMethod]
+    public async Task RemovedElement_StreamedAfterTheFirstRepairOfANewNode_StaysRemoved()
+    {
+        await using var sites = new Sites(3);
+        sites.A.Run("BAG.PUT bag x 1");
+        Sites.Pull(sites.C, sites.A);
+        sites.C.Run("DEL bag");
+        IReplica b = Sites.Of(sites.B);
+        _ = new FakeLeases(sites.B, sites.A, isHolding: true);
+        b.Holdings.HoldNothing();
+        Assert.IsTrue(b.Partitions.Adopt([Bag.Partition], Sites.Of(sites.C).Partitions.AppliedIn(Bag.Partition)));
+
+        Sites.Pull(sites.B, sites.A);
+        Assert.IsTrue(b.Holdings.Hold([Bag.Partition]));
+        Sites.Pull(sites.B, sites.C);
+
+        Assert.AreEqual(Resp.Integer(0), sites.B.Run("EXISTS bag"));
+    }
+
+    [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
     public async Task Delete_OfACopyThatOutlastedADrop_ReachesOthers(bool restarts)
