@@ -68,7 +68,7 @@ public sealed class CoordinationCostTests
         Assert.AreEqual(0, timed.CrossRegionRequests);
         foreach (SimulatedNode node in timed.Cluster.Nodes)
         {
-            timed.Time(new RoutedClient(node), keys.Take(12).Select(key => $"INCR {key}"));
+            timed.Time(new RoutedClient(node), keys.DistinctBy(key => timed.CoordinatorOf(key, node)).Select(key => $"INCR {key}"));
             Assert.AreEqual(node.Region == "b", timed.Requests <= 1);
         }
     }
