@@ -24,6 +24,19 @@ public sealed class LocalConsistencyTests
         using RespClient writer = cluster.Nodes[0].Connect();
         using RespClient other = cluster.Nodes[1].Connect();
         long total(string name) => ProcessCluster.Figure(cluster.Nodes[0], $"cluster_{name}_total");
+        int markers = 0;
+
+        // Metrics are sampled periodically. Of two new samples, the second was taken after this call began.
+        async Task awaitFreshMetricsAsync()
+        {
+            for (int sample = 0; sample < 2; sample++)
+            {
+                long served = total("fetches_served");
+                await Eventually.HoldsAsync(
+                    "a new sample", () => other.Call("INCR", $"marker{markers++}").Integer == 1 && total("fetches_served") > served);
+            }
+        }
+
         string[] keys = [.. Enumerable.Range(0, 20).Select(i => $"key{i}")];
         Array.ForEach(keys, key => other.Call("INCRBY", key, "5"));
 
@@ -35,9 +48,11 @@ public sealed class LocalConsistencyTests
 
         Array.ForEach(keys, key => writer.Call("SET", key, "10"));
         Array.ForEach(keys, key => writer.Call("HSET", $"hash:{key}", "f", "1"));
+        await awaitFreshMetricsAsync();
         Assert.AreEqual(0, total("glances") + total("fetches"));
 
         Array.ForEach(keys, key => Assert.AreEqual(13, writer.Call("EVAL", Script, "2", key, $"hash:{key}").Integer));
+        await awaitFreshMetricsAsync();
         Assert.IsGreaterThan(0, total("fetches"));
         Assert.AreEqual(0, total("fences"));
         await Eventually.HoldsAsync("the other node agrees", () => keys.All(key => other.Call("GET", key).TextOrNull == "11"));

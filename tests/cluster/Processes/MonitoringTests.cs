@@ -15,6 +15,7 @@ public sealed partial class MonitoringTests
             .SelectMany(file => MetricsIn(File.ReadAllText(file)))];
         Assert.IsNotEmpty(missing);
         using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: ProcessCluster.Partial);
+        await cluster.AddAsync(new Dictionary<string, string> { ["MAREKVS_REGION"] = "us" });
         using var http = new HttpClient();
         var metrics = new Uri($"http://{cluster.Nodes[0].Http}/metrics");
 

@@ -15,6 +15,7 @@ internal static class LargeCluster
         {
             ScrubRecords = 0,
             Reads = new ReadOptions(),
+            ReadsStable = true,
 
             // The founder serves first. It must not take everything over in the meantime.
             Ownership = hasty.Ownership with { RestMilliseconds = new OwnershipOptions().RestMilliseconds, StandInMilliseconds = 30_000 },
