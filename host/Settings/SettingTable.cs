@@ -326,7 +326,7 @@ internal static class SettingTable
     public static readonly Setting<bool> ReadsWhole = new(
         "copies.read", "MAREKVS_COPIES_READ", "whole", OneOf(("fast", false), ("whole", true)),
         "Multi-key remote reads (MGET, SINTER and similar): whole (never see part of a transaction, at the cost of " +
-        "a round trip to all nodes) or fast (use each cached remote key as it is).");
+        "re-reading at an owner that lags) or fast (use each cached remote key as it is).");
 
     public static readonly Setting<int> IdempotencySeconds = new(
         "streams.idempotencySeconds", "MAREKVS_STREAM_IDMP_DURATION", "100",
