@@ -44,6 +44,11 @@ public interface IJournalSource
     /// <param name="entries">Receives the entries.</param>
     JournalRange ReadFlagged(long from, int bytesMax, PartitionSet wanted, RecordWriter entries) => Read(from, bytesMax, wanted, entries);
 
+    /// <summary>Loads a range in the background, so that reading it does not wait for the disk.</summary>
+    /// <param name="from">The first position.</param>
+    /// <param name="until">The position after the range.</param>
+    Task PrefetchAsync(long from, long until) => Task.CompletedTask;
+
     /// <summary>Moves this node's clock to the present, so that closed stamps go on while nothing is written.</summary>
     void Beat();
 

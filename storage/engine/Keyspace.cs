@@ -137,7 +137,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
         _journalReader = new JournalReader(
-            _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0);
+            _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, logger));

@@ -18,6 +18,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
 
     private readonly RecordWriter _entries = new();
     private readonly RecordWriter _message = new();
+    private readonly JournalReadAhead _readAhead = new((from, to) => replica.Journal.PrefetchAsync(from, to));
     private Origin _origin;
     private uint _version;
     private PartitionSet _wanted = PartitionSet.None;
@@ -166,10 +167,11 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         }
 
         bool isWindowFull = _sent - _acknowledged >= WindowScale * options.WindowBytes;
+        bool isPaused = isWindowFull || !_readAhead.IsLoaded(_read, replica.Journal.End.Position);
 
         // One read may stop short of that: before a write that is under way, or after much that was left out.
         bool isOwed = _sent < _hurriedTo;
-        if (!isBeat && (isWindowFull || (!isOwed && IsTooSoon(now))))
+        if (!isBeat && (isPaused || (!isOwed && IsTooSoon(now))))
         {
             return null;
         }
@@ -178,7 +180,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         _entries.Clear();
         try
         {
-            range = isWindowFull
+            range = isPaused
                 ? new JournalRange(_read, _read, Stamp.Zero)
                 : FlagsPartial ? replica.Journal.ReadFlagged(_read, options.BatchBytes, _wanted, _entries)
                 : replica.Journal.Read(_read, options.BatchBytes, _wanted, _entries);

@@ -326,6 +326,18 @@ internal sealed class JournalLog : IDisposable
         }
     }
 
+    /// <summary>Loads a range into the page cache on the thread pool.</summary>
+    public Task PrefetchAsync(long from, long to)
+    {
+        (string Path, long First)[] files;
+        lock (_fileLock)
+        {
+            files = [.. Snapshot().Where(segment => segment.First < to && segment.End > from).Select(segment => (segment.Path, segment.First))];
+        }
+
+        return Task.Run(() => Array.ForEach(files, file => PageCache.Load(file.Path, Math.Max(0, from - file.First), to - file.First)));
+    }
+
     /// <summary>Makes everything appended so far safe against power loss.</summary>
     /// <returns>The position that is safe now.</returns>
     /// <exception cref="IOException">The disk refused, now or before.</exception>

@@ -15,8 +15,10 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <param name="starts">Where it began to write under other numbers.</param>
 /// <param name="backlog">Writes that wait for peers.</param>
 /// <param name="hasPeers">Whether there are others, who have not said yet what they need.</param>
+/// <param name="prefetches">Whether background threads may load old segments.</param>
 internal sealed class JournalReader(
-    CausalContext context, JournalLog journal, IncarnationStarts starts, BacklogWaits backlog, bool hasPeers) : IJournalSource
+    CausalContext context, JournalLog journal, IncarnationStarts starts, BacklogWaits backlog, bool hasPeers, bool prefetches)
+    : IJournalSource
 {
     /// <summary>Journal bytes looked at in one read, whoever wrote them.</summary>
     private const long BytesReadMax = 8 * 1024 * 1024;
@@ -88,6 +90,8 @@ internal sealed class JournalReader(
 
     public JournalRange ReadFlagged(long from, int bytesMax, PartitionSet wanted, RecordWriter entries) =>
         wanted.IsAll ? Read(from, bytesMax, wanted, entries) : ReadAnew(from, bytesMax, wanted, entries, flagsPartial: true);
+
+    public Task PrefetchAsync(long from, long until) => prefetches ? journal.PrefetchAsync(from, until) : Task.CompletedTask;
 
     public void Beat() => context.Clock.Tick();
 
