@@ -9,7 +9,10 @@ public sealed class KeptKey(Action release) : IDisposable
     private volatile bool _isHere;
 
     /// <summary>Whether it is in memory, or known not to be; any thread may ask.</summary>
-    public bool IsHere => _isHere;
+    public bool IsHere => _isHere || Poll?.Invoke() == true;
+
+    /// <summary>An alternative to <see cref="Arrive"/>, for a key that may have to be loaded again.</summary>
+    public Func<bool>? Poll { get; init; }
 
     /// <summary>It is there now.</summary>
     public void Arrive() => _isHere = true;

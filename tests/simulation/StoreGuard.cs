@@ -12,8 +12,11 @@ namespace Marekvs.Simulation.Tests;
 /// tells which it would be.</summary>
 internal static class StoreGuard
 {
+    /// <summary>An ownership seed in which a key leaves memory between the start of its fetch and a retry.</summary>
+    public const int KeyLeavesDuringFetch = 187;
+
     /// <summary>Stack traces are slow, so only some of the seeds with cold data are guarded.</summary>
-    public static bool Covers(int seed) => seed % TestSize.Of(50, whenLong: 5) == 2;
+    public static bool Covers(int seed) => seed % TestSize.Of(50, whenLong: 5) == 2 || seed is KeyLeavesDuringFetch;
 
     public static void Attach(SortedStore store) => store.BeforeGet = store.AfterScanOpened = Check;
 

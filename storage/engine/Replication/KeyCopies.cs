@@ -51,23 +51,30 @@ internal sealed class KeyCopies(
 
     public KeptKey Keep(ushort partition, byte[] name, Action arrived)
     {
+        // A store that keeps failing reports its error to whoever then uses the key.
+        const int LoadsMax = 4;
         data.IsAskedByPeer = true;
         var supplies = new CallSupplies();
-        var kept = new KeptKey(supplies.Release);
-        if (reader.TryKeep(partition, name, supplies))
+        (int loads, int loaded) = (0, 0);
+
+        // A pin only prevents eviction: a key that is absent or was dropped can need the store again.
+        bool poll()
         {
-            kept.Arrive();
-        }
-        else
-        {
-            reader.Ask(new ColdKey(data.HashOf(name), partition, name), supplies, () =>
+            if (Volatile.Read(ref loaded) == loads && loads < LoadsMax && !reader.TryKeep(partition, name, supplies))
             {
-                kept.Arrive();
-                arrived();
-            });
+                Interlocked.Increment(ref loads);
+                reader.Ask(new ColdKey(data.HashOf(name), partition, name), supplies, () =>
+                {
+                    Interlocked.Increment(ref loaded);
+                    arrived();
+                });
+            }
+
+            return Volatile.Read(ref loaded) == loads;
         }
 
-        return kept;
+        poll();
+        return new KeptKey(supplies.Release) { Poll = poll };
     }
 
     public Task ReadAhead(ushort partition, byte[] name, byte[] from, int bytesMax, Action arrived)

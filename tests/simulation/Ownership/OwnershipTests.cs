@@ -27,6 +27,9 @@ public sealed class OwnershipTests
     public void Seed_WithAllPartitions_LosesNothing() => Assert.IsNull(MovingRun.Run(250).Fault);
 
     [TestMethod]
+    public void RetriedFetch_DoesNotReadTheStoreOnTheProtocolThread() => Assert.IsNull(MovingRun.Run(StoreGuard.KeyLeavesDuringFetch).Fault);
+
+    [TestMethod]
     public void Seed_RunTwice_HasTheSameHistory() =>
         CollectionAssert.AreEqual(MovingRun.Run(7).History.ToArray(), MovingRun.Run(7).History.ToArray());
 
