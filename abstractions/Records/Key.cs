@@ -47,6 +47,9 @@ public readonly ref struct Key
     /// <summary>Unix milliseconds when the key expires, or <see cref="Cell.NoDeadline"/>.</summary>
     public long Deadline => _call.DeadlineOf(this);
 
+    /// <summary>Whether the key is a collection too large to rewrite in one step: see <see cref="KeyspaceCall.TryRunInSlices"/>.</summary>
+    public bool IsLarge => _call.IsLarge(this);
+
     /// <summary>See <see cref="KeyspaceCall.RenewDot"/>.</summary>
     public void RenewDot() => _call.RenewDot();
 
@@ -169,6 +172,10 @@ public readonly ref struct Key
     /// <summary>Copies all records and the time to live under fresh dots; a counter's value becomes the base.</summary>
     /// <param name="destination">A key without content.</param>
     public void CopyTo(Key destination) => _call.Copy(this, destination);
+
+    /// <summary>Copies the key and deletes what was copied.</summary>
+    /// <param name="destination">Another key, without content.</param>
+    public void MoveTo(Key destination) => _call.Move(this, destination);
 
     /// <summary>Walks elements in the order of their kind, which is the byte order of their names or of hashes of them.
     /// </summary>

@@ -130,6 +130,21 @@ public abstract class KeyspaceCall
     {
     }
 
+    /// <summary>Whether the handler runs as a result of <see cref="TryRunInSlices"/>.</summary>
+    public virtual bool IsSliced => false;
+
+    /// <summary>Reserves the keys of a write command and runs its handler again in the background, in bounded memory.</summary>
+    /// <remarks>In that run, reads never miss and do not see the command's own writes. Writes go to a redo file, which is applied in
+    /// bounded journal entries after the handler returns; their return values are meaningless. Peers may change a key between two
+    /// reads, and a delete spares what they write after it, so delete a destination before reading the sources.</remarks>
+    /// <returns>True if the handler must return at once; its reply is ignored. False in a transaction, in a script, and in the
+    /// sliced run itself.</returns>
+    public virtual bool TryRunInSlices() => false;
+
+    /// <summary>See <see cref="Key.IsLarge"/>.</summary>
+    /// <param name="key">The key.</param>
+    public virtual bool IsLarge(Key key) => false;
+
     /// <summary>Takes a newer <see cref="Dot"/>.</summary>
     public abstract void RenewDot();
 
@@ -258,6 +273,15 @@ public abstract class KeyspaceCall
     /// <param name="source">The key to copy.</param>
     /// <param name="destination">A key without content.</param>
     public abstract void Copy(Key source, Key destination);
+
+    /// <summary>See <see cref="Key.MoveTo"/>.</summary>
+    /// <param name="source">The key to move.</param>
+    /// <param name="destination">Another key, without content.</param>
+    public virtual void Move(Key source, Key destination)
+    {
+        Copy(source, destination);
+        Delete(source);
+    }
 
     /// <summary>See <see cref="Key.Scan"/>.</summary>
     /// <param name="key">The key.</param>
