@@ -98,7 +98,7 @@ public readonly ref struct CommandCall
         header(Writer, key.Count(type));
         if (!isStreamed)
         {
-            Write(key.Scan(type.Kind), long.MaxValue, answer);
+            Write(key.ScanInserted(type.Kind) ?? key.Scan(type.Kind), long.MaxValue, answer);
         }
 
         return Reply.Written;

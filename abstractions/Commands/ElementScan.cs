@@ -61,7 +61,7 @@ public static class ElementScan
         bool hasValues = writeValue is not null && !options.NoValues;
         written = 0;
         ulong last = 0;
-        ElementCursor walk = key.ScanFrom(type.Kind, cursor);
+        ElementCursor walk = (cursor == 0 && isPacked ? key.ScanInserted(type.Kind) : null) ?? key.ScanFrom(type.Kind, cursor);
         for (long visited = 0; walk.MoveNext(); visited++)
         {
             if (visited >= visits && walk.Position != last)

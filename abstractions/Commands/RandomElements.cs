@@ -33,7 +33,8 @@ public static class RandomElements
             Draw(key, type.Kind, wanted, chosen, visit);
         }
 
-        Select(keyspace.Random, key.Scan(type.Kind), count, wanted, chosen, visit);
+        ElementCursor? ordered = wanted >= count ? key.ScanInserted(type.Kind) : null;
+        Select(keyspace.Random, ordered ?? key.Scan(type.Kind), count, wanted, chosen, visit);
     }
 
     private static SortedSet<byte[]> NewNames() =>

@@ -148,6 +148,26 @@ public sealed class Cell
         }
     }
 
+    /// <summary>The earliest insertion among the values and counter slots that are shown.</summary>
+    public Stamp Inserted
+    {
+        get
+        {
+            Stamp first = Stamp.Latest;
+            foreach (ref readonly CellDot dot in CollectionsMarshal.AsSpan(_dots))
+            {
+                first = Shows(dot) ? Stamp.Min(first, dot.Inserted == Stamp.Zero ? dot.Stamp : dot.Inserted) : first;
+            }
+
+            foreach (ref readonly CounterSlot slot in CollectionsMarshal.AsSpan(_slots))
+            {
+                first = Shows(slot) ? Stamp.Min(first, slot.Generation) : first;
+            }
+
+            return first;
+        }
+    }
+
     /// <summary>The dot whose payload a reader sees.</summary>
     /// <param name="visible">The dot.</param>
     /// <returns>False when no dot is live; a counter may still be visible.</returns>

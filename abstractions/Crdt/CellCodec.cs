@@ -4,14 +4,16 @@ namespace Marekvs.Abstractions.Crdt;
 /// <remarks>
 /// Canonical bytes, a function of the lattice element; lists sorted by origin; little-endian.
 /// <code>
-/// flags u8: 0x01 many | 0x02 counters | 0x04 deadlines
+/// flags u8: 0x01 many | 0x02 counters | 0x04 deadlines | 0x08 inserted
 /// one live unmarked dot, no slots, no deadline but its own:
-///   flags | stamp u64 | origin u32 | [deadline i64, when 0x04] | payload to the end
+///   flags | stamp u64 | origin u32 | [deadline i64, when 0x04] | [inserted, when 0x08] | payload to the end
 /// anything else:
 ///   flags | n varint | n x { origin u32 | stamp u64 | state u8 | no removal: length varint, payload }    state: DotState
 ///         | 0x02: version u64 | m varint | m x slot (see CounterSlot)
 ///         | 0x04: k varint | k x { origin u32 | stamp u64 | deadline i64 }
 /// state + 0x80: Added has a Patch in the place of its payload, a live dot the revisions of a PatchedValue behind it
+/// state + 0x40: inserted follows the state of a live dot
+/// inserted: zigzag varint of (CellDot.Inserted - stamp), not 0
 /// </code>
 /// A delta has the same form as a state.
 /// </remarks>
@@ -20,6 +22,8 @@ public static class CellCodec
     private const byte ManyFlag = 1;
     private const byte CountersFlag = 2;
     private const byte DeadlinesFlag = 4;
+    private const byte InsertedFlag = 8;
+    private const byte InsertedState = 0x40;
     private const byte PatchesFlag = 0x80;
     private const byte PatchState = (byte)DotState.Added | PatchesFlag;
 
@@ -36,7 +40,7 @@ public static class CellCodec
         if (IsSimple(cell))
         {
             long deadline = cell.DeadlineList.Count == 0 ? Cell.NoDeadline : cell.DeadlineList[0].Deadline;
-            WriteSimple(writer, cell.DotList[0].Dot, deadline, cell.DotList[0].Payload.Span);
+            WriteSimple(writer, cell.DotList[0].Dot, deadline, cell.DotList[0].Payload.Span, cell.DotList[0].Inserted);
             return;
         }
 
@@ -48,15 +52,30 @@ public static class CellCodec
     /// <param name="dot">The dot.</param>
     /// <param name="deadline">Its deadline, or <see cref="Cell.NoDeadline"/>.</param>
     /// <param name="payload">Its value.</param>
-    public static void WriteSimple(RecordWriter writer, Dot dot, long deadline, ReadOnlySpan<byte> payload)
+    public static void WriteSimple(RecordWriter writer, Dot dot, long deadline, ReadOnlySpan<byte> payload) =>
+        WriteSimple(writer, dot, deadline, payload, Stamp.Zero);
+
+    /// <summary>Encodes the common record of a kind that keeps insertion order.</summary>
+    /// <param name="writer">Where to.</param>
+    /// <param name="dot">The dot.</param>
+    /// <param name="deadline">Its deadline, or <see cref="Cell.NoDeadline"/>.</param>
+    /// <param name="payload">Its value.</param>
+    /// <param name="inserted">See <see cref="CellDot.Inserted"/>.</param>
+    public static void WriteSimple(RecordWriter writer, Dot dot, long deadline, ReadOnlySpan<byte> payload, Stamp inserted)
     {
         ArgumentNullException.ThrowIfNull(writer);
-        writer.WriteByte(deadline == Cell.NoDeadline ? (byte)0 : DeadlinesFlag);
+        bool hasInserted = Differs(inserted, dot.Stamp);
+        writer.WriteByte((byte)((deadline == Cell.NoDeadline ? 0 : DeadlinesFlag) | (hasInserted ? InsertedFlag : 0)));
         writer.WriteUInt64(dot.Stamp.Value);
         writer.WriteUInt32(dot.Origin.Value);
         if (deadline != Cell.NoDeadline)
         {
             writer.WriteInt64(deadline);
+        }
+
+        if (hasInserted)
+        {
+            WriteInserted(writer, inserted, dot.Stamp);
         }
 
         writer.WriteBytes(payload);
@@ -150,14 +169,27 @@ public static class CellCodec
     /// <returns>False when the record needs <see cref="Read"/>.</returns>
     /// <exception cref="RecordFormatException">The bytes are cut short or spell the record in a second way.</exception>
     public static bool TryReadSimple(
-        ReadOnlySpan<byte> source, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload)
+        ReadOnlySpan<byte> source, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload) =>
+        TryReadSimple(source, out dot, out deadline, out payload, out _);
+
+    /// <summary>Decodes the common record, including its insertion timestamp.</summary>
+    /// <param name="source">The bytes of one record.</param>
+    /// <param name="dot">Its dot.</param>
+    /// <param name="deadline">Its deadline, or <see cref="Cell.NoDeadline"/>.</param>
+    /// <param name="payload">Its value, within <paramref name="source"/>.</param>
+    /// <param name="inserted">See <see cref="CellDot.Inserted"/>.</param>
+    /// <returns>False when the record needs <see cref="Read"/>.</returns>
+    /// <exception cref="RecordFormatException">The bytes are truncated or not canonical.</exception>
+    public static bool TryReadSimple(
+        ReadOnlySpan<byte> source, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload, out Stamp inserted)
     {
         var reader = new RecordReader(source);
         byte flags = reader.ReadByte();
         dot = default;
         deadline = Cell.NoDeadline;
         payload = default;
-        if ((flags & ~DeadlinesFlag) != 0)
+        inserted = default;
+        if ((flags & ~(DeadlinesFlag | InsertedFlag)) != 0)
         {
             return false;
         }
@@ -173,6 +205,7 @@ public static class CellCodec
             }
         }
 
+        inserted = (flags & InsertedFlag) != 0 ? ReadInserted(ref reader, stamp) : default;
         payload = reader.ReadRest();
         return true;
     }
@@ -184,9 +217,9 @@ public static class CellCodec
     public static Cell Read(ReadOnlySpan<byte> source)
     {
         var cell = new Cell();
-        if (TryReadSimple(source, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload))
+        if (TryReadSimple(source, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload, out Stamp inserted))
         {
-            cell.DotList.Add(new CellDot(dot.Origin, dot.Stamp, DotState.Live, payload.ToArray()));
+            cell.DotList.Add(new CellDot(dot.Origin, dot.Stamp, DotState.Live, payload.ToArray()) { Inserted = inserted });
             if (deadline != Cell.NoDeadline)
             {
                 cell.DeadlineList.Add(new CellDeadline(dot.Origin, dot.Stamp, deadline));
@@ -199,6 +232,23 @@ public static class CellCodec
         ReadMany(cell, ref reader);
         RefuseSecondSpelling(cell);
         return cell;
+    }
+
+    private static bool Differs(Stamp inserted, Stamp written) => inserted != Stamp.Zero && inserted != written;
+
+    private static void WriteInserted(RecordWriter writer, Stamp inserted, Stamp written)
+    {
+        long distance = (long)(inserted.Value - written.Value);
+        writer.WriteVarint((ulong)((distance << 1) ^ (distance >> 63)));
+    }
+
+    private static Stamp ReadInserted(ref RecordReader reader, Stamp written)
+    {
+        UInt128 zigzag = reader.ReadVarint();
+        var inserted = new Stamp(written.Value + (((ulong)zigzag >> 1) ^ (0 - ((ulong)zigzag & 1))));
+        return zigzag <= ulong.MaxValue && Differs(inserted, written)
+            ? inserted
+            : throw new RecordFormatException("invalid insertion timestamp");
     }
 
     private static void WriteDeadDeadline(RecordWriter writer, Dot? deadline)
@@ -249,7 +299,13 @@ public static class CellCodec
     {
         writer.WriteUInt32(dot.Origin.Value);
         writer.WriteUInt64(dot.Stamp.Value);
-        writer.WriteByte((byte)((byte)dot.State | (dot.HasPatches ? PatchesFlag : 0)));
+        bool hasInserted = dot.IsLive && Differs(dot.Inserted, dot.Stamp);
+        writer.WriteByte((byte)((byte)dot.State | (dot.HasPatches ? PatchesFlag : 0) | (hasInserted ? InsertedState : 0)));
+        if (hasInserted)
+        {
+            WriteInserted(writer, dot.Inserted, dot.Stamp);
+        }
+
         if (dot.Patch is not null)
         {
             dot.Patch.Write(writer);
@@ -267,8 +323,12 @@ public static class CellCodec
         var stamp = new Stamp(reader.ReadUInt64());
         byte state = reader.ReadByte();
         bool hasPatches = (state & PatchesFlag) != 0;
-        var dot = new CellDot(origin, stamp, (DotState)(state & ~PatchesFlag), default);
-        if (dot.State > DotState.Added || (hasPatches && !dot.HasPayload))
+        bool hasInserted = (state & InsertedState) != 0;
+        var dot = new CellDot(origin, stamp, (DotState)(state & ~(PatchesFlag | InsertedState)), default)
+        {
+            Inserted = hasInserted ? ReadInserted(ref reader, stamp) : default,
+        };
+        if (dot.State > DotState.Added || (hasPatches && !dot.HasPayload) || (hasInserted && !dot.IsLive))
         {
             throw new RecordFormatException("unknown dot state");
         }

@@ -54,6 +54,18 @@ public static class CellDelta
         return delta;
     }
 
+    /// <summary>Sets <see cref="CellDot.Inserted"/> in the delta of a write.</summary>
+    /// <param name="delta">The result of <see cref="Put"/>; changed in place.</param>
+    /// <param name="inserted">When the element was inserted.</param>
+    public static void SetInserted(Cell delta, Stamp inserted)
+    {
+        ArgumentNullException.ThrowIfNull(delta);
+        if (delta.DotList.FindIndex(static dot => dot.IsLive) is int own and >= 0)
+        {
+            delta.DotList[own] = delta.DotList[own] with { Inserted = inserted };
+        }
+    }
+
     /// <summary>The delta of a removal: dead for every dot and live register entry seen, reset for every slot seen.
     /// </summary>
     /// <param name="current">What the writer sees, or null.</param>

@@ -16,6 +16,10 @@ public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State
     /// <summary>What is <see cref="DotState.Added"/> to a value that is no sketch, or null.</summary>
     public Patch? Patch { get; init; }
 
+    /// <summary>When the element was inserted, if its kind keeps insertion order; zero stands for <see cref="Stamp"/>. Like the
+    /// payload it is chosen once, by the writer.</summary>
+    public Stamp Inserted { get; init; }
+
     /// <summary>Whether the dot is patched, or a patch.</summary>
     public bool HasPatches => Patched is not null || Patch is not null;
 

@@ -43,6 +43,9 @@ public sealed class ElementChange(RecordKind kind, ReadOnlyMemory<byte> name)
     /// <summary>Whether it was not there before.</summary>
     public bool IsAdded { get; init; }
 
+    /// <summary>Whether it was there before and may have another place in the insertion order now.</summary>
+    public bool IsMoved { get; init; }
+
     /// <summary>Whether it is there no longer.</summary>
     public bool IsRemoved { get; init; }
 

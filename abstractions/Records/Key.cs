@@ -188,6 +188,12 @@ public readonly ref struct Key
     public ElementCursor Scan(RecordKind kind, ReadOnlySpan<byte> from = default, bool reverse = false) =>
         _call.Scan(this, kind, from, reverse);
 
+    /// <summary>Walks elements in insertion order, which is the same on every node. Changing an element keeps its place.</summary>
+    /// <param name="kind">Their record kind.</param>
+    /// <returns>A cursor before the first element; do not write to the key while walking. Null if the elements exceed
+    /// <see cref="RecordKind.InsertionOrderMax"/> or <see cref="Limits.InsertionOrderBytesMax"/>.</returns>
+    public ElementCursor? ScanInserted(RecordKind kind) => _call.ScanInserted(this, kind);
+
     /// <summary>
     /// Walks elements of a kind ordered by hash, beginning at a number. The numbers of walks that carry on where the last
     /// one stopped may lie any time apart and on different nodes: an element that is there all the while is seen.

@@ -290,6 +290,11 @@ public abstract class KeyspaceCall
     /// <param name="reverse">Walk backwards.</param>
     public abstract ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse);
 
+    /// <summary>See <see cref="Key.ScanInserted"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    public virtual ElementCursor? ScanInserted(Key key, RecordKind kind) => null;
+
     /// <summary>See <see cref="Key.ScanFrom"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>

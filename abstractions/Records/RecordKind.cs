@@ -40,6 +40,10 @@ public sealed class RecordKind(byte tag, string name, MergeFunction? merge = nul
     /// <summary>The order its elements lie in; part of the format on disk.</summary>
     public ElementOrder Order { get; init; }
 
+    /// <summary>The number of elements up to which a key keeps their insertion order (<see cref="Key.ScanInserted"/>); 0 if it
+    /// does not. Only for kinds without a merge function.</summary>
+    public int InsertionOrderMax { get; init; }
+
     /// <summary>Whether elements are asked for by rank, or their ranks: then the keyspace keeps counts that make this cheap
     /// in collections larger than memory. Without, the first question about a collection counts all of it.</summary>
     public bool IsRanked { get; init; }

@@ -32,12 +32,12 @@ internal static class HashDump
                 break;
             case { IsPacked: true, HasDeadlines: false }:
                 writer.BeginValue(RdbValueType.HashListpack);
-                WriteListpack(key, writer);
+                WriteListpack(key, writer, hasDeadlines: false);
                 break;
-            case { IsPacked: true }:
+            case { IsPacked: true } when AreDeadlinesAscending(key):
                 writer.BeginValue(RdbValueType.HashListpackMetadata, VersionOfDeadlines);
                 writer.WriteInt64(shape.Earliest);
-                WriteListpackWithDeadlines(key, writer);
+                WriteListpack(key, writer, hasDeadlines: true);
                 break;
             case { HasDeadlines: false }:
                 writer.BeginValue(RdbValueType.Hash);
@@ -92,46 +92,45 @@ internal static class HashDump
         }
     }
 
-    private static void WriteListpack(Key key, RdbWriter writer)
+    private static ElementCursor Fields(Key key) => key.ScanInserted(HashRecord.Kind) ?? key.Scan(HashRecord.Kind);
+
+    private static void WriteListpack(Key key, RdbWriter writer, bool hasDeadlines)
     {
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
         var pack = new ListpackWriter();
-        ElementCursor walk = key.Scan(HashRecord.Kind);
+        ElementCursor walk = Fields(key);
         while (walk.MoveNext())
         {
             pack.Add(walk.Element);
             pack.Add(CountedValue.Read(walk.Value, scratch));
+            if (hasDeadlines)
+            {
+                pack.Add(RedisNumber.Format(walk.Value.Deadline == Cell.NoDeadline ? 0 : walk.Value.Deadline, scratch));
+            }
         }
 
         writer.WriteString(pack.Complete());
     }
 
-    private static void WriteListpackWithDeadlines(Key key, RdbWriter writer)
+    /// <summary>A listpack must be sorted by deadline. Where that would lose the insertion order, the other form is written.</summary>
+    private static bool AreDeadlinesAscending(Key key)
     {
-        Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        var fields = new List<(long Deadline, byte[] Field, byte[] Value)>();
-        ElementCursor walk = key.Scan(HashRecord.Kind);
-        while (walk.MoveNext())
+        long previous = 0;
+        for (ElementCursor walk = Fields(key); walk.MoveNext(); previous = walk.Value.Deadline)
         {
-            ElementValue value = walk.Value;
-            fields.Add((value.Deadline, walk.Element.ToArray(), CountedValue.Read(value, scratch).ToArray()));
+            if (walk.Value.Deadline < previous)
+            {
+                return false;
+            }
         }
 
-        var pack = new ListpackWriter();
-        foreach ((long deadline, byte[] field, byte[] value) in fields.OrderBy(field => field.Deadline))
-        {
-            pack.Add(field);
-            pack.Add(value);
-            pack.Add(RedisNumber.Format(deadline == Cell.NoDeadline ? 0 : deadline, scratch));
-        }
-
-        writer.WriteString(pack.Complete());
+        return true;
     }
 
     private static void WriteFields(Key key, RdbWriter writer, long? deadlinesFrom)
     {
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ElementCursor walk = key.Scan(HashRecord.Kind);
+        ElementCursor walk = Fields(key);
         while (walk.MoveNext())
         {
             ElementValue value = walk.Value;
@@ -149,7 +148,7 @@ internal static class HashDump
     private static void WriteFieldsForValkey(Key key, RdbWriter writer)
     {
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        for (ElementCursor walk = key.Scan(HashRecord.Kind); walk.MoveNext();)
+        for (ElementCursor walk = Fields(key); walk.MoveNext();)
         {
             writer.WriteString(walk.Element);
             writer.WriteString(CountedValue.Read(walk.Value, scratch));

@@ -15,7 +15,11 @@ namespace Marekvs.Modules.Hashes;
 /// </summary>
 internal static class HashRecord
 {
-    internal static readonly RecordKind Kind = new((byte)'h', "hash field") { Order = ElementOrder.ByHash };
+    internal static readonly RecordKind Kind = new((byte)'h', "hash field")
+    {
+        Order = ElementOrder.ByHash,
+        InsertionOrderMax = HashShape.PackedFieldsMax,
+    };
 
     internal static readonly KeyType Type = new("hash", order: 2, isSingle: false, EncodingOf, Kind)
     {

@@ -23,8 +23,8 @@ namespace Marekvs.Modules.Tests;
 /// before.</item>
 /// <item>SORT ALPHA, where Redis asks the machine's locale, and SORT BY a constant: as sets. SORT ... STORE, which needs no
 /// locale, exactly.</item>
-/// <item>Members of sets and fields of hashes, by their order: as sets. So are members that ZSCAN and ZRANDMEMBER answer.
-/// </item>
+/// <item>Members of sets, and fields of hashes that Redis no longer packs: as sets. So are members that ZSCAN and ZRANDMEMBER
+/// answer.</item>
 /// <item>Scores of many digits, since 7.0 writes 17 of them: as numbers.</item>
 /// <item>OBJECT ENCODING of a sorted set that was larger once: it stays a skiplist in Redis.</item>
 /// <item>SCAN's cursor when it is no number Redis 7.4 accepts: 7.0 accepted more spellings; none is drawn.</item>
@@ -121,8 +121,10 @@ public sealed class DifferentialTests
             CollectionAssert.AreEqual(
                 published, raised, $"seed {seed}, step {step}: {history.Last()} raised {string.Join(", ", raised)}");
 
+            bool isMisordered = expected != actual && command is ["HGETALL" or "HKEYS" or "HVALS" or "HSCAN" or "HRANDFIELD", _, ..] &&
+                redis.Connection.RunArguments("OBJECT", "ENCODING", command[1]) == Resp.Bulk("listpack");
             Assert.IsTrue(
-                AreEqual(command, expected, actual, apart),
+                !isMisordered && AreEqual(command, expected, actual, apart),
                 $"seed {seed}, step {step}: {history.Last()}\nredis {Quote(expected)}\n ours {Quote(actual)}\n" +
                 string.Join('\n', history));
         }

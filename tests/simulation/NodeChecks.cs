@@ -167,7 +167,6 @@ internal static class NodeChecks
     private static ReplyText Read(SimulatedNode node, params string[] command) => ReplyText.Read(node.Run(command));
 
     private static string ShowHash(SimulatedNode node, string key) => string.Join(',', Read(node, "HKEYS", key).Texts
-        .Order(StringComparer.Ordinal)
         .Select(field => $"{field}={Read(node, "HGET", key, field).Text}@{Read(node, "HPEXPIRETIME", key, "FIELDS", "1", field).Parts[0].Text}"));
 
     private static string ShowGroups(SimulatedNode node, string key)

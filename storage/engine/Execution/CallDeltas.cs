@@ -18,12 +18,15 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     // Slots updated from here on may yet be rolled back, and stay out of the counter history.
     private Stamp _began;
 
+    // The insertion timestamp of the element that the call added last.
+    private Stamp _inserted;
+
     /// <summary>The newest stamp the call has taken.</summary>
     public Dot Dot { get; private set; }
 
     public void Begin(Dot dot)
     {
-        (Dot, _began) = (dot, dot.Stamp);
+        (Dot, _began, _inserted) = (dot, dot.Stamp, Stamp.Zero);
         _hasRemoved = false;
     }
 
@@ -54,6 +57,24 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         }
     }
 
+    /// <summary>Chooses <see cref="CellDot.Inserted"/> for a write over a record. The elements of a command share one dot, so that
+    /// they win or lose together against a concurrent write, but each new one takes its own insertion timestamp.</summary>
+    public Stamp TakeInserted(KeyEntry entry, RecordKind kind, in RecordState old)
+    {
+        if (!KeepsOrder(entry, kind))
+        {
+            return Stamp.Zero;
+        }
+
+        Stamp inserted = old.IsVisible
+            ? old.Inserted
+            : _inserted = _inserted < Dot.Stamp ? Dot.Stamp : context.Clock.Tick(Dot.Stamp.UnixMilliseconds);
+        return inserted == Dot.Stamp ? Stamp.Zero : inserted;
+    }
+
+    /// <summary>Raises the call's stamp to its insertions, so that a node that has applied the call inserts after them.</summary>
+    public void PassInsertions() => Dot = new Dot(Stamp.Max(Dot.Stamp, _inserted), Dot.Origin);
+
     /// <summary>Whether a record holds something that the vector of a delete would not cover, or not for good.</summary>
     public bool IsBeyondVector(KeyEntry entry, in RecordState state) =>
         !state.LiveDots().All(dot => context.IsSettled(entry.Partition, dot));
@@ -77,10 +98,10 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// <summary>Writes a value that needs to say nothing of what it replaces.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public void PutPlain(
-        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, long deadline)
+        KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, long deadline, Stamp inserted = default)
     {
         int token = BeginRecord(entry, kind.Tag, element);
-        CellCodec.WriteSimple(effects.Body, Dot, deadline, payload);
+        CellCodec.WriteSimple(effects.Body, Dot, deadline, payload, inserted);
         EndRecord(token);
     }
 
@@ -91,12 +112,23 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         in RecordState old,
         ReadOnlySpan<byte> payload,
         DotState state,
-        long deadline) =>
-        Join(entry, kind, element, old, CellDelta.Put(old.ToCell(), Dot, payload.ToArray(), state, deadline));
+        long deadline)
+    {
+        Cell delta = CellDelta.Put(old.ToCell(), Dot, payload.ToArray(), state, deadline);
+        CellDelta.SetInserted(delta, TakeInserted(entry, kind, old));
+        return Join(entry, kind, element, old, delta);
+    }
 
     public RecordState Increment(
         KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, in RecordState old, CounterSum amount)
     {
+        if (kind.InsertionOrderMax > 0)
+        {
+            // The insertion timestamp of a counter is that of its first increment.
+            TakeInserted(entry, kind, old);
+            PassInsertions();
+        }
+
         if (context.Counters.IsKept && CounterHistory.SlotIn(old, Dot.Origin) is { } own)
         {
             context.Counters.Note(entry, element, own, _began);
@@ -298,15 +330,20 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     }
 
     /// <summary>The record of a plain write.</summary>
-    public RecordState Plain(byte[] payload, long deadline) => new()
+    public RecordState Plain(byte[] payload, long deadline, Stamp inserted = default) => new()
     {
         Payload = payload,
         Length = payload.Length,
         Origin = Dot.Origin,
         Stamp = Dot.Stamp,
+        Generation = inserted,
         Deadline = deadline,
         DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : Dot.Stamp,
     };
+
+    private bool KeepsOrder(KeyEntry entry, RecordKind kind) =>
+        kind.InsertionOrderMax > 0 && (entry.Elements?.CountOf(kind.Tag) ?? 0) <= kind.InsertionOrderMax &&
+        effects.RefusalOf(KindsInUse.InsertionOrderTag) is null;
 
     /// <summary>Journals a delta and joins it into a record.</summary>
     private RecordState Join(

@@ -112,7 +112,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         state.Payload = room;
         state.Length = payload.Length;
         state.Origin = dot.Origin;
-        state.Stamp = dot.Stamp;
+        (state.Stamp, state.Generation) = (dot.Stamp, Stamp.Zero);
         state.Deadline = deadline;
         state.DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : dot.Stamp;
         step.Change ^= _digests.Of(address, tag, state);

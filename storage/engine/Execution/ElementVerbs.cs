@@ -84,8 +84,9 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         RecordState state;
         if (deltas.IsPlain(old, options))
         {
-            deltas.PutPlain(entry, kind, element, payload, deadline);
-            state = deltas.Plain(payload.ToArray(), deadline);
+            Stamp inserted = deltas.TakeInserted(entry, kind, old);
+            deltas.PutPlain(entry, kind, element, payload, deadline, inserted);
+            state = deltas.Plain(payload.ToArray(), deadline, inserted);
         }
         else
         {
@@ -310,6 +311,20 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             : Open(entry, kind.Tag, Suffix(kind, from), reverse, fromEnd: false);
     }
 
+    /// <summary>See <see cref="Key.ScanInserted"/>.</summary>
+    public RecordCursor? ScanInserted(KeyEntry entry, RecordKind kind)
+    {
+        if (entry.Elements!.CountOf(kind.Tag) > kind.InsertionOrderMax)
+        {
+            return null;
+        }
+
+        AreValuesRead = true;
+        return entry.Elements.IsPaged
+            ? _cursors.ForInsertionOrder().Open(kind, Scan(entry, kind, default, reverse: false))
+            : _cursors.ForInsertionOrder().Open(kind, entry.Elements.Tree);
+    }
+
     /// <summary>Walks from a suffix on.</summary>
     public RecordCursor ScanFrom(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> suffix) =>
         Open(entry, kind.Tag, suffix, reverse: false, fromEnd: false);
@@ -412,13 +427,13 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         }
 
         deltas.RenewStamp(old);
-        RecordState head = deltas.Plain([], Cell.NoDeadline);
+        RecordState head = deltas.Plain([], Cell.NoDeadline, deltas.TakeInserted(entry, kind, old));
         if (!effects.TryOverwriteElement(entry, at.SuffixBytes, at, head, payload))
         {
             return false;
         }
 
-        deltas.PutPlain(entry, kind, element, payload, Cell.NoDeadline);
+        deltas.PutPlain(entry, kind, element, payload, Cell.NoDeadline, head.Generation);
         return true;
     }
 

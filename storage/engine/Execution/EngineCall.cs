@@ -418,6 +418,7 @@ internal sealed class EngineCall : KeyspaceCall
             return;
         }
 
+        _deltas.PassInsertions();
         BlindWrites.EndCommand();
         _leases.EndCommand(command, args);
         Footprint.AddGroupOf(command);
@@ -690,6 +691,9 @@ internal sealed class EngineCall : KeyspaceCall
     public override ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse) =>
         Seen(key) is { Elements: not null } entry ? _elements.Scan(entry, kind, from, reverse) : NoElements.Cursor;
 
+    public override ElementCursor? ScanInserted(Key key, RecordKind kind) =>
+        Seen(key) is { Elements: not null } entry ? _elements.ScanInserted(entry, kind) : null;
+
     public override ElementCursor ScanFrom(Key key, RecordKind kind, ulong position)
     {
         Invariant.That(kind.Order == ElementOrder.ByHash, "only elements ordered by hash have positions");
@@ -732,7 +736,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         byte[]? first = FindFirst(key, kind, range);
-        if (!Needs.IsEmpty)
+        if (ScanInserted(key, kind) is not null || !Needs.IsEmpty)
         {
             return false;
         }

@@ -31,7 +31,7 @@ internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyT
 
     private void CopyElements(Key source, KeyEntry from, RecordKind kind, Key destination)
     {
-        RecordCursor walk = elements.Scan(from, kind, default, reverse: false);
+        RecordCursor walk = elements.ScanInserted(from, kind) ?? elements.Scan(from, kind, default, reverse: false);
         while (walk.MoveNext())
         {
             CopyRecord(source, walk.State, destination, kind, walk.Element);

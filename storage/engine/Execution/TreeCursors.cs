@@ -11,6 +11,7 @@ internal sealed class TreeCursors(EngineCall call)
     private const int Kept = 8;
 
     private readonly TreeCursor?[] _kept = new TreeCursor?[Kept];
+    private readonly InsertionCursor _ordered = new(call);
     private int _used;
 
     /// <summary>Begins a walk over the elements with a tag.</summary>
@@ -21,9 +22,13 @@ internal sealed class TreeCursors(EngineCall call)
         return cursor;
     }
 
+    /// <summary>An unused cursor for a walk in insertion order.</summary>
+    public InsertionCursor ForInsertionOrder() => _ordered.IsOpen ? new InsertionCursor(call) : _ordered;
+
     /// <summary>The call is over: what it walked through may go.</summary>
     public void Release()
     {
+        _ordered.Close();
         while (_used > 0)
         {
             _kept[--_used]!.Close();

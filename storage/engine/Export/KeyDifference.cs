@@ -38,6 +38,7 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
         new(kind, suffix.AsMemory(ElementSuffix.LeastLength(kind)))
         {
             IsAdded = !before.IsVisible,
+            IsMoved = kind.InsertionOrderMax > 0 && before.IsVisible && after.IsVisible && before.Inserted != after.Inserted,
             IsRemoved = !after.IsVisible,
             Payload = after.Payload.AsMemory(0, after.Visible.Length),
             PayloadBefore = before.Payload.AsMemory(0, before.Visible.Length),
@@ -116,7 +117,9 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
         {
             // The first step of an element knows what it was; of one that was overwritten in place, that it was there.
             ref readonly UndoStep step = ref effects.Steps[index];
-            RecordState before = step.Kind == UndoKind.OverwrittenElement ? RecordState.Derived : step.State;
+            RecordState before = step.Kind == UndoKind.OverwrittenElement
+                ? RecordState.Derived with { Generation = step.State.Inserted }
+                : step.State;
             RecordState after = elements.Get(suffix);
             if (!suffix.AsSpan().SequenceEqual(last) && (before.IsVisible || after.IsVisible))
             {

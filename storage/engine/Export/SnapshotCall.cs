@@ -83,6 +83,14 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
         ? new Cursor(records, kind, (from.IsEmpty ? EndOf(kind) : records.RankOf([.. SuffixOf(kind, from), 0])) - 1, step: -1)
         : new Cursor(records, kind, records.RankOf(from.IsEmpty ? [kind.Tag] : SuffixOf(kind, from)), step: 1);
 
+    public override ElementCursor? ScanInserted(Key key, RecordKind kind)
+    {
+        (long rank, long end) = (records.RankOf([kind.Tag]), EndOf(kind));
+        return end - rank > kind.InsertionOrderMax
+            ? null
+            : new InsertionCursor(call: null).Open(kind, () => rank < end ? records.PageAt(rank)[rank++] : null);
+    }
+
     public override ElementCursor ScanFrom(Key key, RecordKind kind, ulong position) => position <= uint.MaxValue
         ? new Cursor(records, kind, records.RankOf(ElementSuffix.At(kind, (uint)position)), step: 1)
         : NoElements.Cursor;

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -82,6 +83,19 @@ internal sealed partial class ElementTree
 
         /// <summary>The record of a packed element with an empty payload, and the payload in its place.</summary>
         public RecordState ReadHead(out ReadOnlySpan<byte> payload) => PackedElements.HeadAt(Block, Place, out payload);
+
+        /// <summary>See <see cref="RecordState.Inserted"/>.</summary>
+        /// <param name="length">The length of the payload.</param>
+        public Stamp ReadInserted(out int length)
+        {
+            if (IsPacked)
+            {
+                return PackedElements.InsertedAt(Block, Place, out length);
+            }
+
+            length = Unpacked.Visible.Length;
+            return Unpacked.Inserted;
+        }
 
         /// <summary>Writes a record into the place of the one of a packed element, if it fills that. The store has to
         /// be told of it.</summary>

@@ -33,6 +33,9 @@ internal sealed class KindsInUse : IRecordKinds
 
     private const string PatchName = "patch";
 
+    /// <summary>Stands for insertion timestamps in records. Until it is in use, elements are ordered by their last write.</summary>
+    public const byte InsertionOrderTag = 25;
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -110,6 +113,7 @@ internal sealed class KindsInUse : IRecordKinds
     private IEnumerable<KnownRecordKind> All =>
     [
         new(PatchTag, PatchName, Hash: 0, IsInUse: false),
+        new(InsertionOrderTag, "insertion order", Hash: 0, IsInUse: false),
         new(SpaceFlushTag, "database flush", Hash: 0, IsInUse: false),
         new(NumberedTag, NumberedName, Hash: 0, IsInUse: false),
         .. _types.Kinds,

@@ -16,6 +16,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// content:  derived  nothing
 ///           value    dot | payload
 ///           counter  dot | generation, signed varint of its distance to the block's stamp | total signed varint
+///           ordered  dot | insertion timestamp, as a generation | payload
 /// dot:      signed varint of the stamp's distance to the block's | origin u32 under bit 6
 /// </code>
 /// The stamp and the origin of a block are those of the first dot that came in; they are zero before. So what one node
@@ -43,6 +44,7 @@ internal static class PackedElements
         Derived = 0x00,
         Value = 0x10,
         Counter = 0x20,
+        Ordered = 0x30,
     }
 
     /// <summary>A block without elements.</summary>
@@ -184,14 +186,14 @@ internal static class PackedElements
     /// <summary>What a derived element takes.</summary>
     public static int SizeOfDerived(int suffixLength) => 1 + (suffixLength > 0x7F ? 2 : 1) + 1 + suffixLength;
 
-    /// <summary>The newest stamp of all dots.</summary>
+    /// <summary>The newest stamp of all dots and insertions.</summary>
     public static Stamp NewestIn(ReadOnlySpan<byte> block)
     {
         Stamp newest = Stamp.Zero;
         for (int at = HeaderBytes; at < block.Length; at = Next(block, at))
         {
-            Open(block, at, out Dot dot, out _);
-            newest = Stamp.Max(newest, dot.Stamp);
+            Open(block, at, out Dot dot, out Stamp generation, out _);
+            newest = Stamp.Max(newest, Stamp.Max(dot.Stamp, generation));
         }
 
         return newest;
@@ -213,11 +215,18 @@ internal static class PackedElements
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static RecordState HeadAt(ReadOnlySpan<byte> block, int at, out ReadOnlySpan<byte> payload)
     {
-        Form form = Open(block, at, out Dot dot, out ReadOnlySpan<byte> content);
-        payload = form == Form.Value ? content : default;
+        Form form = Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content);
+        payload = form == Form.Counter ? default : content;
         return form == Form.Counter
-            ? ReadCounter(block, dot, content)
-            : new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin };
+            ? ReadCounter(dot, generation, content)
+            : new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin, Generation = generation };
+    }
+
+    /// <summary>The <see cref="RecordState.Inserted"/> of an element, and the length of its payload.</summary>
+    public static Stamp InsertedAt(ReadOnlySpan<byte> block, int at, out int length)
+    {
+        length = Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content) == Form.Counter ? 0 : content.Length;
+        return generation == Stamp.Zero ? dot.Stamp : generation;
     }
 
     /// <summary>Writes a record into the place of another of its origin, if it fills that.</summary>
@@ -228,8 +237,8 @@ internal static class PackedElements
     /// <returns>False when nothing was written.</returns>
     public static bool TryOverwrite(Span<byte> block, int at, in RecordState head, ReadOnlySpan<byte> payload)
     {
-        Form form = Open(block, at, out Dot dot, out _);
-        if (form != (head.IsCounter ? Form.Counter : Form.Value) || dot.Origin != head.Origin)
+        Form form = Open(block, at, out Dot dot, out _, out _);
+        if (form != FormOf(head) || dot.Origin != head.Origin)
         {
             return false;
         }
@@ -237,12 +246,7 @@ internal static class PackedElements
         ulong based = BinaryPrimitives.ReadUInt64LittleEndian(block);
         Span<byte> facts = stackalloc byte[2 * VarintBytesMax];
         int factsLength = 0;
-        if (form == Form.Counter)
-        {
-            WriteSigned(facts, ref factsLength, (long)(head.Generation.Value - based));
-            WriteSigned(facts, ref factsLength, head.Total);
-        }
-
+        WriteNumbers(facts, ref factsLength, form, based, head);
         Frame frame = Read(block, at);
         int originLength = (block[at] & ForeignBit) != 0 ? sizeof(uint) : 0;
         int room = frame.End - frame.Content - originLength - factsLength - payload.Length;
@@ -278,22 +282,22 @@ internal static class PackedElements
     /// <summary>What a reader is shown of an element; the payload lies in the block.</summary>
     public static ElementValue ValueAt(ReadOnlySpan<byte> block, int at)
     {
-        Form form = Open(block, at, out Dot dot, out ReadOnlySpan<byte> content);
+        Form form = Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content);
         return form == Form.Counter
-            ? ReadCounter(block, dot, content).ToValue()
+            ? ReadCounter(dot, generation, content).ToValue()
             : new ElementValue(content, hasCounter: false, default, Cell.NoDeadline, dot);
     }
 
     /// <summary>Encodes the record of an element as the store has it.</summary>
     public static void WriteRecord(ReadOnlySpan<byte> block, int at, RecordWriter writer)
     {
-        if (Open(block, at, out Dot dot, out ReadOnlySpan<byte> content) == Form.Counter)
+        if (Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content) == Form.Counter)
         {
-            ReadCounter(block, dot, content).Write(writer);
+            ReadCounter(dot, generation, content).Write(writer);
         }
         else
         {
-            CellCodec.WriteSimple(writer, dot, Cell.NoDeadline, content);
+            CellCodec.WriteSimple(writer, dot, Cell.NoDeadline, content, generation);
         }
     }
 
@@ -347,7 +351,7 @@ internal static class PackedElements
         Dot based = BaseFor(block, state);
         BinaryPrimitives.WriteUInt64LittleEndian(block, based.Stamp.Value);
         BinaryPrimitives.WriteUInt32LittleEndian(block[StampBytes..], based.Origin.Value);
-        Form form = state.IsCounter ? Form.Counter : IsDerived(state) ? Form.Derived : Form.Value;
+        Form form = FormOf(state);
         bool isForeign = form != Form.Derived && state.Origin != based.Origin;
         block[at++] = (byte)((byte)marks | (byte)form | (isForeign ? ForeignBit : 0));
         WriteVarint(block, ref at, (ulong)suffix.Length);
@@ -366,13 +370,25 @@ internal static class PackedElements
             at += sizeof(uint);
         }
 
-        if (form == Form.Counter)
+        WriteNumbers(block, ref at, form, based.Stamp.Value, state);
+        state.Visible.CopyTo(block[at..]);
+    }
+
+    private static Form FormOf(in RecordState state) =>
+        state.IsCounter ? Form.Counter : state.Generation != Stamp.Zero ? Form.Ordered : IsDerived(state) ? Form.Derived : Form.Value;
+
+    /// <summary>Writes what lies between the dot and the payload.</summary>
+    private static void WriteNumbers(Span<byte> to, ref int at, Form form, ulong based, in RecordState state)
+    {
+        if (form >= Form.Counter)
         {
-            WriteSigned(block, ref at, (long)(state.Generation.Value - based.Stamp.Value));
-            WriteSigned(block, ref at, state.Total);
+            WriteSigned(to, ref at, (long)(state.Generation.Value - based));
         }
 
-        state.Visible.CopyTo(block[at..]);
+        if (form == Form.Counter)
+        {
+            WriteSigned(to, ref at, state.Total);
+        }
     }
 
     private static byte[] Splice(
@@ -394,16 +410,15 @@ internal static class PackedElements
 
     private static int SizeOfContent(Dot based, in RecordState state)
     {
-        if (IsDerived(state))
+        if (FormOf(state) == Form.Derived)
         {
             return 0;
         }
 
         int dot = SizeOfSigned((long)(state.Stamp.Value - based.Stamp.Value)) +
             (state.Origin == based.Origin ? 0 : sizeof(uint));
-        return state.IsCounter
-            ? dot + SizeOfSigned((long)(state.Generation.Value - based.Stamp.Value)) + SizeOfSigned(state.Total)
-            : dot + state.Length;
+        int generation = FormOf(state) >= Form.Counter ? SizeOfSigned((long)(state.Generation.Value - based.Stamp.Value)) : 0;
+        return dot + generation + (state.IsCounter ? SizeOfSigned(state.Total) : state.Length);
     }
 
     public static int SizeOfSigned(long value) => SizeOfVarint(ZigZag(value));
@@ -432,14 +447,14 @@ internal static class PackedElements
         return new Frame(suffix, content, content + contentLength);
     }
 
-    private static Form Open(ReadOnlySpan<byte> block, int at, out Dot dot, out ReadOnlySpan<byte> content)
+    private static Form Open(ReadOnlySpan<byte> block, int at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content)
     {
         Frame frame = Read(block, at);
         content = block[frame.Content..frame.End];
         var form = (Form)(block[at] & FormBits);
         if (form == Form.Derived)
         {
-            dot = default;
+            (dot, generation) = (default, default);
             return form;
         }
 
@@ -453,15 +468,17 @@ internal static class PackedElements
         }
 
         dot = new Dot(stamp, new Origin(origin));
+        generation = form >= Form.Counter
+            ? new Stamp(BinaryPrimitives.ReadUInt64LittleEndian(block) + (ulong)ReadSigned(content, ref read))
+            : default;
         content = content[read..];
         return form;
     }
 
-    private static RecordState ReadCounter(ReadOnlySpan<byte> block, Dot dot, ReadOnlySpan<byte> content)
+    private static RecordState ReadCounter(Dot dot, Stamp generation, ReadOnlySpan<byte> content)
     {
         int read = 0;
-        ulong generation = BinaryPrimitives.ReadUInt64LittleEndian(block) + (ulong)ReadSigned(content, ref read);
-        return RecordState.Counter(dot, new Stamp(generation), ReadSigned(content, ref read));
+        return RecordState.Counter(dot, generation, ReadSigned(content, ref read));
     }
 
     private static void Append(ref Span<byte> to, scoped ReadOnlySpan<byte> bytes)

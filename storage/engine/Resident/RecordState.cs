@@ -32,7 +32,7 @@ internal struct RecordState
     /// <summary>The total of a counter in the fields, whose newest update is <see cref="Stamp"/>.</summary>
     public long Total;
 
-    /// <summary>Its first.</summary>
+    /// <summary>Its first. Of a plain value, <see cref="CellDot.Inserted"/>.</summary>
     public Stamp Generation;
 
     // The effective deadline plus one, so that a default record has none.
@@ -80,6 +80,9 @@ internal struct RecordState
     public readonly ReadOnlySpan<byte> Visible => Payload is null ? default : Payload.AsSpan(0, Length);
 
     public readonly Dot Dot => new(Stamp, Origin);
+
+    /// <summary>The sort key of a visible element in insertion order.</summary>
+    public readonly Stamp Inserted => Cell?.Inserted ?? (Generation == Stamp.Zero ? Stamp : Generation);
 
     /// <summary>The oldest write of a record that lies in the fields.</summary>
     public readonly Dot FirstDot
@@ -165,7 +168,7 @@ internal struct RecordState
         }
         else if (Payload is not null)
         {
-            cell.AddDot(new CellDot(Origin, Stamp, DotState.Live, Visible.ToArray()));
+            cell.AddDot(new CellDot(Origin, Stamp, DotState.Live, Visible.ToArray()) { Inserted = Generation });
         }
 
         if (!IsEmpty && Deadline != Cell.NoDeadline)
@@ -298,7 +301,7 @@ internal struct RecordState
         {
             state.Payload = dot.Patched?.Bytes.Array ?? dot.Payload.ToArray();
             state.Length = dot.Payload.Length;
-            state.Stamp = dot.Stamp;
+            (state.Stamp, state.Generation) = (dot.Stamp, dot.Inserted);
             state.Origin = dot.Origin;
         }
 
@@ -325,7 +328,7 @@ internal struct RecordState
     /// <param name="room">Where the payload of a plain one may lie, for who keeps the state only for a moment.</param>
     public static RecordState Read(ReadOnlySpan<byte> bytes, byte[]? room = null)
     {
-        if (!CellCodec.TryReadSimple(bytes, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload))
+        if (!CellCodec.TryReadSimple(bytes, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload, out Stamp inserted))
         {
             return From(CellCodec.Read(bytes));
         }
@@ -336,6 +339,7 @@ internal struct RecordState
             Length = payload.Length,
             Origin = dot.Origin,
             Stamp = dot.Stamp,
+            Generation = inserted,
             Deadline = deadline,
             DeadlineStamp = deadline == Cell.NoDeadline ? Stamp.Zero : dot.Stamp,
         };
@@ -358,7 +362,7 @@ internal struct RecordState
         }
         else if (!IsCounter && (Deadline == Cell.NoDeadline || DeadlineStamp == Stamp))
         {
-            CellCodec.WriteSimple(writer, Dot, Deadline, Visible);
+            CellCodec.WriteSimple(writer, Dot, Deadline, Visible, Generation);
         }
         else
         {

@@ -11,7 +11,7 @@ public sealed class HashDumpTests : HashCommandTests
     [TestMethod]
     public void Dump_ShortHashWithDeadlines_HasTheBytesOfRedis74()
     {
-        Given("HSET h plain x timed 7", "HPEXPIREAT h 1735689700000 FIELDS 1 timed");
+        Given("HSET h timed 7 plain x", "HPEXPIREAT h 1735689700000 FIELDS 1 timed");
         byte[] dump = Dumped("h");
         byte[] deadline = [0xA0, 0x02, 0x2B, 0x1F, 0x94, 0x01, 0, 0];
         byte[] pack =

@@ -39,7 +39,7 @@ public sealed class RedisReplicaTests
             Assert.IsNull(backlog.Ending, backlog.Ending);
             byte[] commands = new byte[backlog.Offset - cursor.Offset];
             await cursor.ReadAsync(commands, CancellationToken.None);
-            string? fault = Apply(commands, redis) ?? FindDifference(cluster.A, redis);
+            string? fault = Apply(commands, redis) ?? FindDifference(cluster.A, redis) ?? FindOtherOrder(cluster.A, redis);
             Assert.IsNull(fault, $"round {round}: {fault}");
         }
 
@@ -105,6 +105,12 @@ public sealed class RedisReplicaTests
 
         return null;
     }
+
+    private static string? FindOtherOrder(SimulatedNode node, RedisServer redis) => ReplyText.Read(node.Run("KEYS", "*")).Texts
+        .Where(key => node.Run("TYPE", key) == "+hash\r\n" && redis.Run($"OBJECT ENCODING {key}") == Resp.Bulk("listpack"))
+        .Where(key => node.Run("HKEYS", key) != redis.Run($"HKEYS {key}"))
+        .Select(key => $"the fields of {key} are in another order")
+        .FirstOrDefault();
 
     private static string? FindDifference(SimulatedNode node, RedisServer redis) => new DataListing(node.Run).FindDifference(
         new DataListing(redis.Connection.RunArguments) { Now = node.Time.GetUtcNow().ToUnixTimeMilliseconds() });

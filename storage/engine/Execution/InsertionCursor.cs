@@ -1,0 +1,125 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>Walks the elements of a small collection by insertion timestamp, and by suffix where those are equal.</summary>
+/// <param name="call">The call whose clock decides which elements have expired; null if none has.</param>
+internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, kind: null)
+{
+    // In the order of suffixes.
+    private readonly List<ElementTree.Position> _elements = [];
+    private ulong[] _stamps = [];
+    private int[] _order = [];
+    private int _next;
+    private ElementTree.Position _current;
+    private RecordState _state;
+
+    public bool IsOpen => _elements.Count > 0;
+
+    public override ReadOnlySpan<byte> Element => ElementSuffix.NameIn(Kind, _current.SuffixBytes);
+
+    public override ulong Position => ElementSuffix.HashIn(_current.SuffixBytes);
+
+    public override ElementValue Value => _current.ToValue();
+
+    public override byte[] Suffix => _current.Suffix;
+
+    public override ref readonly RecordState State
+    {
+        get
+        {
+            _state = _current.State;
+            return ref _state;
+        }
+    }
+
+    public override bool IsSeen => Call?.IsSeen(_current) != false;
+
+    /// <summary>Sorts the elements of one kind.</summary>
+    /// <returns>The cursor, or null if they exceed <see cref="Limits.InsertionOrderBytesMax"/>.</returns>
+    public InsertionCursor? Open(RecordKind kind, ElementTree tree)
+    {
+        (Kind, _next) = (kind, 0);
+        long bytes = 0;
+        for (ElementTree.Position at = tree.FirstOf(kind.Tag); at.IsValid && at.SuffixBytes is var suffix && suffix[0] == kind.Tag;
+            at = at.Next())
+        {
+            if (at.IsVisible)
+            {
+                Add(at, at.ReadInserted(out int length).Value);
+                bytes += suffix.Length + length;
+            }
+        }
+
+        Sort(_stamps.AsSpan(0, _elements.Count), _order.AsSpan(0, _elements.Count));
+        return bytes <= Limits.InsertionOrderBytesMax ? this : null;
+    }
+
+    /// <summary>Sorts copies of the elements of another walk.</summary>
+    public InsertionCursor? Open(RecordKind kind, RecordCursor walk) =>
+        Open(kind, () => walk.StepCounted() ? new StoredElement(walk.Suffix, walk.State) : null);
+
+    /// <summary>Sorts copies of the visible elements that a function returns, and stops reading at the limit.</summary>
+    public InsertionCursor? Open(RecordKind kind, Func<StoredElement?> next)
+    {
+        var copies = new ElementTree();
+        for (long bytes = 0; bytes <= Limits.InsertionOrderBytesMax && next() is (byte[] suffix, RecordState state);)
+        {
+            copies.Add(suffix, state, ElementMarks.None);
+            bytes += suffix.Length + state.Visible.Length;
+        }
+
+        return Open(kind, copies);
+    }
+
+    /// <summary>Releases the collection.</summary>
+    public void Close()
+    {
+        if (IsOpen)
+        {
+            _elements.Clear();
+            (_current, _state) = (default, default);
+        }
+    }
+
+    public override void Resume(byte[] removed) => throw new InvariantException("a walk in insertion order only reads");
+
+    public override bool Step()
+    {
+        if (_next >= _elements.Count)
+        {
+            return false;
+        }
+
+        _current = _elements[_order[_next++]];
+        return true;
+    }
+
+    private static void Sort(Span<ulong> stamps, Span<int> order)
+    {
+        stamps.Sort(order);
+        for (int from = 0, to = 1; to <= stamps.Length; to++)
+        {
+            if (to == stamps.Length || stamps[to] != stamps[from])
+            {
+                order[from..to].Sort();
+                from = to;
+            }
+        }
+    }
+
+    private void Add(ElementTree.Position element, ulong inserted)
+    {
+        int index = _elements.Count;
+        if (index == _order.Length)
+        {
+            Array.Resize(ref _stamps, Math.Max(16, 2 * index));
+            Array.Resize(ref _order, _stamps.Length);
+        }
+
+        (_stamps[index], _order[index]) = (inserted, index);
+        _elements.Add(element);
+    }
+}
