@@ -124,7 +124,8 @@ internal sealed class Dispatcher
     {
         CommandEntry entry = session.LastCommand!;
         session.Tally.Resume(_time.GetTimestamp());
-        if (!session.Ticket.IsBlocked && FindBusy(entry) is { IsEmpty: false } busy && !session.Transaction.Commands.IsPartlySettled)
+        if (session.Ticket is { IsBlocked: false, IsSliced: false } && FindBusy(entry) is { IsEmpty: false } busy &&
+            !session.Transaction.Commands.IsPartlySettled)
         {
             session.Ticket.Abandon();
             return Reject(session, entry, busy);

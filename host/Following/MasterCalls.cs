@@ -79,6 +79,27 @@ internal sealed class MasterCalls : IDisposable
 
     private ExecuteOutcome Execute(CommandSpec command, CommandArgs args) => _keyspace.Execute(command, args, _session, _reply, _ticket);
 
+    /// <returns>True if following has ended, and the parked call is completed in the background.</returns>
+    private bool WaitOrLeave()
+    {
+        try
+        {
+            _ticket.WhenReady().AsTask().Wait(_cancellation);
+            return false;
+        }
+        catch (OperationCanceledException)
+        {
+            _ticket.Revoke();
+            if (!_ticket.IsCommitted)
+            {
+                throw;
+            }
+
+            _ticket.Abandon();
+            return true;
+        }
+    }
+
     private bool HasEnded(ExecuteOutcome outcome, CommandArgs args, CommandSpec? command)
     {
         if (outcome == ExecuteOutcome.Revoked)
@@ -90,8 +111,7 @@ internal sealed class MasterCalls : IDisposable
         {
             _ticket.TimeOutNow();
             Waiting?.Invoke();
-            _ticket.WhenReady().AsTask().Wait(_cancellation);
-            return false;
+            return WaitOrLeave();
         }
 
         _ticket.EndStream();

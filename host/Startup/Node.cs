@@ -242,6 +242,7 @@ internal sealed class Node : IAsyncDisposable
         }
 
         blueprint.Server.Open(keyspace, cluster);
+        keyspace.ResumeCommands();
         CallRouter? calls = NodeRouting.Start(blueprint, executor);
         if (dump is not null)
         {

@@ -32,8 +32,12 @@ internal static class KeyCopies
             return Reply.Boolean(false);
         }
 
-        source.CopyTo(destination);
-        source.Delete();
+        if (source.IsLarge && call.Keyspace.TryRunInSlices())
+        {
+            return Reply.None;
+        }
+
+        source.MoveTo(destination);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "move_from", source.Name);
         NotifyIn(call, other, "move_to", destination);
         return Reply.Boolean(true);
@@ -98,10 +102,15 @@ internal static class KeyCopies
             return Reply.Boolean(false);
         }
 
+        if (source.IsLarge && call.Keyspace.TryRunInSlices())
+        {
+            return Reply.None;
+        }
+
         KeyType? before = destination.Type;
         destination.Delete();
         source.CopyTo(destination);
-        NotifyIn(call, database, "copy_to", destination, before);
+        NotifyIn(call, database, "copy_to", destination, before, source.Type);
         return Reply.Boolean(true);
     }
 
@@ -114,12 +123,12 @@ internal static class KeyCopies
         return key;
     }
 
-    private static void NotifyIn(in CommandCall call, int database, string eventName, Key key, KeyType? before = null)
+    private static void NotifyIn(in CommandCall call, int database, string eventName, Key key, KeyType? before = null, KeyType? after = null)
     {
         int own = call.Database;
         call.Keyspace.Database = database;
         call.Keyspace.Notify(KeyspaceEvents.Generic, eventName, key.Name);
-        call.Keyspace.NotifyReplaced(key.Name, before, key.Type);
+        call.Keyspace.NotifyReplaced(key.Name, before, after);
         call.Keyspace.Database = own;
     }
 
@@ -138,13 +147,17 @@ internal static class KeyCopies
             return false;
         }
 
-        KeyType? before = destination.Type;
+        if (source.IsLarge && call.Keyspace.TryRunInSlices())
+        {
+            return false;
+        }
+
+        (KeyType? before, KeyType? after) = (destination.Type, source.Type);
         destination.Delete();
-        source.CopyTo(destination);
-        source.Delete();
+        source.MoveTo(destination);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "rename_from", source.Name);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "rename_to", destination.Name);
-        call.Keyspace.NotifyReplaced(destination.Name, before, destination.Type);
+        call.Keyspace.NotifyReplaced(destination.Name, before, after);
         return true;
     }
 }

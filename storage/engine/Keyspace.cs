@@ -10,6 +10,7 @@ using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Export;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
@@ -41,6 +42,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly CallWaits _waits;
     private readonly ShardLocks _locks;
     private readonly CallRunner _runner;
+    private readonly SlicedCommands _sliced;
     private readonly ReplicationState _remembered;
     private readonly TombstoneSweeper _sweeper;
     private readonly JournalReader _journalReader;
@@ -89,6 +91,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             Databases = new Databases(options.Databases),
             Room = options.Room,
+            LargeKeys = new LargeKeyLimits(options.LargeKeyRecords),
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
         Array.ForEach(_data.Shards, shard => shard.Staging.IsEager = options.StagesEagerly);
@@ -128,6 +131,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             TakeSnapshot = history.TakeSnapshot,
         };
+        _sliced = new SlicedCommands(
+            new SliceServices(_data, _context, _runner, journal, _waits.Backlog, _notifications, time, logger, options.RunsInline),
+            options.JournalDirectory);
         _eviction = new EvictionRounds(_data, _context, _runner, _reader, new Random((int)hashSeed), logger);
         var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
 
@@ -161,13 +167,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.CheckpointInterval, options.CheckpointIntervalUnderLoad, options.CheckpointBytes, options.SegmentBytes,
             options.RunsInline);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
-        Backup = new KeyspaceBackup(store, journal, _rounds, locks);
+        Backup = new KeyspaceBackup(store, journal, _rounds, locks, _sliced.Commits);
         var feed = new ChangeFeed(_data, _context, _changes, _reader, () =>
             new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random)
             {
                 Pages = { ReadsAtOnce = true },
             });
-        Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time);
+        Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time, _sliced.Commits);
         _loader = new BulkLoader(
             _data, _context, store, journal, _reader.Keys, _tombstones, _rounds, _exchange,
             () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
@@ -460,7 +466,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// <exception cref="StorageException">Data the command needs could not be read.</exception>
     public ExecuteOutcome Execute(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket) =>
-        _runner.Execute(command, args, session, writer, ticket);
+        ticket is { WantsSlices: true }
+            ? _sliced.Execute(command, args, session, writer, ticket)
+            : _runner.Execute(command, args, session, writer, ticket);
+
+    /// <summary>Completes, in the background, the sliced commands that a stop has interrupted; until then calls on their keys wait.
+    /// Call it once <see cref="KeyspaceOptions.Cluster"/> answers.</summary>
+    public void ResumeCommands() => _sliced.Resume();
 
     /// <summary>Runs a transaction. The reply is an array of all replies; a nil array when a watched key had changed,
     /// and then nothing was run.</summary>
@@ -513,7 +525,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>One round of background work: expiry, what waited for others to know of it, a checkpoint if one is due.
     /// A timer sees to it unless <see cref="KeyspaceOptions.BackgroundWork"/> is off.</summary>
-    public Task TickAsync() => _upkeep.RunAsync();
+    public Task TickAsync()
+    {
+        _sliced.Tick();
+        return _upkeep.RunAsync();
+    }
 
     /// <inheritdoc/>
     public void ReadDigest(ushort partition, Span<ulong> buckets)
@@ -550,6 +566,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
         _disposed = true;
         _upkeep.Dispose();
+        await _sliced.DisposeAsync().ConfigureAwait(false);
 
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))
         {
@@ -790,6 +807,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _learner.LearnIfDue();
         Replay(recovery);
         _context.IsReplaying = false;
+        _sliced.Recover();
         _incarnations.Open();
         _copyStamps.Open(Clock.Last);
         _context.Origins.Add([Origin, .. _context.Applied.Origins, .. _context.Clears.Origins]);
@@ -830,6 +848,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         _upkeep.Begin();
+        if (_context.Cluster.IsAlone)
+        {
+            ResumeCommands();
+        }
+
         if (_options.BackgroundWork)
         {
             _upkeep.BeginTicking(_time);

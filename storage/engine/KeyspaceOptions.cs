@@ -113,6 +113,9 @@ public sealed class KeyspaceOptions
     /// <summary>Asked before calls take much memory.</summary>
     internal HeapRoom Room { get; init; } = HeapRoom.OfProcess;
 
+    /// <summary>Records above which a collection is rewritten in slices; null to go by its size.</summary>
+    internal int? LargeKeyRecords { get; init; }
+
     /// <summary>Bytes that one entry of the journal may have.</summary>
     internal int EntryBytesMax { get; init; } = Limits.EntryBytesMax;
 

@@ -59,6 +59,9 @@ public sealed class KeyspaceRunner : IAsyncDisposable
     /// </summary>
     public ClusterKnowledge Cluster { get; private set; } = ClusterKnowledge.Alone;
 
+    /// <summary>The directory of its journal.</summary>
+    public string JournalDirectory => _directory.Path;
+
     /// <summary>The store under it.</summary>
     public IStore Store => _store;
 
@@ -162,6 +165,8 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             BackgroundWork = _settings.HasTimers,
             StagesEagerly = _settings.StagesEagerly,
             ReaderThreads = _settings.ReaderThreads,
+            LargeKeyRecords = _settings.LargeKeyRecords,
+            RunsInline = _settings.RunsInline,
             EventSink = Record,
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
@@ -240,6 +245,12 @@ public sealed record RunnerSettings(
     TimeSpan CheckpointIntervalUnderLoad = default,
     int ReaderThreads = 4)
 {
+    /// <summary>Records above which a collection is rewritten in slices.</summary>
+    public int? LargeKeyRecords { get; init; }
+
+    /// <summary>Whether there are no background threads: a sliced command advances when its client runs, and at each tick.</summary>
+    public bool RunsInline { get; init; }
+
     /// <summary>No collection counts as small, so the store has a row for each element.</summary>
     public static RunnerSettings RowForEach => new(ResidentElementsMax: 0);
 }

@@ -131,6 +131,7 @@ internal sealed class SimulatedNode : IDisposable
             ReaderThreads = 1,
             BackgroundWork = false,
             RunsInline = true,
+            LargeKeyRecords = _options.LargeKeyRecords,
             StagesEagerly = Number % 2 == 0,
             Cluster = cluster,
             EventSink = (_, name, key) => Notifications.Add((System.Text.Encoding.Latin1.GetString(key), name)),
@@ -177,6 +178,7 @@ internal sealed class SimulatedNode : IDisposable
         cluster.ClocksBehind = () => clocks.Behind;
         cluster.AwaitedWriters = _options.ReadsStable ? () => Replicator.ConnectedWriters : null;
         Connection = new KeyspaceConnection(1, _keyspace, SimulatedModules.Table);
+        _keyspace.ResumeCommands();
         _tickAt = _syncAt = now;
         Life++;
     }
@@ -394,6 +396,7 @@ internal sealed class SimulatedNode : IDisposable
     private TemporaryDirectory CopyJournal(long synced)
     {
         var copy = TemporaryDirectory.InMemory();
+        Array.ForEach(Directory.GetFiles(_directory.Path, "*.redo"), path => File.Copy(path, copy.Combine(Path.GetFileName(path))));
         foreach (string path in Directory.GetFiles(_directory.Path, "*.journal"))
         {
             byte[] bytes = File.ReadAllBytes(path);

@@ -51,6 +51,9 @@ internal sealed record SimulationOptions
     /// </summary>
     public bool IsCold { get; init; }
 
+    /// <summary>Records above which a collection is rewritten in slices.</summary>
+    public int? LargeKeyRecords { get; init; }
+
     /// <summary>Peers' writes are applied late and interleaved; see <see cref="LateApplier"/>.</summary>
     public bool DefersApplies { get; init; }
 

@@ -34,6 +34,7 @@ public sealed class SimulationTests
         [Full] = SimulationOptions.From,
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
+        ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["patches"] = SimulationOptions.WithPatches,
         ["streams"] = SimulationOptions.StreamsAlone,
         ["producers"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Producers },
@@ -52,6 +53,9 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void Arrays_ManySeeds_BecomeTheSameAndLoseNothing() => RunMany((1, FamilySeeds), "arrays");
+
+    [TestMethod]
+    public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");
 
     [TestMethod]
     public void Patches_ManySeeds_BecomeTheSameAndLoseNoBit() => RunMany((1, FamilySeeds), "patches");

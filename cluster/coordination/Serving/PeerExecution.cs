@@ -131,7 +131,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
             HandoffResult admission = Coordinators is null || (Guard.IsEntered && !Ticket.IsBlocked)
                 ? HandoffResult.Done
                 : await AdmitAsync(Coordinators);
-            if (admission == HandoffResult.Unavailable || _stop == (int)CallStop.Abandon)
+            if (admission == HandoffResult.Unavailable || (_stop == (int)CallStop.Abandon && !Ticket.IsSliced))
             {
                 Ticket.Abandon();
                 return false;
@@ -216,7 +216,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
     private ReadOnlySpan<byte> FindError(HandoffResult admission) =>
         admission == HandoffResult.TimedOut ? RoutingErrors.HandoffTimedOut
         : Ticket.IsBlocked ? (_stop == (int)CallStop.Unblock ? RoutingErrors.Unblocked : default)
-        : _call.Call[0].Command.Has(CommandFlags.AllowBusy) ? default
+        : Ticket.IsSliced || _call.Call[0].Command.Has(CommandFlags.AllowBusy) ? default
         : _context.Host.BusyError;
 
     private ExecuteOutcome Run(in Call call) => call.Transaction is { } transaction

@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Redo;
 
 namespace Marekvs.Storage.Engine;
 
@@ -17,10 +18,11 @@ public sealed class KeyspaceBackup
     private readonly JournalLog _journal;
     private readonly CheckpointRounds _rounds;
     private readonly ShardLocks _locks;
+    private readonly CommitGate _commits;
     private long _from = long.MaxValue;
 
-    internal KeyspaceBackup(IStore store, JournalLog journal, CheckpointRounds rounds, ShardLocks locks) =>
-        (_store, _journal, _rounds, _locks) = (store, journal, rounds, locks);
+    internal KeyspaceBackup(IStore store, JournalLog journal, CheckpointRounds rounds, ShardLocks locks, CommitGate commits) =>
+        (_store, _journal, _rounds, _locks, _commits) = (store, journal, rounds, locks, commits);
 
     /// <summary>From where on the copy needs the journal.</summary>
     internal long Retained => Volatile.Read(ref _from);
@@ -57,23 +59,28 @@ public sealed class KeyspaceBackup
     public void CopyJournal(string directory, Action atEnd, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(atEnd);
-        long end;
-        _locks.Enter(_locks.All);
-        try
-        {
-            end = _journal.End;
-            atEnd();
-        }
-        finally
-        {
-            _locks.Leave(_locks.All);
-        }
-
+        long end = 0;
+        _commits.Between(() => end = FindEnd(atEnd), cancellation);
         _journal.CopyTo(directory, Retained, end, cancellation);
     }
 
     /// <summary>The copy is done or given up.</summary>
     public void End() => Volatile.Write(ref _from, long.MaxValue);
+
+    private long FindEnd(Action atEnd)
+    {
+        _locks.Enter(_locks.All);
+        try
+        {
+            long end = _journal.End;
+            atEnd();
+            return end;
+        }
+        finally
+        {
+            _locks.Leave(_locks.All);
+        }
+    }
 
     private IStoreScan OpenSnapshot()
     {

@@ -191,7 +191,7 @@ internal sealed class CallRunner(
         // A call whose wait has timed out takes nothing, so it need not wait once more. One with a fence does not
         // either: who has the turn may wait for that to be lifted.
         (call.Database, call.Entered) = (session.Database, mask);
-        if (ticket.Retry != CallRetry.TimedOut && ticket.Peers?.Fence is null &&
+        if (ticket.Retry != CallRetry.TimedOut && ticket.Peers?.Fence is null && ticket.Reservation is null &&
             work.HoldBack(locks, mask, call, ticket))
         {
             return ExecuteOutcome.Parked;
@@ -245,6 +245,11 @@ internal sealed class CallRunner(
         call.Begin(
             now, dot, (flags & CommandFlags.ReadOnly) != 0, ticket, session,
             noTouch: (flags & CommandFlags.NoTouch) != 0 || session.NoTouch, work.RunsCommands);
+        if (call.Reservations.Begin())
+        {
+            call.Reservations.Describe(ticket.Reservation, work.Writes, work.OnlyDeletes);
+        }
+
         try
         {
             Reply reply = work.Run(call, session, writer, ticket.Retry);
@@ -253,6 +258,7 @@ internal sealed class CallRunner(
                 call.TakeBack();
                 writer.RollBackTo(mark);
                 return call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply)
+                    : call.Needs.Obstacle is { } obstacle ? ticket.WaitFor(obstacle, writer)
                     : call.Needs.IsOutOfReach ? Refuse(OutOfReach, writer, ticket)
                     : TryParkForGlance(work, call, ticket) ? ExecuteOutcome.Parked
                     : ParkForNeeds(call, writer, ticket);

@@ -97,6 +97,20 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <see cref="WhenReady"/> is called.</summary>
     public bool IsAboutToGlance => Glances is { IsAsked: false };
 
+    /// <summary>Whether the parked call runs in slices. It must not be refused any more: <see cref="Abandon"/> does not stop it.</summary>
+    public bool IsSliced => Sliced is not null;
+
+    /// <summary>Whether the parked call is certain to be completed. If it is not after <see cref="Revoke"/>, it has no effect.</summary>
+    public bool IsCommitted => Sliced is { IsCommitted: true };
+
+    /// <summary>Whether the handler has asked to run in slices.</summary>
+    internal bool WantsSlices { get; set; }
+
+    internal ISlicedCommand? Sliced { get; set; }
+
+    /// <summary>The keys that it holds, if this is the ticket of a command's slices.</summary>
+    internal Reservation? Reservation { get; init; }
+
     /// <summary>Whether the session may run nothing any more.</summary>
     internal bool IsRevoked => _isRevoked;
 
@@ -389,8 +403,24 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         _waits.Clear();
     }
 
-    /// <summary>The command has its answer.</summary>
-    internal void Finish()
+    /// <summary>Parks the call behind background work, or refuses it if that is stalled.</summary>
+    internal ExecuteOutcome WaitFor(ICallObstacle obstacle, RespWriter writer)
+    {
+        if (obstacle.Refusal is { } refusal)
+        {
+            writer.Error(refusal);
+            Finish();
+            return ExecuteOutcome.Done;
+        }
+
+        // The work may need the call's distributed lock.
+        ReleaseResources();
+        obstacle.Park(this);
+        return ExecuteOutcome.Parked;
+    }
+
+    /// <summary>Releases the call's pinned data and its distributed lock.</summary>
+    internal void ReleaseResources()
     {
         if (Supplies.IsInUse)
         {
@@ -398,12 +428,27 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
             Supplies = new CallSupplies();
         }
 
+        LeavePeers();
+    }
+
+    /// <summary>Polls instead of awaiting <see cref="WhenReady"/>.</summary>
+    internal bool TryEndWait() => Interlocked.CompareExchange(ref _state, Idle, Signalled) == Signalled;
+
+    /// <summary>The command has its answer.</summary>
+    internal void Finish()
+    {
+        ReleaseResources();
+        if (WantsSlices)
+        {
+            Sliced?.Detach();
+            (Sliced, WantsSlices) = (null, false);
+        }
+
         if (Glances?.EndCall() == false)
         {
             ForgetGlances();
         }
 
-        LeavePeers();
         Retry = CallRetry.None;
         WaitState = null;
         WaitedMilliseconds = 0;

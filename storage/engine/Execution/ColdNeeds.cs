@@ -42,13 +42,16 @@ internal sealed class ColdNeeds
     /// <summary>What the call has to know of the keys of the cluster, or null.</summary>
     public KeyQuery? Survey { get; set; }
 
-    public bool IsEmpty => Shards == 0 && !IsOfThread && HasNoData && !IsOfPeers;
+    /// <summary>Background work that the call has to wait for, or null.</summary>
+    public ICallObstacle? Obstacle { get; set; }
+
+    public bool IsEmpty => Shards == 0 && Obstacle is null && !IsOfThread && HasNoData && !IsOfPeers;
 
     /// <summary>Whether other nodes have to be asked.</summary>
     public bool IsOfPeers => _unleased.Count > 0 || Fence is not null || Survey is not null || IsFractured;
 
     /// <summary>Whether the store has all that is missing.</summary>
-    public bool IsOfStore => Shards == 0 && !IsOfThread && !HasNoData && !IsOfPeers;
+    public bool IsOfStore => Shards == 0 && Obstacle is null && !IsOfThread && !HasNoData && !IsOfPeers;
 
     /// <summary>Whether no data is missing, so that the call may run again at once.</summary>
     public bool IsAtHand => HasNoData && _unleased.Count == 0;
@@ -79,6 +82,7 @@ internal sealed class ColdNeeds
             _unleased.Clear();
             KeyPage = null;
             Fence = null;
+            Obstacle = null;
             Survey = null;
             ForwardTo = null;
             Shards = 0;

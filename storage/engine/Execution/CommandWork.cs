@@ -52,6 +52,13 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
         call.BeginCommand(command, _args);
         Reply reply = command.Run(new CommandCall(command, _args, call, writer, session, retry));
         call.EndCommand(command, _args);
+        if (call.Reservations.WantsSlices && call.Needs.IsEmpty)
+        {
+            // Only now is it known that the command runs on this node, and that it sees the writes that precede it.
+            (call.Ticket!.WantsSlices, call.Ticket.Seed) = (true, (ulong)call.Random.Next());
+            call.RunElsewhere();
+        }
+
         return reply;
     }
 

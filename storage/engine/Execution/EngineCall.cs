@@ -79,6 +79,7 @@ internal sealed class EngineCall : KeyspaceCall
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
         Notices = new CallNotices(notifications);
+        Reservations = new CallReservations(data.Reservations, Needs, Notices);
         BlindWrites = new CallBlindWrites(data, context, _deltas, _effects, _values, Needs, Notices);
         _leases = new CallLeases(data, context, Footprint, Needs, BlindWrites);
         Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
@@ -193,6 +194,8 @@ internal sealed class EngineCall : KeyspaceCall
     public CallNames Names { get; }
 
     public CallNotices Notices { get; }
+
+    public CallReservations Reservations { get; }
 
     public CallPages Pages { get; }
 
@@ -443,6 +446,11 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override void RunElsewhere() => Needs.IsOfThread = true;
 
+    public override bool TryRunInSlices() => Reservations.WantsSlices = !_runsCommands;
+
+    public override bool IsLarge(Key key) =>
+        Seen(key) is { Elements: { } elements, Value.IsVisible: false } && _data.LargeKeys.IsLarge(elements, IsAlone, _data.Memory.BytesMax);
+
     public override void TakeBackAll()
     {
         TakeBackTo(_began);
@@ -487,11 +495,21 @@ internal sealed class EngineCall : KeyspaceCall
     public override void RenewDot() => _deltas.Renew();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public override Key Open(ReadOnlySpan<byte> name) => Keys.Open(name, Names.Identify(_space, name), _space);
+    public override Key Open(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space);
 
     /// <summary>Opens a key by the name under which it is stored.</summary>
     public Key OpenStored(ReadOnlySpan<byte> stored) =>
-        Keys.Open(StoredName.ForClients(stored), _data.Identify(stored), StoredName.SpaceOf(stored));
+        Open(StoredName.ForClients(stored), _data.Identify(stored), StoredName.SpaceOf(stored));
+
+    private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space)
+    {
+        if (Reservations.AreChecked)
+        {
+            Reservations.Check(key.Name);
+        }
+
+        return Keys.Open(name, key, space);
+    }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override KeyType? TypeOf(Key key) => Seen(key) is { } entry ? _types.TypeOf(entry) : null;
@@ -798,9 +816,21 @@ internal sealed class EngineCall : KeyspaceCall
     /// each checkpoint would outdate them all.</summary>
     private bool ReadsKeysInline => _ticket?.Supplies.Misses >= CallPages.MissesMax;
 
-    public override void FlushDatabase() => Flushes.FlushDatabase(_database, _space);
+    public override void FlushDatabase()
+    {
+        if (Reservations.AllowsFlush(_space))
+        {
+            Flushes.FlushDatabase(_database, _space);
+        }
+    }
 
-    public override void FlushAll() => Flushes.FlushAll();
+    public override void FlushAll()
+    {
+        if (Reservations.AllowsFlush(space: null))
+        {
+            Flushes.FlushAll();
+        }
+    }
 
     public override byte[] StoredNameOf(Key key) => Keys.StoredNameOf(key);
 

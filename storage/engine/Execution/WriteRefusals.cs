@@ -23,7 +23,7 @@ internal sealed class WriteRefusals(JournalLog journal, StoreLoads loads)
     /// room.</param>
     /// <param name="ticket">Who asks; null for any client.</param>
     public ReadOnlySpan<byte> Find(bool onlyDeletes, CallTicket? ticket = null) =>
-        _isReadOnly && ticket?.IsOfMaster != true ? RespErrors.ReadOnly
+        _isReadOnly && ticket is null or { IsOfMaster: false, Reservation: null } ? RespErrors.ReadOnly
         : loads.IsUnderWay ? RespErrors.Loading
         : journal.IsWritable || (onlyDeletes && !journal.HasFailed) ? Volatile.Read(ref _reason)
         : journal.Refusal;

@@ -3,6 +3,7 @@ using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Export;
+using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
@@ -16,11 +17,12 @@ public sealed class KeyspaceExport
     private readonly CheckpointRounds _rounds;
     private readonly ShardLocks _locks;
     private readonly TimeProvider _time;
+    private readonly CommitGate _commits;
 
     internal KeyspaceExport(
         KeyspaceData data, CausalContext context, IStore store, CheckpointRounds rounds, ShardLocks locks, ChangeFeed feed,
-        TimeProvider time) =>
-        (_data, _context, _store, _rounds, _locks, Feed, _time) = (data, context, store, rounds, locks, feed, time);
+        TimeProvider time, CommitGate commits) =>
+        (_data, _context, _store, _rounds, _locks, Feed, _time, _commits) = (data, context, store, rounds, locks, feed, time, commits);
 
     /// <summary>Whether this node keeps every partition; nothing is handed out otherwise.</summary>
     public bool HasAllData => _context.Presence.HasAll;
@@ -35,6 +37,13 @@ public sealed class KeyspaceExport
     /// <exception cref="StorageException">The store failed.</exception>
     /// <exception cref="IOException">The journal did.</exception>
     public KeyspaceSnapshot? TakeSnapshot(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
+    {
+        KeyspaceSnapshot? snapshot = null;
+        _commits.Between(() => snapshot = Take(atMoment, cancellation), cancellation);
+        return snapshot;
+    }
+
+    private KeyspaceSnapshot? Take(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
     {
         KeyspaceSnapshot? snapshot = null;
         _rounds.RunAtOneMoment(

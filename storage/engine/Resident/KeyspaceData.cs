@@ -80,6 +80,11 @@ internal sealed class KeyspaceData
     /// <summary>Whether the store is given keys that memory has not seen.</summary>
     public StoreLoads Loads { get; } = new();
 
+    /// <summary>The keys of the commands that run in slices.</summary>
+    public KeyReservations Reservations { get; } = new();
+
+    public LargeKeyLimits LargeKeys { get; init; }
+
     /// <summary>Asks for a checkpoint.</summary>
     public CheckpointRequests Checkpoints { get; } = new();
 

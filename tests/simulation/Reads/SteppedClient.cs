@@ -65,6 +65,13 @@ internal sealed class SteppedClient(SimulatedNode node)
         return _execute is null;
     }
 
+    /// <summary>Runs the call once more; it must be ready.</summary>
+    public void Step()
+    {
+        Assert.IsTrue(TryEnd(Ticket.WhenReady()));
+        Execute();
+    }
+
     private static bool TryEnd(ValueTask wait)
     {
         if (!wait.IsCompleted)

@@ -1,0 +1,55 @@
+using System.Buffers.Binary;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>Applies a committed redo file, one frame per journal entry.</summary>
+/// <remarks>Reservations do not hold up peers. If one has changed a key since its delete was recorded, the delete is replaced by
+/// a sweep that removes only the observed records.</remarks>
+internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
+{
+    private long _position = RedoFile.FirstFrame;
+    private (int Key, long End)? _sweep;
+    private bool _needsSweep;
+
+    public bool IsDone => _position == file.Length;
+
+    /// <returns>False if the ticket is parked.</returns>
+    public bool TryStep()
+    {
+        RedoFrame frame = file.Read(_position);
+        bool isDue = _sweep is { } sweep ? frame.Kind == RedoFrameKind.Observed && frame.Key == sweep.Key : frame.Kind != RedoFrameKind.Observed;
+        _needsSweep = false;
+        if (isDue && !file.IsDeleted(frame.Key) && !slices.TryWrite(file.Keys[frame.Key], (call, key) => Apply(frame, call, key)))
+        {
+            return false;
+        }
+
+        _sweep = _needsSweep ? (frame.Key, frame.End) : _sweep?.End == frame.End ? null : _sweep;
+        _position = _needsSweep ? RedoFile.FirstFrame : frame.End;
+        return true;
+    }
+
+    private void Apply(RedoFrame frame, EngineCall call, Key key)
+    {
+        // Checked again under the key's lock.
+        if (file.IsDeleted(frame.Key))
+        {
+            return;
+        }
+
+        if (frame.Kind != RedoFrameKind.Delete)
+        {
+            RedoOperations.Apply(frame.Content.Span, call, key);
+        }
+        else if (frame.Content.IsEmpty || !key.Exists || call.DigestOf(key) == BinaryPrimitives.ReadUInt64LittleEndian(frame.Content.Span))
+        {
+            key.Delete();
+        }
+        else
+        {
+            _needsSweep = true;
+        }
+    }
+}

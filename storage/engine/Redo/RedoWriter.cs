@@ -1,0 +1,69 @@
+using System.Buffers.Binary;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Storage.Engine.Journal;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>Divides the writes of a command into frames, as long as the disk has room to apply them as well.</summary>
+internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
+{
+    private readonly OpenFrame _writes = new(RedoFrameKind.Writes);
+    private readonly OpenFrame _observed = new(RedoFrameKind.Observed);
+    private long _checkedAt;
+
+    /// <summary>The frame for the next write of a key.</summary>
+    public RedoOperations Writes(byte[] key) => Continue(_writes, key);
+
+    /// <summary>The frame for the next record that the delete of a key observes.</summary>
+    public RedoOperations Observed(byte[] key) => Continue(_observed, key);
+
+    /// <param name="key">The stored name.</param>
+    /// <param name="digest">Its digest before it was observed; null if there are no peers.</param>
+    public void Delete(byte[] key, ulong? digest)
+    {
+        Flush();
+        Span<byte> content = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(content, digest ?? 0);
+        file.Append(RedoFrameKind.Delete, key, digest is null ? [] : content);
+    }
+
+    public void Flush()
+    {
+        Flush(_writes);
+        Flush(_observed);
+    }
+
+    private RedoOperations Continue(OpenFrame frame, byte[] key)
+    {
+        if (frame.Key != key || frame.Operations.Cost >= sliceBytes)
+        {
+            Flush(frame);
+            frame.Key = key;
+        }
+
+        return frame.Operations;
+    }
+
+    private void Flush(OpenFrame frame)
+    {
+        if (frame.Operations.Written.IsEmpty)
+        {
+            return;
+        }
+
+        file.Append(frame.Kind, frame.Key, frame.Operations.Written);
+        frame.Operations.Clear();
+        if (file.Length - _checkedAt >= Limits.BatchBytes)
+        {
+            _checkedAt = room.Grant(file.Length) > 0 ? file.Length : throw new SliceRefusedException(RespErrors.DiskFull);
+        }
+    }
+
+    private sealed record OpenFrame(RedoFrameKind Kind)
+    {
+        public RedoOperations Operations { get; } = new();
+
+        public byte[] Key { get; set; } = [];
+    }
+}

@@ -1,0 +1,80 @@
+using System.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Storage.Engine.Execution;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>The work of one slice. Like a handler, it may run several times.</summary>
+internal delegate void SliceWork(EngineCall call, Key key);
+
+/// <summary>A slice was refused, with an error for clients.</summary>
+internal sealed class SliceRefusedException(ReadOnlySpan<byte> error) : Exception(Encoding.UTF8.GetString(error))
+{
+    public byte[] Error { get; } = error.ToArray();
+}
+
+/// <summary>Runs each slice as an ordinary call on one key, so disk reads, leases and backpressure work as for any client.</summary>
+internal sealed class SliceRunner
+{
+    private readonly SliceServices _services;
+    private readonly CommandSpec _read;
+    private readonly CommandSpec _write;
+    private readonly NodeSession _session = new();
+    private readonly RespWriter _reply = new(capacity: 256);
+    private (byte[] Key, SliceWork Work) _slice;
+
+    public SliceRunner(SliceServices services, CallTicket ticket)
+    {
+        (_services, Ticket) = (services, ticket);
+        _write = new CommandSpec("SLICE", 2, CommandFlags.Write, KeySpec.One, Handle);
+
+        // Only a master's writes see keys that are past their deadline.
+        _read = ticket.IsOfMaster ? _write : new CommandSpec("SLICE", 2, CommandFlags.None, KeySpec.One, Handle);
+    }
+
+    public CallTicket Ticket { get; }
+
+    /// <returns>False if the ticket is parked.</returns>
+    /// <exception cref="SliceRefusedException">Nothing was written.</exception>
+    public bool TryWrite(byte[] key, SliceWork work) => !_services.Backlog.Hold(Ticket) && TryRun(_write, key, work);
+
+    /// <summary>Blocks until the slice has run.</summary>
+    public void Read(byte[] key, SliceWork work)
+    {
+        _services.Closing.ThrowIfCancellationRequested();
+        while (!TryRun(_read, key, work))
+        {
+            Task ready = Ticket.WhenReady().AsTask();
+            if (_services.RunsInline && !ready.IsCompleted)
+            {
+                throw new SliceRefusedException("TRYAGAIN a key of this command is not available: it was not executed"u8);
+            }
+
+            ready.Wait(_services.Closing);
+        }
+    }
+
+    private bool TryRun(CommandSpec command, byte[] key, SliceWork work)
+    {
+        _slice = (key, work);
+        _reply.Clear();
+        ReadOnlySpan<byte> name = StoredName.ForClients(key);
+        var args = new CommandArgs(name, [default, new ArgumentRange(0, name.Length)]);
+        bool isDone = _services.Runner.Execute(command, args, _session, _reply, Ticket) != ExecuteOutcome.Parked;
+        return _reply.Written is [(byte)'-', .. var error, _, _] ? throw new SliceRefusedException(error) : isDone;
+    }
+
+    private Reply Handle(in CommandCall command)
+    {
+        var call = (EngineCall)command.Keyspace;
+        Key key = call.OpenStored(_slice.Key);
+        if (call.Needs.IsEmpty)
+        {
+            _slice.Work(call, key);
+        }
+
+        return Reply.None;
+    }
+}

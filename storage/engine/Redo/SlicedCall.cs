@@ -1,0 +1,181 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>The keyspace as the handler of a sliced command sees it: writes go to the redo file and change nothing yet.</summary>
+internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int[] spaces, Random random, RedoWriter redo, CallNotices notices)
+    : SlicedReads(services, slices, spaces, random)
+{
+    private Dot? _dot;
+
+    /// <summary>Unique, but only for names and payloads: each slice is written under a later dot.</summary>
+    public override Dot Dot => _dot ??= new Dot(Services.Context.Clock.Tick(Now), Origin);
+
+    public override void RenewDot() => _dot = null;
+
+    public override bool Put(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
+    {
+        Writes(key, kind).Put(kind, element, payload, options);
+        return true;
+    }
+
+    public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount) =>
+        Writes(key, kind).Increment(kind, element, amount);
+
+    public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        Writes(key, kind).Remove(kind, element);
+        return true;
+    }
+
+    public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) => Remove(key, kind, walk.Element);
+
+    public override void SetDeadline(Key key, long deadline) => redo.Writes(Writable(key)).SetDeadline(kind: null, element: default, deadline);
+
+    public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline)
+    {
+        Writes(key, kind).SetDeadline(kind, element, deadline);
+        return true;
+    }
+
+    public override bool Delete(Key key)
+    {
+        Transfer(key, destination: default, copies: false, deletes: true);
+        return key.Exists;
+    }
+
+    public override void Copy(Key source, Key destination) => Transfer(source, destination, copies: true, deletes: false);
+
+    public override void Move(Key source, Key destination) => Transfer(source, destination, copies: true, deletes: true);
+
+    public override bool Notifies(KeyspaceEvents events) => notices.AreWanted(events);
+
+    public override void Notify(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name) =>
+        notices.Add(eventClass, eventName, StoredNameOf(name));
+
+    public override void AfterCommit(Action effect) => notices.Add(effect);
+
+    public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element) => throw Unsupported();
+
+    public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => throw Unsupported();
+
+    public override void Memoize(Key key, RecordKind kind, int at, ReadOnlySpan<byte> derived) => throw Unsupported();
+
+    public override void Touch(Key key, long idleMilliseconds = 0) => throw Unsupported();
+
+    public override void FlushAll() => throw Unsupported();
+
+    /// <summary>Copies a key, deletes it, or both. One pass does both, so that a move deletes exactly what it has copied.</summary>
+    private void Transfer(Key source, Key destination, bool copies, bool deletes)
+    {
+        ulong? digest = deletes && !IsAlone ? Read(source, static (call, live) => call.DigestOf(live)) : null;
+        byte[]? observed = digest is null ? null : Writable(source);
+        if (copies || observed is not null)
+        {
+            TransferRecords(source, destination, copies, observed);
+        }
+
+        if (source.Deadline != Cell.NoDeadline && copies)
+        {
+            SetDeadline(destination, source.Deadline);
+        }
+
+        if (source.Deadline != Cell.NoDeadline && observed is not null)
+        {
+            redo.Observed(observed).PersistIfSame(source.Deadline);
+        }
+
+        if (deletes)
+        {
+            redo.Delete(Writable(source), digest);
+        }
+    }
+
+    private void TransferRecords(Key source, Key destination, bool copies, byte[]? observed)
+    {
+        if (source.Type is { IsSingle: true } single && source.TryGet(single.Kind, default, out ElementValue value))
+        {
+            Transfer(source, destination, single.Kind, default, value);
+
+            // A collection that the value masks is deleted with it, but not copied.
+            copies = false;
+        }
+
+        foreach (RecordKind kind in Services.Data.Types.ElementKinds)
+        {
+            for (ElementCursor walk = source.CountOf(kind) > 0 ? source.Scan(kind) : NoElements.Cursor; walk.MoveNext();)
+            {
+                Transfer(source, destination, kind, walk.Element, walk.Value);
+            }
+        }
+
+        void Transfer(Key from, Key to, RecordKind kind, ReadOnlySpan<byte> element, in ElementValue record)
+        {
+            if (copies)
+            {
+                CopyRecord(from, to, kind, element, record);
+            }
+
+            if (observed is not null)
+            {
+                redo.Observed(observed).RemoveIfSame(kind, element, record);
+            }
+        }
+    }
+
+    private void CopyRecord(Key source, Key destination, RecordKind kind, ReadOnlySpan<byte> element, in ElementValue value)
+    {
+        if (value.HasCounter && value.Payload.IsEmpty)
+        {
+            // The increment must not add up if the file is applied again.
+            Remove(destination, kind, element);
+        }
+        else if (kind.Copy is { } copy)
+        {
+            copy(source, element, value.Payload, destination);
+        }
+        else
+        {
+            Put(destination, kind, element, value.Payload, new PutOptions(value.Deadline));
+        }
+
+        if (value.HasCounter)
+        {
+            Increment(destination, kind, element, value.CounterWorth);
+            if (value.Deadline != Cell.NoDeadline && !source.Type!.IsSingle)
+            {
+                SetElementDeadline(destination, kind, element, value.Deadline);
+            }
+        }
+    }
+
+    private RedoOperations Writes(Key key, RecordKind kind)
+    {
+        RequireInUse(kind.Tag);
+        return redo.Writes(Writable(key));
+    }
+
+    private byte[] Writable(Key key)
+    {
+        SlicedKey handle = HandleOf(key);
+        Invariant.That(handle.IsReserved, "a sliced command writes only the keys that its descriptor names");
+        if (StoredName.IsMarked(handle.Name))
+        {
+            RequireInUse(KindsInUse.NumberedTag);
+        }
+
+        return handle.Name;
+    }
+
+    private void RequireInUse(byte tag)
+    {
+        if (Services.Data.Kinds.RefusalOf(tag) is { } refusal)
+        {
+            throw new SliceRefusedException(refusal);
+        }
+    }
+}

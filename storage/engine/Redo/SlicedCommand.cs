@@ -1,0 +1,282 @@
+using System.Runtime.ExceptionServices;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>A command to run in slices, with what its handler needs of the session.</summary>
+internal sealed record SlicedRequest(CommandSpec Command, KeptArguments Args, int Database, int[] Spaces, int ProtocolVersion, int Seed);
+
+internal enum SliceOutcome
+{
+    Applied,
+    Parked,
+    Stalled,
+    Ended,
+}
+
+/// <summary>One command that runs in slices. A failure before its commit changes nothing; after it, the command only rolls forward.</summary>
+/// <param name="services">The keyspace.</param>
+/// <param name="reservation">Its keys, which it releases when it ends.</param>
+/// <param name="client">Waits for the reply; null after a restart.</param>
+internal sealed class SlicedCommand(SliceServices services, Reservation reservation, CallTicket? client) : ISlicedCommand
+{
+    private const int AttemptsMax = 3;
+
+    private readonly Lock _lock = new();
+    private readonly RespWriter _reply = new(capacity: 256);
+    private readonly CallNotices _notices = new(services.Notifications);
+    private readonly SliceRunner _slices = new(services, new CallTicket
+    {
+        Reservation = reservation,
+        IsOfMaster = client?.IsOfMaster ?? services.Context.HasMaster,
+        Token = (client?.Peers?.Token ?? client?.Token)?.Clone(),
+    });
+
+    private RedoFile? _file;
+    private RedoApplier? _applier;
+    private ExceptionDispatchInfo? _failure;
+    private bool _isCommitted;
+    private bool _isAwaited;
+    private bool _hasEnded;
+
+    public bool IsCommitted
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _isCommitted;
+            }
+        }
+    }
+
+    /// <summary>The ticket of its slices.</summary>
+    public CallTicket Ticket => _slices.Ticket;
+
+    public void Detach()
+    {
+        lock (_lock)
+        {
+            _isAwaited = false;
+        }
+    }
+
+    /// <summary>Gives the client its reply, or parks it until there is one.</summary>
+    public ExecuteOutcome Reply(RespWriter writer)
+    {
+        lock (_lock)
+        {
+            if (!_hasEnded)
+            {
+                _isAwaited = true;
+                client!.Park();
+                return ExecuteOutcome.Parked;
+            }
+        }
+
+        client!.Finish();
+        if (client.IsRevoked && !_isCommitted)
+        {
+            return ExecuteOutcome.Revoked;
+        }
+
+        _failure?.Throw();
+        if (Ticket.JournalPosition > 0)
+        {
+            (client.JournalPosition, client.LastPartition) = (Ticket.JournalPosition, KeyspaceData.PartitionOf(reservation.Written[0]));
+        }
+
+        writer.Raw(_reply.Written);
+        return ExecuteOutcome.Done;
+    }
+
+    /// <summary>Runs the handler and commits its writes. It blocks, and holds no lock.</summary>
+    /// <param name="request">The command.</param>
+    /// <param name="path">The redo file's, without an extension.</param>
+    public void Prepare(SlicedRequest request, string path)
+    {
+        try
+        {
+            for (int attempt = 1; !TryPrepare(request, path); attempt++)
+            {
+                if (attempt == AttemptsMax)
+                {
+                    throw new SliceRefusedException("TRYAGAIN other nodes keep replacing the keys of this command: it was not executed"u8);
+                }
+            }
+        }
+#pragma warning disable CA1031 // Handlers are foreign code: the client's thread gets what they throw.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            _isCommitted = false;
+            _notices.Begin();
+            _reply.Clear();
+            _reply.Error(ErrorOf(e));
+            _failure = e is SliceRefusedException or IOException or OperationCanceledException ? null : ExceptionDispatchInfo.Capture(e);
+        }
+    }
+
+    /// <summary>Takes over a file that was committed before a restart.</summary>
+    public void Recover(RedoFile file)
+    {
+        services.Commits.Enter(reservation, CancellationToken.None);
+        _file = file;
+        Apply(file);
+    }
+
+    /// <summary>Applies the next slice, or ends the command after the last.</summary>
+    public SliceOutcome Step()
+    {
+        try
+        {
+            if (_applier is not { IsDone: false })
+            {
+                End();
+                return SliceOutcome.Ended;
+            }
+
+            if (client is null && !services.Context.Cluster.IsServing())
+            {
+                return SliceOutcome.Stalled;
+            }
+
+            if (!_applier.TryStep())
+            {
+                return SliceOutcome.Parked;
+            }
+
+            reservation.Refusal = null;
+            return SliceOutcome.Applied;
+        }
+#pragma warning disable CA1031 // The command is committed: whatever fails is tried again.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            if (reservation.Refusal is null)
+            {
+                services.Logger.LogError(e, "A command on a large key is stalled and will be retried. Until then its keys can only be deleted.");
+            }
+
+            reservation.Refusal = ErrorOf(e).ToArray();
+            return SliceOutcome.Stalled;
+        }
+    }
+
+    /// <summary>The keyspace closes. The next start completes the command if it is committed.</summary>
+    public void Close()
+    {
+        _file?.Dispose();
+        if (!_hasEnded)
+        {
+            reservation.Deleted = null;
+            reservation.Refusal = [.. "TRYAGAIN the node is shutting down"u8];
+        }
+    }
+
+    private static ReadOnlySpan<byte> ErrorOf(Exception failure) => failure switch
+    {
+        SliceRefusedException refused => refused.Error,
+        OutOfMemoryException => RespErrors.OutOfMemory,
+        IOException => RespErrors.DiskFull,
+        _ => RespErrors.StorageFailed,
+    };
+
+    private bool TryPrepare(SlicedRequest request, string path)
+    {
+        _file?.Dispose();
+        _file = RedoFile.Create(path);
+        _notices.Begin();
+        _reply.Clear();
+        _reply.ProtocolVersion = request.ProtocolVersion;
+        var redo = new RedoWriter(_file, services.Data.LargeKeys.SliceBytes, services.Journal.Room);
+        var call = new SlicedCall(services, _slices, request.Spaces, new Random(request.Seed), redo, _notices) { Database = request.Database };
+        var session = new NodeSession { Database = request.Database };
+        try
+        {
+            Reply reply = request.Command.Run(new CommandCall(request.Command, request.Args.Value, call, _reply, session, CallRetry.None));
+            _reply.Write(reply.IsError ? throw new SliceRefusedException(reply.Payload) : reply);
+        }
+        catch (KeyVanishedException)
+        {
+            return false;
+        }
+
+        redo.Flush();
+        if (_file.Keys.Count > 0)
+        {
+            Commit(_file);
+        }
+
+        return true;
+    }
+
+    private void Commit(RedoFile file)
+    {
+        // The result must not outlive the writes that it was made from.
+        services.Journal.Sync();
+        file.Sync();
+        services.Commits.Enter(reservation, services.Closing);
+        lock (_lock)
+        {
+            // Readers are excluded first: whoever kills the client and then reads sees all that it ever does.
+            reservation.Written = [.. file.Keys];
+            Interlocked.MemoryBarrier();
+            if (client!.IsRevoked)
+            {
+                throw new OperationCanceledException();
+            }
+
+            _isCommitted = true;
+        }
+
+        file.Commit();
+        Apply(file);
+    }
+
+    private void Apply(RedoFile file)
+    {
+        reservation.Written = [.. file.Keys];
+        reservation.Deleted = MarkDeleted;
+        _applier = new RedoApplier(file, _slices);
+    }
+
+    private void MarkDeleted(int key)
+    {
+        try
+        {
+            _file!.MarkDeleted(key);
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        {
+            services.Logger.LogWarning(e, "A delete could not be recorded in a redo file; a restart may bring the key back.");
+        }
+    }
+
+    private void End()
+    {
+        if (_applier is not null)
+        {
+            services.Journal.Sync();
+        }
+
+        _file?.Remove();
+        Ticket.Abandon();
+        _notices.Tell(by: null, hasFlushed: false);
+        reservation.Refusal = null;
+        services.Commits.Leave(reservation);
+        services.Data.Reservations.Remove(reservation);
+        lock (_lock)
+        {
+            _hasEnded = true;
+            if (_isAwaited)
+            {
+                client!.Resume();
+            }
+        }
+    }
+}

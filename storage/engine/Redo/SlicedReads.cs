@@ -1,0 +1,160 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
+
+namespace Marekvs.Storage.Engine.Redo;
+
+/// <summary>A key of a sliced command has expired or was deleted by a peer while it was read. The handler starts over.</summary>
+internal sealed class KeyVanishedException : Exception;
+
+/// <summary>The reading half of <see cref="SlicedCall"/>: each read locks one key briefly and copies its result.</summary>
+internal abstract class SlicedReads(SliceServices services, SliceRunner slices, int[] spaces, Random random) : KeyspaceCall
+{
+    public override bool IsSliced => true;
+
+    public override long Now { get; } = services.Context.Times.Read().Now;
+
+    public override bool IsOfMaster => slices.Ticket.IsOfMaster;
+
+    public override Random Random => random;
+
+    public override Origin Origin => Services.Context.Origin;
+
+    public override bool IsAlone => Services.Context.Cluster.IsAlone;
+
+    public override long ArrivedThrough => Services.Context.ArrivedThrough;
+
+    public override object? WaitState { get; set; }
+
+    public override int Databases => Services.Data.Databases.Count;
+
+    public override int? Database { get; set; }
+
+    public override IReadOnlyList<KeyType> Types => Services.Data.Types.Types;
+
+    public override long KeyCount => Services.Context.Presence.CountKeys(Services.Data);
+
+    protected SliceServices Services { get; } = services;
+
+    public override Key Open(ReadOnlySpan<byte> name)
+    {
+        var handle = new SlicedKey(StoredNameOf(name), slices.Ticket.Reservation!.Includes(name));
+        slices.Read(handle.Name, (_, live) => (handle.Type, handle.Deadline, handle.IsLarge) = (live.Type, live.Deadline, live.IsLarge));
+        return new Key(this, name, handle);
+    }
+
+    public override byte[] StoredNameOf(Key key) => HandleOf(key).Name;
+
+    public override KeyType? TypeOf(Key key) => HandleOf(key).Type;
+
+    public override long DeadlineOf(Key key) => HandleOf(key).Deadline;
+
+    public override bool IsLarge(Key key) => HandleOf(key).IsLarge;
+
+    public override long Count(Key key, KeyType type) => Read(key, (_, live) => live.Count(type));
+
+    public override long CountOf(Key key, RecordKind kind) => Read(key, (_, live) => live.CountOf(kind));
+
+    public override bool HasAllUpTo(Key key, Dot dot) => !key.Exists || Read(key, (_, live) => live.HasAllUpTo(dot));
+
+    public override long MemoryBytes(Key key) => Read(key, static (call, live) => call.MemoryBytes(live));
+
+    public override long IdleMilliseconds(Key key) => Read(key, static (call, live) => call.IdleMilliseconds(live));
+
+    public override bool TryGet(Key key, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
+    {
+        byte[] name = element.ToArray();
+        (byte[]? payload, bool hasCounter, CounterSum worth, long deadline, Dot dot) = Read(key, (_, live) =>
+            live.TryGet(kind, name, out ElementValue found) ? (found.Payload.ToArray(), found.HasCounter, found.CounterWorth, found.Deadline, found.Dot) : default);
+        value = new ElementValue(payload, hasCounter, worth, deadline, dot);
+        return payload is not null;
+    }
+
+    public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        byte[] name = element.ToArray();
+        return Read(key, (_, live) => live.DotsOf(kind, name).Select(static dot => dot with { Payload = dot.Payload.ToArray() }).ToArray()) ?? [];
+    }
+
+    public override long RankOf(Key key, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        byte[] name = element.ToArray();
+        return Read(key, (_, live) => live.RankOf(kind, name));
+    }
+
+    public override ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse)
+    {
+        byte[] first = from.ToArray();
+        return Walk(key, kind, live => live.Scan(kind, first, reverse), reverse);
+    }
+
+    public override ElementCursor ScanFrom(Key key, RecordKind kind, ulong position) => Walk(key, kind, live => live.ScanFrom(kind, position));
+
+    public override ElementCursor ScanAt(Key key, RecordKind kind, long index) => Walk(key, kind, live => live.ScanAt(kind, index));
+
+    public override ElementCursor? Draw(Key key, RecordKind kind) =>
+        CountOf(key, kind) is > 0 and long count && ScanAt(key, kind, random.NextInt64(count)) is var walk && walk.MoveNext() ? walk : null;
+
+    public override bool TryStream(Key key, RecordKind kind, ElementRange range, ElementAnswer answer, bool mayFollow) => false;
+
+    public override void AwaitArrivals() => throw Unsupported();
+
+    public override ulong ScanKeys(ulong cursor, long count, KeyVisitor visit) => throw Unsupported();
+
+    public override byte[]? RandomKey() => throw Unsupported();
+
+    public override KeyWatch? Watch(Key key) => throw Unsupported();
+
+    protected static InvariantException Unsupported() => new("a command that runs in slices only reads, puts and removes records");
+
+    protected static SlicedKey HandleOf(Key key) => (SlicedKey)key.Handle;
+
+    protected byte[] StoredNameOf(ReadOnlySpan<byte> name) => StoredName.Of(spaces[Database!.Value], name.ToArray());
+
+    /// <returns>The default value for a key that was absent when it was opened.</returns>
+    protected T? Read<T>(Key key, Func<EngineCall, Key, T> read)
+    {
+        T? result = default;
+        if (key.Exists)
+        {
+            Run(HandleOf(key), (call, live) => result = read(call, live));
+        }
+
+        return result;
+    }
+
+    private ElementCursor Walk(Key key, RecordKind kind, Func<Key, ElementCursor> start, bool reverse = false)
+    {
+        SlicedKey handle = HandleOf(key);
+        return key.Exists ? new SlicedCursor(work => Run(handle, work), kind, start, reverse, Services.Data.LargeKeys.SliceBytes) : NoElements.Cursor;
+    }
+
+    private void Run(SlicedKey key, SliceWork work)
+    {
+        KeyType? type = null;
+        slices.Read(key.Name, (call, live) =>
+        {
+            type = live.Type;
+            work(call, live);
+        });
+        if (key.IsReserved && type != key.Type)
+        {
+            throw new KeyVanishedException();
+        }
+    }
+
+    /// <summary>A key as it was when the handler opened it.</summary>
+    protected sealed class SlicedKey(byte[] name, bool isReserved) : KeyHandle
+    {
+        public byte[] Name => name;
+
+        public bool IsReserved => isReserved;
+
+        public KeyType? Type { get; set; }
+
+        public long Deadline { get; set; }
+
+        public bool IsLarge { get; set; }
+    }
+}

@@ -1,0 +1,126 @@
+using Marekvs.Abstractions.Records;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>The keys of the commands that run in slices. A name is reserved in all databases.</summary>
+/// <remarks>Reserving takes no shard lock: a call that has missed a new reservation ends before its holder can lock the key.</remarks>
+internal sealed class KeyReservations
+{
+    private readonly Lock _lock = new();
+    private volatile Reservation[] _all = [];
+
+    public Reservation[] All => _all;
+
+    /// <returns>The reservation that is in the way, or null on success.</returns>
+    public Reservation? TryAdd(Reservation reservation)
+    {
+        lock (_lock)
+        {
+            Reservation? conflict = Array.Find(_all, reservation.Overlaps);
+            _all = conflict is null ? [.. _all, reservation] : _all;
+            return conflict;
+        }
+    }
+
+    public void Remove(Reservation reservation)
+    {
+        lock (_lock)
+        {
+            _all = Array.FindAll(_all, other => other != reservation);
+        }
+
+        reservation.End();
+    }
+}
+
+/// <summary>Keeps writers away from a command's keys and, once it has committed, readers from those that it writes.</summary>
+/// <param name="names">The keys, as clients name them.</param>
+internal sealed class Reservation(byte[][] names) : ICallObstacle
+{
+    private readonly List<IKeyWaiter> _waiters = [];
+    private volatile byte[][] _written = [];
+    private volatile byte[]? _refusal;
+    private bool _hasEnded;
+
+    /// <summary>The stored names of the keys that the command writes; empty until it commits.</summary>
+    public byte[][] Written
+    {
+        get => _written;
+        set => _written = value;
+    }
+
+    /// <summary>Called with an index into <see cref="Written"/> when a client deletes that key of a stalled command;
+    /// null if none may.</summary>
+    public Action<int>? Deleted { get; set; }
+
+    /// <summary>The error that stalls the command, such as a full disk; null while it makes progress.</summary>
+    public byte[]? Refusal
+    {
+        get => _refusal;
+        set
+        {
+            _refusal = value;
+            if (value is not null)
+            {
+                ResumeWaiters();
+            }
+        }
+    }
+
+    public bool Overlaps(Reservation other) => Array.Exists(names, name => other.Includes(name));
+
+    public bool Includes(ReadOnlySpan<byte> name) => IndexOf(names, name) >= 0;
+
+    public bool Excludes(ReadOnlySpan<byte> stored, bool writes) =>
+        writes && _written.Length == 0 ? Includes(StoredName.ForClients(stored)) : IndexOf(_written, stored) >= 0;
+
+    public void Park(IKeyWaiter call)
+    {
+        lock (_waiters)
+        {
+            call.Park();
+            if (_hasEnded || _refusal is not null)
+            {
+                call.Resume();
+            }
+            else
+            {
+                _waiters.Add(call);
+            }
+        }
+    }
+
+    public void End()
+    {
+        lock (_waiters)
+        {
+            _hasEnded = true;
+        }
+
+        ResumeWaiters();
+    }
+
+    private static int IndexOf(byte[][] all, ReadOnlySpan<byte> name)
+    {
+        int index = all.Length - 1;
+        while (index >= 0 && !name.SequenceEqual(all[index]))
+        {
+            index--;
+        }
+
+        return index;
+    }
+
+    private void ResumeWaiters()
+    {
+        lock (_waiters)
+        {
+            foreach (IKeyWaiter call in _waiters.Distinct())
+            {
+                call.Resume();
+            }
+
+            _waiters.Clear();
+        }
+    }
+}

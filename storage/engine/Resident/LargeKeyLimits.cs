@@ -1,0 +1,22 @@
+using Marekvs.Abstractions;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>Decides which collections are rewritten in slices, and how large a slice is.</summary>
+/// <param name="records">A fixed limit, for tests.</param>
+internal readonly struct LargeKeyLimits(int? records)
+{
+    /// <summary>The memory that a call needs for each record that it writes, besides the record's bytes.</summary>
+    public const int RecordCost = 256;
+
+    private const int SlicesPerLargeKey = 16;
+    private const int MemoryShare = 16;
+
+    public int SliceBytes => ((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey;
+
+    /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
+    public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit
+        ? elements.Counts.Total > limit
+        : Math.Max(elements.Counts.Total * RecordCost, elements.Cost) >
+            Math.Clamp(isAlone ? 0 : memoryMax / MemoryShare, Limits.LargeKeyBytes, Limits.LargeKeyBytesInCluster);
+}
