@@ -196,7 +196,8 @@ internal sealed class FollowRound(
             catch (Exception e)
 #pragma warning restore CA1031
             {
-                Interlocked.CompareExchange(ref first, e, null);
+                // Whatever came first, positions that are no longer exact must be dropped.
+                _ = e is FullSyncException ? Interlocked.Exchange(ref first, e) : Interlocked.CompareExchange(ref first, e, null);
                 _end.Cancel();
             }
         }
