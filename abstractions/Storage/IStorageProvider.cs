@@ -106,6 +106,10 @@ public interface IStoreScan : IDisposable
     /// <summary>The current value; valid until the next step.</summary>
     ReadOnlySpan<byte> Value { get; }
 
+    /// <summary>A running count of the deleted rows that steps had to pass; 0 in a store that keeps none. Only the difference
+    /// across a step on one thread is meaningful.</summary>
+    long Skipped => 0;
+
     /// <summary>Goes to the next row.</summary>
     /// <returns>False when there is none.</returns>
     /// <exception cref="StorageException">The store failed.</exception>

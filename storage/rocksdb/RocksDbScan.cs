@@ -16,6 +16,8 @@ internal sealed class RocksDbScan(Database db, string path, byte[] from, byte[] 
 
     public ReadOnlySpan<byte> Value => _iterator!.Value;
 
+    public long Skipped => PerfContext.SkippedTombstones;
+
     public bool MoveNext()
     {
         try

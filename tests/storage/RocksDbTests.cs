@@ -217,6 +217,26 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Scan_OverDeletedRows_CountsThem(bool reverse)
+    {
+        var batch = new WriteBatch();
+        for (byte i = 1; i <= 100; i++)
+        {
+            Put(Store, [9, i], [i]);
+            batch.Delete([9, i]);
+        }
+
+        Store.Commit(batch);
+        using IStoreScan scan = Store.Scan([9], [10], reverse);
+        long before = scan.Skipped;
+
+        Assert.IsFalse(scan.MoveNext());
+        Assert.AreEqual(100, scan.Skipped - before);
+    }
+
+    [TestMethod]
     public void Get_KeyPresentOrAbsent_AllocatesOnlyTheValue()
     {
         Put(Store, "k"u8, new byte[100]);

@@ -80,7 +80,7 @@ internal sealed class CallKeys(
             return new Key(call, name, TakeAbsent(hash, partition, space));
         }
 
-        if (entry.Elements is { } elements && elements.NextDeadline <= call.Moment.Passed &&
+        if (entry.Elements is { IsPaged: false } elements && elements.NextDeadline <= call.Moment.Passed &&
             !call.Moment.IsPast(entry.Deadline))
         {
             expiry.ReapElements(entry, ReapedPerCallMax);

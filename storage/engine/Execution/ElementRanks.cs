@@ -32,7 +32,7 @@ internal static class ElementRanks
         }
 
         long rank = run.Before;
-        RecordCursor walk = PagedCursor.Open(call, entry, tag, LowOf(entry, tag, run), reverse: false, fromEnd: false);
+        RecordCursor walk = PagedCursor.Open(call, entry, tag, run.Low, reverse: false, fromEnd: false);
         while (rank < run.Before + run.Count && walk.StepCounted() && walk.Suffix.AsSpan().SequenceCompareTo(suffix) < 0)
         {
             rank++;
@@ -66,8 +66,7 @@ internal static class ElementRanks
             return null;
         }
 
-        byte[] low = LowOf(entry, tag, run);
-        return Skip(PagedCursor.Open(call, entry, tag, low, reverse: false, fromEnd: false), index - run.Before);
+        return Skip(PagedCursor.Open(call, entry, tag, run.Low, reverse: false, fromEnd: false), index - run.Before);
     }
 
     private static RecordCursor? Skip(RecordCursor walk, long elements)
@@ -96,22 +95,21 @@ internal static class ElementRanks
 
             bool isLong = run.Count > 2 * runs.Length;
             int bytes = isLong ? runs.Length * DividedBytes : PageBytesAtLeast + ((int)run.Count * ElementBytes);
-            byte[] low = LowOf(entry, tag, run);
-            ElementPage? page = call.Pages.Find(entry, tag, low, reverse: false, bytes);
+            ElementPage? page = PagedCursor.FindPage(call, entry, tag, run.Low, reverse: false, bytes);
             if (page is null)
             {
                 return false;
             }
 
             bool isWhole = page.High.AsSpan().SequenceCompareTo(run.High) >= 0;
-            if (isWhole && !isLong)
+            if (!isLong && (isWhole || page.IsResident || entry.Elements!.ResidentRanges.Find(page.High, reverse: false) is not null))
             {
                 return true;
             }
 
-            Divide(entry.Elements!, runs, run, low, page);
+            Divide(entry.Elements!, runs, run, page);
             call.Pages.KeepRuns(entry);
-            if (!isWhole)
+            if (!isWhole && !page.IsResident)
             {
                 call.Pages.Drop(entry, page);
             }
@@ -122,21 +120,14 @@ internal static class ElementRanks
         return true;
     }
 
-    /// <summary>Where the visible elements of a run begin, as far as is known.</summary>
-    private static byte[] LowOf(KeyEntry entry, byte tag, ElementRun run)
-    {
-        byte[] first = entry.Elements!.EndOf(tag, reverse: false);
-        return first.AsSpan().SequenceCompareTo(run.Low) > 0 ? first : run.Low;
-    }
-
     /// <summary>Divides a run as far as a page shows what is in it.</summary>
-    private static void Divide(Collection elements, ElementRuns runs, ElementRun run, byte[] low, ElementPage page)
+    private static void Divide(Collection elements, ElementRuns runs, ElementRun run, ElementPage page)
     {
         bool isWhole = page.High.AsSpan().SequenceCompareTo(run.High) >= 0;
         var cuts = new Stack<(byte[] At, long Before)>();
         long seen = 0;
         long latest = 0;
-        foreach (byte[] suffix in Visible(elements, low, isWhole ? run.High : page.High, page))
+        foreach (byte[] suffix in Visible(elements, run.Low, isWhole ? run.High : page.High, page))
         {
             if (seen - latest == runs.Length)
             {
@@ -168,6 +159,7 @@ internal static class ElementRanks
         int end = page.CountBefore(high);
         while (true)
         {
+            at = row < end ? at : elements.Tree.VisibleFrom(at, reverse: false);
             bool hasResident = at.IsValid && at.SuffixBytes.SequenceCompareTo(high) < 0;
             if (!hasResident && row >= end)
             {

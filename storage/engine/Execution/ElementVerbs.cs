@@ -275,9 +275,30 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         return latest <= now.Passed || (now.IsPast(latest) && CountDueOfPaged(entry, now) == elements.CountOf(Tag));
     }
 
-    /// <summary>By itself, for what its lambda needs is allocated when the method begins.</summary>
-    private int CountDueOfPaged(KeyEntry entry, Moment now) =>
-        FindDue(entry, now.Now, int.MaxValue, out _).Count(derived => now.IsPast(StorageKeys.DeadlineIn(derived)));
+    private int CountDueOfPaged(KeyEntry entry, Moment now) => (int)(CountDeadlines(entry, now.Passed) +
+        (now.Spared < now.Now ? CountDeadlines(entry, now.Now) - CountDeadlines(entry, now.Spared) : 0));
+
+    /// <summary>Counts the deadlines of a paged collection up to a time: from the end if few are later, or else by rank.</summary>
+    private long CountDeadlines(KeyEntry entry, long through)
+    {
+        const byte Tag = StorageKeys.ElementDeadlineTag;
+        const int LaterMax = 32;
+        if (entry.Elements!.NextDeadline > through)
+        {
+            return 0;
+        }
+
+        RecordCursor walk = Open(entry, Tag, [Tag], reverse: true, fromEnd: true);
+        for (int later = 0; later < LaterMax; later++)
+        {
+            if (!walk.StepCounted() || StorageKeys.DeadlineIn(walk.Suffix) <= through)
+            {
+                return entry.Elements.CountOf(Tag) - later;
+            }
+        }
+
+        return ElementRanks.RankOf(call, entry, Tag, StorageKeys.ElementDeadline(through + 1, []));
+    }
 
     /// <summary>Derived records of elements whose deadline has passed, oldest first.</summary>
     private List<byte[]> FindDue(KeyEntry entry, long now, int atMost, out long next)

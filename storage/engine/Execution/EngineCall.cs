@@ -741,7 +741,7 @@ internal sealed class EngineCall : KeyspaceCall
             return false;
         }
 
-        if (elements.NextDeadline <= _moment.Passed)
+        if (elements.NextDeadline <= _moment.Passed && (!elements.IsPaged || _elements.CountDue(entry, _moment) <= range.Count))
         {
             Expiry.ReapElements(entry, int.MaxValue);
         }

@@ -23,6 +23,9 @@ internal sealed class Reaper(
     /// <summary>What goes while a lock is held, or is read from the store in one step.</summary>
     private const int BatchMax = 1000;
 
+    /// <summary>Batches of one paged collection in a round.</summary>
+    private const int PagedBatchesMax = 16;
+
     /// <summary>How long a round goes on while more is due: a quarter of the time between rounds.</summary>
     private const long RoundMilliseconds = 25;
 
@@ -61,7 +64,12 @@ internal sealed class Reaper(
         _kept.Clear();
         foreach ((Shard shard, KeyEntry entry) in _incomplete)
         {
-            await ReapPagedAsync(shard, entry, now).ConfigureAwait(false);
+            // Calls do not reap a paged collection, so this has to keep up with its writers.
+            for (long version = -1, batches = 0; version != entry.Version && batches < PagedBatchesMax; batches++)
+            {
+                version = entry.Version;
+                await ReapPagedAsync(shard, entry, now).ConfigureAwait(false);
+            }
         }
 
         _incomplete.Clear();

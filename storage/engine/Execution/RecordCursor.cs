@@ -39,9 +39,12 @@ internal abstract class RecordCursor(EngineCall call, RecordKind? kind) : Elemen
     /// <summary>Goes to the next record, whether or not readers see it.</summary>
     public abstract bool Step();
 
+    /// <summary>As <see cref="Step"/>, but may skip records that are not visible.</summary>
+    protected virtual bool StepOverTombstones() => Step();
+
     public override bool MoveNext()
     {
-        while (Step())
+        while (StepOverTombstones())
         {
             if (IsSeen)
             {
@@ -55,7 +58,7 @@ internal abstract class RecordCursor(EngineCall call, RecordKind? kind) : Elemen
     /// <summary>Goes to the next record that counts: visible, within its own deadline or not.</summary>
     public bool StepCounted()
     {
-        while (Step())
+        while (StepOverTombstones())
         {
             if (IsVisible)
             {

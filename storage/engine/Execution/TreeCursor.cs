@@ -75,4 +75,15 @@ internal sealed class TreeCursor(EngineCall call) : RecordCursor(call, kind: nul
         _next = _reverse ? _next.Previous() : _next.Next();
         return true;
     }
+
+    protected override bool StepOverTombstones()
+    {
+        bool hasRecord = Step();
+        if (hasRecord && !_current.IsVisible)
+        {
+            _next = _elements!.Tree.VisibleFrom(_next, _reverse);
+        }
+
+        return hasRecord;
+    }
 }

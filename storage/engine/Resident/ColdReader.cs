@@ -460,7 +460,7 @@ internal sealed class ColdReader : IDisposable
             request.Supplies.Add(Keys.ReadPage(request.KeyPage, _data.Room));
         }
 
-        foreach (ElementPageRequest page in request.ElementPages)
+        foreach (ElementPageRequest page in request.ElementPages.Where(page => !request.Supplies.ElementPages.Answers(page)))
         {
             request.Supplies.Add(page, _elements.Read(page));
         }

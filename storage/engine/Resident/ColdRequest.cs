@@ -35,4 +35,8 @@ internal sealed record ElementPageRequest(
     byte[] Bound,
     bool Reverse,
     int Bytes,
-    byte[]? End = null);
+    byte[]? End = null)
+{
+    /// <summary>Where the page of a walk ends at the latest: the store need not be read further.</summary>
+    public byte[]? Limit { get; } = End ?? Elements.ResidentRanges.NextAfter(Tag, Bound, Reverse);
+}

@@ -30,7 +30,7 @@ internal sealed class Collection(ElementTree? tree = null)
     private const int AheadMax = 300_000;
 
     // Most collections are small and resident as a whole: they never need what is null here.
-    private CollectionEnds? _ends;
+    private ResidentRanges? _residentRanges;
     private ElementPins? _pins;
     private RemovedElements? _removed;
     private CollectionRuns? _runs;
@@ -114,7 +114,8 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <summary>Whether every element is. Each has a derived record then.</summary>
     public bool IsAllDue(Moment now) => NextDeadline <= now.Now && !IsPaged && 2L * CountDue(now) == _visible.Total;
 
-    private CollectionEnds Ends => _ends ??= new CollectionEnds();
+    /// <summary>Where walks over a paged collection need not read the store.</summary>
+    public ResidentRanges ResidentRanges => _residentRanges ??= new ResidentRanges();
 
     public long Cost => ObjectCost + Tree.Bytes + (_stored?.Bytes ?? 0) + (_runs?.Bytes ?? 0);
 
@@ -219,23 +220,8 @@ internal sealed class Collection(ElementTree? tree = null)
     public void Add(ReadOnlySpan<byte> suffix, in RecordState state) =>
         Add(suffix, Tree.Find(suffix), state, isStored: false, isQueued: true);
 
-    /// <summary>Where a walk over a kind from one of its ends may begin: nothing visible lies before.</summary>
-    public byte[] EndOf(byte tag, bool reverse) =>
-        _ends?.Find(tag, reverse) ?? CollectionEnds.Bound(tag, reverse);
-
-    /// <summary>Remembers the first visible element that a walk from an end of its kind has come to.</summary>
-    public void RememberEnd(byte[] suffix, bool reverse) => Ends.Remember(suffix, reverse);
-
-    /// <summary>Up to where memory has all elements of a kind from one of its ends on; null when that is not known.
-    /// </summary>
-    public byte[]? ReachOf(byte tag, bool reverse) => _ends?.ReachOf(tag, reverse);
-
-    /// <summary>Takes in what a walk has read of the store next to an end of a kind, or next to what memory has from there
-    /// on, so that who comes next need not read it again.</summary>
-    /// <param name="page">What the store has.</param>
-    /// <param name="tag">The kind's tag.</param>
-    /// <param name="reverse">From the last down.</param>
-    public void Adopt(ElementPage page, byte tag, bool reverse)
+    /// <summary>Loads a page, so that the next walk need not read it again.</summary>
+    public void Adopt(ElementPage page)
     {
         foreach ((byte[] suffix, RecordState state) in page.Rows)
         {
@@ -245,7 +231,7 @@ internal sealed class Collection(ElementTree? tree = null)
             }
         }
 
-        Ends.RememberReach(tag, reverse, reverse ? page.Low : page.High);
+        ResidentRanges.Add(page.Low, page.High);
     }
 
     /// <summary>Takes back a change of an element that a paged collection knew nothing of: knows nothing again.
@@ -253,7 +239,6 @@ internal sealed class Collection(ElementTree? tree = null)
     public void Forget(ReadOnlySpan<byte> suffix)
     {
         Set(suffix, default);
-        _ends = null;
         Tree.Remove(Tree.Find(suffix));
     }
 
@@ -310,7 +295,7 @@ internal sealed class Collection(ElementTree? tree = null)
         Tree = new ElementTree();
         _runs = null;
         IsPaged = false;
-        _ends = null;
+        _residentRanges = null;
         _stored = null;
         Generation++;
         _visible = default;
@@ -328,7 +313,7 @@ internal sealed class Collection(ElementTree? tree = null)
     {
         Tree = before.Tree;
         IsPaged = before.IsPaged;
-        _ends = null;
+        _residentRanges = null;
         _stored = before.Stored;
         Generation--;
         _visible = before.Visible;
@@ -380,9 +365,9 @@ internal sealed class Collection(ElementTree? tree = null)
             {
                 hasDroppedWritten |= isWritten;
                 trimmed.Add(suffix);
-                if (!at.IsEmpty || isDirty)
+                if (at.IsVisible)
                 {
-                    _ends?.LetGo(suffix);
+                    _residentRanges?.Exclude(suffix);
                 }
             }
         }
@@ -510,13 +495,11 @@ internal sealed class Collection(ElementTree? tree = null)
             Count(suffix, 1);
         }
 
-        _ends?.Include(suffix, state);
         NoticeDeadline(suffix, state);
     }
 
     private void Replace(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state)
     {
-        _ends?.Include(suffix, state);
         HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
         int change = (state.IsVisible ? 1 : 0) - (at.IsVisible ? 1 : 0);
         bool isStored = (at.Marks & ElementMarks.Stored) != 0;

@@ -7,6 +7,15 @@ internal readonly record struct StoredElement(byte[] Suffix, RecordState State);
 /// <paramref name="High"/>, in order.</summary>
 internal sealed record ElementPage(byte[] Low, byte[] High, StoredElement[] Rows)
 {
+    /// <summary>The deleted rows that the store stepped over before each row, and after the last.</summary>
+    public List<long>? SkippedBefore { get; init; }
+
+    /// <summary>Whether it stands for one of the <see cref="ResidentRanges"/>, and was not read.</summary>
+    public bool IsResident { get; init; }
+
+    /// <summary>Whether it has been searched for runs of deleted rows.</summary>
+    public bool IsExamined { get; set; }
+
     /// <summary>How many rows lie before a suffix.</summary>
     public int CountBefore(ReadOnlySpan<byte> suffix)
     {
@@ -34,7 +43,7 @@ internal sealed class ElementPageCache
 {
     /// <summary>The first page of a walk; then each is as large as all before, so that a walk to the end runs its call
     /// only a few times more for every tenfold size.</summary>
-    private const int BytesAtLeast = 16 * 1024;
+    public const int BytesAtLeast = 16 * 1024;
 
     private readonly Dictionary<Collection, PageSet> _sets = [];
 
@@ -82,6 +91,9 @@ internal sealed class ElementPageCache
 
         return null;
     }
+
+    /// <summary>Whether an earlier page already answers a request.</summary>
+    public bool Answers(ElementPageRequest request) => request.End is null && Find(request.Elements, request.Bound, request.Reverse) is not null;
 
     /// <summary>Lets go of a page that has served its purpose.</summary>
     public void Remove(Collection elements, ElementPage page)

@@ -24,15 +24,16 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <exception cref="InsufficientMemoryException">They would take what others need.</exception>
     public ElementPage Read(ElementPageRequest request)
     {
-        byte[] low = request.Reverse ? [request.Tag] : request.Bound;
-        byte[] high = request.Reverse ? request.Bound : request.End ?? [(byte)(request.Tag + 1)];
+        byte[] low = request.Reverse ? request.Limit ?? [request.Tag] : request.Bound;
+        byte[] high = request.Reverse ? request.Bound : request.Limit ?? [(byte)(request.Tag + 1)];
         var rows = new List<StoredElement>();
         int prefix = StorageKey(request.Entry, default).Length;
         using IStoreScan scan = store.Scan(
             StorageKey(request.Entry, low), StorageKey(request.Entry, high), request.Reverse);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
-        while (scan.MoveNext())
+        List<long> skipped = [];
+        while (MoveNext(scan, skipped))
         {
             if (bytes >= granted)
             {
@@ -42,8 +43,8 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
             if (bytes >= request.Bytes)
             {
-                low = request.Reverse ? rows[^1].Suffix : low;
-                high = request.Reverse ? high : [.. rows[^1].Suffix, 0];
+                low = request.Reverse ? [.. scan.Key[prefix..], 0] : low;
+                high = request.Reverse ? high : scan.Key[prefix..].ToArray();
                 break;
             }
 
@@ -54,9 +55,18 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         if (request.Reverse)
         {
             rows.Reverse();
+            skipped.Reverse();
         }
 
-        return new ElementPage(low, high, [.. rows]);
+        return new ElementPage(low, high, [.. rows]) { SkippedBefore = skipped };
+    }
+
+    private static bool MoveNext(IStoreScan scan, List<long> skipped)
+    {
+        long before = scan.Skipped;
+        bool hasRow = scan.MoveNext();
+        skipped.Add(scan.Skipped - before);
+        return hasRow;
     }
 
     /// <summary>All records of one kind.</summary>
