@@ -18,11 +18,12 @@ public sealed class HeapRoom
     private static long _outside;
 
     private readonly Lock _lock = new();
-    private readonly long _bytes;
-    private readonly long _kept;
     private readonly Func<long> _used;
     private readonly Action _collect;
     private readonly TimeProvider _time;
+    private long _bytes;
+    private long _kept;
+    private long _unpaced;
     private long _usedThen;
     private long _collectedAt;
 
@@ -34,8 +35,7 @@ public sealed class HeapRoom
     public HeapRoom(long bytes, Func<long> used, Action collect, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(time);
-        _bytes = bytes;
-        _kept = Math.Min(bytes / 8, KeptMax);
+        Capacity = bytes;
         _used = used;
         _collect = collect;
         _time = time;
@@ -50,7 +50,18 @@ public sealed class HeapRoom
         TimeProvider.System);
 
     /// <summary>The size that the heap may reach.</summary>
-    public long Capacity => _bytes;
+    public long Capacity
+    {
+        get => _bytes;
+        set => (_bytes, _kept) = (value, Math.Min(value / 8, KeptMax));
+    }
+
+    /// <summary>Called by <see cref="Pace"/> with the size of the allocation. It may collect garbage, and must take no lock that its
+    /// callers hold.</summary>
+    public Action<long>? Pacer { get; set; }
+
+    /// <summary>Starts a full collection that does not stop other threads.</summary>
+    public Action CollectInBackground { get; init; } = static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 
     /// <summary>What is in use, garbage and <see cref="NoteOutside"/> included.</summary>
     public long Used => _used();
@@ -112,8 +123,21 @@ public sealed class HeapRoom
     /// <summary>Much has become garbage: a collection is worth its while.</summary>
     public void NoteGarbage() => Volatile.Write(ref _usedThen, 0);
 
+    /// <summary>Reports an allocation. Every <see cref="AskFrom"/> bytes the caller runs the <see cref="Pacer"/>, so that garbage
+    /// cannot pile up faster than it is noticed.</summary>
+    /// <param name="bytes">Its approximate size.</param>
+    public void Pace(long bytes)
+    {
+        if (bytes > 0 && Pacer is { } pacer && Interlocked.Add(ref _unpaced, bytes) >= AskFrom)
+        {
+            Volatile.Write(ref _unpaced, 0);
+            pacer(bytes);
+        }
+    }
+
     private bool Has(long bytes, long kept)
     {
+        Pace(bytes < _bytes ? bytes : 0);
         long most = _bytes - kept - bytes;
         if (_used() <= most)
         {

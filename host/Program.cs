@@ -68,6 +68,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
     {
         SocketEngine.Tune(environment, settings.SocketThreads);
         PoolThreads.AddForBackground();
+        blueprint.Server.Memory.OwnsProcess = true;
         blueprint.Server.Lifetime.ListenForSignals(time);
         await using (Node node = await Node.StartAsync(blueprint, options.RepairJournal))
         {

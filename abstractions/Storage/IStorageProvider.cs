@@ -50,6 +50,12 @@ public interface IStore : IDisposable
     /// <exception cref="StorageException">The store failed.</exception>
     byte[]? Get(ReadOnlySpan<byte> key);
 
+    /// <summary>Reads several values, which a store may do faster than one by one. They need not come from one snapshot.</summary>
+    /// <param name="keys">The keys, in any order.</param>
+    /// <returns>The value of each key, or null.</returns>
+    /// <exception cref="StorageException">The store failed.</exception>
+    byte[]?[] MultiGet(IReadOnlyList<byte[]> keys) => [.. keys.Select(key => Get(key))];
+
     /// <summary>Opens a scan over a snapshot: what is committed later is not seen.</summary>
     /// <param name="from">Inclusive lower bound.</param>
     /// <param name="to">Exclusive upper bound; empty for none.</param>
@@ -91,6 +97,18 @@ public interface IStore : IDisposable
     {
     }
 
+    /// <summary>Begins to free the disk space of deleted rows, where there is enough of it to be worth the work. Called a few times
+    /// a minute, from the thread that commits.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    void ReclaimDeleted()
+    {
+    }
+
+    /// <summary>Offers the store its share of the memory budget. Called from any thread, one at a time.</summary>
+    /// <param name="offer">The share.</param>
+    /// <returns>What the store will use outside the managed heap; its own settings may override the offer.</returns>
+    StoreMemory Resize(StoreMemory offer) => default;
+
     /// <summary>No client needs the store: what it keeps in memory to read faster may go. Comes from any thread.</summary>
     void ClearCache()
     {
@@ -114,6 +132,21 @@ public interface IStoreScan : IDisposable
     /// <returns>False when there is none.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
     bool MoveNext();
+}
+
+/// <summary>The memory of a store.</summary>
+/// <param name="cacheBytes">The read cache.</param>
+/// <param name="writeBufferBytes">All write buffers together.</param>
+public readonly struct StoreMemory(long cacheBytes, long writeBufferBytes)
+{
+    /// <summary>The read cache.</summary>
+    public long CacheBytes => cacheBytes;
+
+    /// <summary>All write buffers together.</summary>
+    public long WriteBufferBytes => writeBufferBytes;
+
+    /// <summary>The sum of both.</summary>
+    public long Bytes => cacheBytes + writeBufferBytes;
 }
 
 /// <summary>What a provider gets to open a store.</summary>

@@ -200,6 +200,7 @@ public sealed class WriteBatch
         Block block = _blocks[^1];
         if (block.Bytes.Length - block.Length < length)
         {
+            HeapRoom.OfProcess.Pace(Math.Max(length, BlockBytes));
             block = new Block(
                 length <= BlockBytes && _spare.TryPop(out WeakReference<byte[]>? spare) && spare.TryGetTarget(out byte[]? bytes)
                     ? bytes

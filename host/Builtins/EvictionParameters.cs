@@ -34,6 +34,7 @@ internal static class EvictionParameters
     private static void SetMemory(ServerContext server, long bytes)
     {
         server.Live.MaxMemory = bytes;
-        server.MemoryMax = bytes == 0 ? server.Settings.MemoryMax : bytes;
+        server.Memory.SetKeyBytes(bytes);
+        server.MemoryMax = server.Memory.Budget.KeyBytes;
     }
 }

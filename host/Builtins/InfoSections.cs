@@ -160,6 +160,7 @@ internal sealed class InfoSections
         text.Add("lazyfree_pending_objects", 0);
         text.Add("gc_heap_bytes", collector.HeapSizeBytes);
         text.Add("gc_pause_seconds", GC.GetTotalPauseDuration().TotalSeconds, 3);
+        _server.Memory.WriteInfo(text);
     }
 
     private void WriteScripts(InfoText text)

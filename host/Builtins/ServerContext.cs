@@ -30,6 +30,8 @@ internal sealed class ServerContext
 
     public required LiveSettings Live { get; init; }
 
+    public required NodeMemory Memory { get; init; }
+
     public required ClientRegistry Clients { get; init; }
 
     /// <summary>Runs commands for handlers.</summary>
@@ -198,6 +200,7 @@ internal sealed class ServerContext
         lock (_opening)
         {
             keyspace.MemoryMax = MemoryMax;
+            Memory.Governor.Attach(keyspace);
             keyspace.Eviction = Live.EvictionInForce;
             keyspace.EnabledEvents = EnabledEvents;
             keyspace.Sync = Sync;

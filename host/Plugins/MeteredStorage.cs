@@ -46,6 +46,24 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         }
     }
 
+    public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys)
+    {
+        long started = meters.Start();
+        try
+        {
+            return inner.MultiGet(keys);
+        }
+        catch (StorageException)
+        {
+            meters.Get.Failures.Inc();
+            throw;
+        }
+        finally
+        {
+            meters.Finish(meters.Get, started);
+        }
+    }
+
     public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) => Open(from, to, reverse, isOnce: false);
 
     public IStoreScan ScanOnce(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => Open(from, to, reverse: false, isOnce: true);
@@ -75,6 +93,10 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
     }
 
     public void Reclaim() => inner.Reclaim();
+
+    public void ReclaimDeleted() => inner.ReclaimDeleted();
+
+    public StoreMemory Resize(StoreMemory offer) => inner.Resize(offer);
 
     public void ClearCache() => inner.ClearCache();
 

@@ -6,9 +6,13 @@ namespace Marekvs.Host.Settings;
 /// three quarters that it takes for its heap.</summary>
 internal static class MachineMemory
 {
+    private static readonly long GroupLimit = LimitIn("/sys/fs/cgroup", "/proc/self/cgroup");
+
     /// <summary>The memory in bytes.</summary>
-    public static long Bytes { get; } = Of(
-        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, LimitIn("/sys/fs/cgroup", "/proc/self/cgroup"));
+    public static long Bytes { get; } = Of(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, GroupLimit);
+
+    /// <summary>The container's limit; 0 if it has none, or if the heap was given a limit of its own.</summary>
+    public static long ContainerBytes => Bytes == GroupLimit ? Bytes : 0;
 
     /// <summary>The memory, from what .NET may take for its heap and the limit of the container.</summary>
     /// <param name="heapBytes">What the heap may take.</param>

@@ -123,9 +123,14 @@ internal sealed class NodeSettings
         Get(SettingTable.SocketThreads) is > 0 and int given ? given : Math.Max(1, Environment.ProcessorCount / 2);
 
     /// <summary>The memory for data as it is given; 0 when it is not.</summary>
-    public long GivenMemoryMax => Get(SettingTable.MemoryMax).On(MachineMemory.Bytes);
+    public long GivenMemoryMax => Get(SettingTable.MemoryMax).On(MemoryLimit > 0 ? MemoryLimit : MachineMemory.Bytes);
 
-    public long MemoryMax => GivenMemoryMax is > 0 and long given ? given : MachineMemory.Bytes / 4;
+    public long MemoryMax => Budget.KeyBytes;
+
+    /// <summary>The limit for the process; 0 for none.</summary>
+    public long MemoryLimit => Get(SettingTable.MemoryLimit).On(MachineMemory.Bytes) is > 0 and long given ? given : MachineMemory.ContainerBytes;
+
+    public MemoryBudget Budget => new(MachineMemory.Bytes, MemoryLimit, GivenMemoryMax);
 
     public (TimeSpan Usual, TimeSpan UnderLoad) CheckpointIntervals => Get(SettingTable.CheckpointSeconds) is > 0 and int given
         ? (TimeSpan.FromSeconds(given), TimeSpan.FromSeconds(given))

@@ -358,10 +358,14 @@ internal static class SettingTable
         "journal.checkpoint", "MAREKVS_CHECKPOINT_BYTES", "256mb", Bytes,
         "Start a checkpoint early when the journal has grown by this much.");
 
+    public static readonly Setting<MemorySize> MemoryLimit = new(
+        "memory.limit", "MAREKVS_MEMORY_LIMIT", "0", Memory,
+        "Memory for the whole process, in bytes or percent of RAM; at least 192mb. 0: the container's limit, if there is one.");
+
     public static readonly Setting<MemorySize> MemoryMax = new(
         "memory.max", "MAREKVS_MEMORY_MAX", "0", Memory,
         "Memory for data, in bytes or percent; what does not fit stays on disk, unless eviction.policy says otherwise. " +
-        "0: a quarter of RAM, and reaching it evicts no keys.");
+        "0: up to a quarter of memory.limit or RAM, and reaching it evicts no keys.");
 
     public static readonly Setting<EvictionPolicy> Policy = new(
         "eviction.policy", "MAREKVS_MAXMEMORY_POLICY", EvictionPolicy.None.Name,
@@ -500,7 +504,7 @@ internal static class SettingTable
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, ClientMemoryMax, Events, RemoteEvents,
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
         Policy, DataMax, Samples, LogFactor, DecayMinutes,
-        MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,
+        MemoryLimit, MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,
         BusyMilliseconds,
         SlowMicroseconds, SlowLogLength, LargeRequestBytes, LargeRequestLogLength, LargeReplyBytes, LargeReplyLogLength,
         LoggedArguments, LoggedArgumentBytes, CountsSlotCosts, HasLongReplies,

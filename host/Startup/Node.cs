@@ -158,6 +158,7 @@ internal sealed class Node : IAsyncDisposable
         };
         try
         {
+            blueprint.Server.Memory.Attach(store);
             return Keyspace.Open(
                 options, store, blueprint.Registry.Types, blueprint.Server.Time,
                 NewRandom(), blueprint.Logs.CreateLogger("keyspace"));

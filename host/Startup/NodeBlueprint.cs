@@ -146,6 +146,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         {
             Settings = settings,
             Live = live,
+            Memory = new NodeMemory(settings, time),
             Clients = new ClientRegistry(live, new ServerStatistics(), time, logs.CreateLogger<ClientRegistry>())
             {
                 Messages = messages,
@@ -189,8 +190,12 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     }
 
     /// <summary>Opens a store of the chosen provider in a directory.</summary>
-    public IStore OpenStore(string directory) =>
-        Plugins.Storage!.Open(new StorageContext(directory, StorageSettings!, Logs.CreateLogger("storage")));
+    public IStore OpenStore(string directory)
+    {
+        IStore store = Plugins.Storage!.Open(new StorageContext(directory, StorageSettings!, Logs.CreateLogger("storage")));
+        store.Resize(Server.Memory.Budget.StoreOffer);
+        return store;
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -230,6 +235,11 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         if (Server.Tls.Apply() is { } mistake)
         {
             mistakes.Add(mistake);
+        }
+
+        if (Server.Memory.Error is { } conflict)
+        {
+            mistakes.Add(conflict);
         }
 
         var providers = new ProviderVariables(Settings, mistakes);

@@ -38,11 +38,15 @@ internal static class StartBanner
 
         WarnOfIgnoredInput(logger, settings);
         WarnOfProtectedMode(logger, settings);
-        if (settings.MemoryMax > MachineMemory.Bytes / 3)
+        if (blueprint.Server.Memory.Budget.Conflict is { } conflict)
+        {
+            logger.LogWarning("The container is too small: {Conflict}", conflict);
+        }
+        else if (settings.MemoryMax > MachineMemory.Bytes / 4 * 3)
         {
             logger.LogWarning(
-                "memory.max lets data take {Data} MiB of {Memory}; the process may need three times as much, and refuses "
-                + "commands when it runs out of memory", settings.MemoryMax >> 20, MachineMemory.Bytes >> 20);
+                "memory.max lets data take {Data} MiB of {Memory}; the node refuses commands when it runs out of memory",
+                settings.MemoryMax >> 20, MachineMemory.Bytes >> 20);
         }
 
         (string Protocol, string Address)[] ways =

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
@@ -7,7 +8,7 @@ namespace Marekvs.Storage.Engine;
 /// <summary>
 /// Gives the memory back that a load has left as garbage, once the node has nothing to do: .NET collects only when
 /// somebody allocates. Keys at rest lie outside the heap, so what is left of it is small, and the collection takes some
-/// ten milliseconds in which nobody asks for anything.
+/// ten milliseconds in which nobody asks for anything. After a mass delete it does so within a minute, idle or not.
 /// </summary>
 /// <param name="data">The data.</param>
 /// <param name="journal">Tells whether something is written.</param>
@@ -28,21 +29,46 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>And so many keys: it looks at each.</summary>
     private const long AwakeKeysMax = 150_000;
 
+    /// <summary>Resident data has shrunk when it is this far, and a quarter, below its peak.</summary>
+    private const long ShrinkBytesMin = 16L * 1024 * 1024;
+
     private static readonly TimeSpan QuietFor = TimeSpan.FromMilliseconds(400);
+
+    /// <summary>Memory that has not been needed again for this long is returned even by a busy node.</summary>
+    private static readonly TimeSpan ShrunkFor = TimeSpan.FromSeconds(45);
 
     private long _rested;
     private long _awakeBytes;
+    private long _peakBytes;
+    private long _nearPeakAt = time.GetTimestamp();
     private long _seen;
     private long _seenAt = time.GetTimestamp();
 
     /// <summary>Whether there is something to collect.</summary>
-    public bool IsDue => data.AwakeBytes is <= AwakeBytesMax and long bytes &&
-        (data.Rested - _rested >= RestedMin || Math.Abs(bytes - _awakeBytes) >= Math.Max(GrowthBytesMin, bytes / 4)) &&
-        data.Shards.Sum(static shard => shard.Table.Count) <= AwakeKeysMax;
+    public bool IsDue => IsHeapSmall &&
+        (data.Rested - _rested >= RestedMin || Math.Abs(data.AwakeBytes - _awakeBytes) >= Math.Max(GrowthBytesMin, data.AwakeBytes / 4));
+
+    private long ResidentBytes => data.Shards.Sum(static shard => shard.ResidentBytes);
+
+    private bool IsHeapSmall => data.AwakeBytes <= AwakeBytesMax && data.Shards.Sum(static shard => shard.Table.Count) <= AwakeKeysMax;
 
     /// <summary>Collects if there is much, and nobody has done anything for a moment.</summary>
     public void Look()
     {
+        // Covers garbage that nobody reports.
+        data.Room.Pace(HeapRoom.AskFrom);
+
+        long resident = ResidentBytes;
+        _peakBytes = Math.Max(_peakBytes, resident);
+        if (_peakBytes - resident < Math.Max(ShrinkBytesMin, _peakBytes / 4))
+        {
+            _nearPeakAt = time.GetTimestamp();
+        }
+        else if (time.GetElapsedTime(_nearPeakAt) >= ShrunkFor)
+        {
+            Collect();
+        }
+
         long seen = journal.End + data.Reads;
         if (seen != _seen || data.IsAskedByPeer || !rounds.HasCaughtUp)
         {
@@ -50,9 +76,22 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         }
         else if (IsDue && time.GetElapsedTime(_seenAt) >= QuietFor)
         {
-            (_rested, _awakeBytes) = (data.Rested, data.AwakeBytes);
-            data.Room.GiveBack();
-            NativeHeap.Trim();
+            Collect();
         }
+    }
+
+    private void Collect()
+    {
+        (_rested, _awakeBytes, _peakBytes) = (data.Rested, data.AwakeBytes, ResidentBytes);
+        if (IsHeapSmall)
+        {
+            data.Room.GiveBack();
+        }
+        else
+        {
+            data.Room.CollectInBackground();
+        }
+
+        NativeHeap.Trim();
     }
 }

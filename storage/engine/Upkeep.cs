@@ -50,7 +50,7 @@ internal sealed class Upkeep : IDisposable
             Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(context.Forget), Here(tasks.Tombstones.Sweep),
             Here(tasks.Partitions.Sweep), Here(tasks.Learner.LearnIfDue), Here(LayToRest), Here(ReviewEviction),
             () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Scrub.Work));
-        _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync);
+        _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync, Here(rounds.ReclaimIfDue));
         _collection = collection;
     }
 

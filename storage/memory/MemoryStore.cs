@@ -9,6 +9,9 @@ internal sealed record MemoryState(TreeNode Root, long Count, ulong Watermark);
 /// <summary>Rows in an ordered tree that is copied on write; the file is written by <see cref="Flush"/> only.</summary>
 internal sealed class MemoryStore : IStore
 {
+    /// <summary>The file is rewritten when one in this many of its rows is gone.</summary>
+    private const int GarbageShare = 8;
+
     private readonly SnapshotFile _file;
     private readonly DirectoryLock _lock;
     private readonly ILogger _logger;
@@ -75,6 +78,14 @@ internal sealed class MemoryStore : IStore
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         FlushChanges();
+    }
+
+    public void ReclaimDeleted()
+    {
+        if (_state.Count < _flushed.Count - (_flushed.Count / GarbageShare))
+        {
+            Flush();
+        }
     }
 
     public void Dispose()

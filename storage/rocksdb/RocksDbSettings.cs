@@ -9,7 +9,16 @@ namespace Marekvs.Storage.RocksDb;
 /// </summary>
 internal static class RocksDbSettings
 {
-    public const int WriteBuffersMax = 3;
+    public const int WriteBuffersMax = 2;
+
+    /// <summary>The sizes for <c>auto</c> until the store is given its share of the memory budget.</summary>
+    public const long CacheBytes = 64 * 1024 * 1024;
+    public const long BufferBytes = 32 * 1024 * 1024;
+
+    /// <summary>The input of one compaction, and so the disk space that it needs.</summary>
+    public const long CompactionBytesMax = 512 * 1024 * 1024;
+
+    private const string Auto = "auto";
 
     private const int BloomBitsPerKey = 10;
 
@@ -29,23 +38,36 @@ internal static class RocksDbSettings
     private const ulong InfoLogBytesMax = 4 * 1024 * 1024;
     private const ulong InfoLogsKept = 4;
 
+    private static readonly SettingForm SizeOrAuto = new(
+        "a size such as 64mb, or auto", static text => text == Auto || ProviderSettings.TryParseBytes(text, out _));
+
     public static IReadOnlyList<ProviderSetting> Declared { get; } =
     [
-        new("blockCache", SettingKind.Bytes, "64mb", "Size of the cache for blocks, indexes and filters read from disk."),
-        new("writeBuffer", SettingKind.Bytes, "32mb", "Size of one write buffer (memtable); up to 3 exist at once."),
+        new("blockCache", SettingKind.Text, Auto, "Size of the cache for blocks, indexes and filters; auto: from the memory budget.")
+        {
+            Form = SizeOrAuto,
+        },
+        new("writeBuffer", SettingKind.Text, Auto, "Size of each of the two write buffers (memtables); auto: from the memory budget.")
+        {
+            Form = SizeOrAuto,
+        },
         new("compression", SettingKind.Text, "lz4", "How blocks on disk are compressed: none, lz4 or zstd."),
         new("compactionThreads", SettingKind.Number, "1", "Background compaction threads, at least 1."),
     ];
 
+    /// <summary>The value of a size setting, or null for <c>auto</c>.</summary>
+    public static long? Size(ProviderSettings settings, string name) => settings.Text(name) == Auto ? null : settings.Bytes(name);
+
     public static string Build(ProviderSettings settings) => Join(
         "create_if_missing=true",
         $"block_based_table_factory={{{Table()}}}",
-        $"compression={ReadCompression(settings.Text("compression"))}",
-        $"write_buffer_size={settings.Bytes("writeBuffer")}",
+        Compression(ReadCompression(settings.Text("compression"))),
+        $"write_buffer_size={Size(settings, "writeBuffer") ?? BufferBytes}",
         $"max_write_buffer_number={WriteBuffersMax}",
         $"max_background_compactions={Math.Clamp(settings.Number("compactionThreads"), 1, 64)}",
         "max_background_flushes=1",
         $"level0_file_num_compaction_trigger={NewFilesMerged}",
+        $"max_compaction_bytes={CompactionBytesMax}",
         $"max_open_files={OpenFiles.ShareOfStore(OpenFiles.Max)}",
         $"bytes_per_sync={SyncEveryBytes}",
         "info_log_level=WARN_LEVEL",
@@ -62,9 +84,17 @@ internal static class RocksDbSettings
         // Filters know the prefixes of their files: see RocksDbScan.
         $"prefix_extractor=rocksdb.FixedPrefix.{RowKey.PrefixBytes}",
 
+        // Keys that were written lately are still in the node's memory, so nearly all lookups miss the write buffers.
+        "memtable_whole_key_filtering=true",
+        "memtable_prefix_bloom_size_ratio=0.02",
+
         // New rows look for their place from where the last one with the same beginning went: those of a key, and of a
         // partition, come together. From the top it takes twice as many steps, each a miss of the cache.
         "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3");
+
+    /// <summary>The two upper levels are small and soon rewritten, so compressing them would only cost CPU time.</summary>
+    private static string Compression(string type) => Join(
+        $"compression={type}", $"compression_per_level=kNoCompression:kNoCompression:{type}", $"bottommost_compression={type}");
 
     private static string Table() => Join(
         $"block_size={BlockBytes}",
@@ -82,7 +112,11 @@ internal static class RocksDbSettings
         "index_type=kTwoLevelIndexSearch",
         "partition_filters=true",
         $"metadata_block_size={MetadataBlockBytes}",
-        "pin_top_level_index_and_filter=true");
+        "pin_top_level_index_and_filter=true",
+
+        // Delta encoding makes indexes small in the cache too, which compression does not.
+        "index_block_restart_interval=4",
+        "enable_index_compression=false");
 
     private static string Join(params string[] options) => string.Join(';', options);
 

@@ -28,7 +28,10 @@ internal sealed class RocksDbStore : IStore
     private readonly ILogger _logger;
     private readonly SpaceReclaimer _reclaimer;
     private readonly SortedFiles _files;
-    private readonly long _bufferBytes;
+    private readonly long? _givenCacheBytes;
+    private readonly long? _givenBufferBytes;
+    private long _bufferBytes;
+    private long _wantedBufferBytes;
     private string _errorsBefore;
     private ulong _watermark;
     private ulong _durable;
@@ -44,17 +47,20 @@ internal sealed class RocksDbStore : IStore
     {
         _path = context.Path;
         _logger = context.Logger;
-        _bufferBytes = context.Settings.Bytes("writeBuffer");
+        _givenCacheBytes = RocksDbSettings.Size(context.Settings, "blockCache");
+        _givenBufferBytes = RocksDbSettings.Size(context.Settings, "writeBuffer");
+        _wantedBufferBytes = _bufferBytes = _givenBufferBytes ?? RocksDbSettings.BufferBytes;
+        BatchBytes = 2 * _bufferBytes;
         try
         {
-            _db = new Database(context.Path, RocksDbSettings.Build(context.Settings), context.Settings.Bytes("blockCache"));
+            _db = new Database(context.Path, RocksDbSettings.Build(context.Settings), _givenCacheBytes ?? RocksDbSettings.CacheBytes);
             try
             {
                 _errorsBefore = BackgroundErrors();
                 _watermark = WatermarkOf(_db.Get(RowKey.Watermark));
                 _durable = _watermark;
                 _files = new SortedFiles(_db, _path);
-                _reclaimer = new SpaceReclaimer(_db);
+                _reclaimer = new SpaceReclaimer(_db, _path);
             }
             catch
             {
@@ -109,7 +115,7 @@ internal sealed class RocksDbStore : IStore
         }
     }
 
-    public long BatchBytes => 2 * _bufferBytes;
+    public long BatchBytes { get; }
 
     public bool IsReclaiming => _reclaimer.IsBusy;
 
@@ -122,6 +128,19 @@ internal sealed class RocksDbStore : IStore
         try
         {
             return _db.Get(row.Bytes);
+        }
+        catch (RocksDbException e)
+        {
+            throw RocksDbFailure.At("cannot be read", _path, e);
+        }
+    }
+
+    public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        try
+        {
+            return keys is [byte[] only] ? [Get(only)] : _db.MultiGet(RowKey.Concatenate(keys, out nint[] lengths), lengths);
         }
         catch (RocksDbException e)
         {
@@ -144,6 +163,9 @@ internal sealed class RocksDbStore : IStore
             Flush();
         }
 
+        ResizeBuffers();
+        List<(byte[] From, byte[] To)> largeRanges = _reclaimer.Inspect(batch);
+
         // Smaller files would be merged with the large ones more often than those of full buffers are.
         if (!batch.IsSorted || batch.ByteCount < _bufferBytes / 2 || !TryWriteFile(batch))
         {
@@ -152,7 +174,7 @@ internal sealed class RocksDbStore : IStore
 
         Volatile.Write(ref _watermark, batch.Watermark ?? _watermark);
         _hasCheckpoint |= batch.Watermark is not null;
-        _reclaimer.Add(RangesOf(batch));
+        largeRanges.ForEach(_reclaimer.Add);
     }
 
     public void Load(WriteBatch batch)
@@ -200,6 +222,38 @@ internal sealed class RocksDbStore : IStore
             // Once it has run out of room it merges only files that fit twice, however little would be left of them.
             throw new StorageException($"rocksdb in {_path} has no disk space for compaction") { HoldsUnwritten = true };
         }
+    }
+
+    public void ReclaimDeleted()
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        try
+        {
+            if (!_isLoading)
+            {
+                _reclaimer.AddWorthwhile();
+            }
+        }
+        catch (RocksDbException e)
+        {
+            throw RocksDbFailure.At("cannot be compacted", _path, e);
+        }
+    }
+
+    public StoreMemory Resize(StoreMemory offer)
+    {
+        long cache = _givenCacheBytes ?? offer.CacheBytes;
+        long buffer = _givenBufferBytes ?? offer.WriteBufferBytes / RocksDbSettings.WriteBuffersMax;
+        Volatile.Write(ref _wantedBufferBytes, buffer);
+        lock (_closing)
+        {
+            if (!_isDisposed)
+            {
+                _db.Cache.Resize(cache);
+            }
+        }
+
+        return new StoreMemory(cache, buffer * RocksDbSettings.WriteBuffersMax);
     }
 
     public void ClearCache()
@@ -255,22 +309,25 @@ internal sealed class RocksDbStore : IStore
         return new RocksDbScan(_db, _path, RowKey.ToArray(from), end, kind);
     }
 
-    private static List<(byte[] From, byte[] To)> RangesOf(WriteBatch batch)
+    /// <summary>Setting an option writes a file, so it is left to the thread that commits.</summary>
+    private void ResizeBuffers()
     {
-        List<(byte[] From, byte[] To)> ranges = [];
-        foreach (BatchRow row in batch)
+        long bytes = Volatile.Read(ref _wantedBufferBytes);
+        if (bytes == _bufferBytes)
         {
-            if (row.Operation == BatchOperation.DeleteRange && row.Key.SequenceCompareTo(row.Value) < 0)
-            {
-                ranges.Add((RowKey.ToArray(row.Key), RowKey.ToArray(row.Value)));
-            }
-            else if (batch.IsSorted)
-            {
-                break;
-            }
+            return;
         }
 
-        return ranges;
+        _bufferBytes = bytes;
+        try
+        {
+            _db.SetOption("write_buffer_size", bytes.ToString(CultureInfo.InvariantCulture));
+            _db.SetOption("max_bytes_for_level_base", (bytes * RocksDbSettings.NewFilesMerged).ToString(CultureInfo.InvariantCulture));
+        }
+        catch (RocksDbException e)
+        {
+            _logger.LogWarning(e, "The write buffers of {Path} cannot be resized", _path);
+        }
     }
 
     private bool TryWriteFile(WriteBatch batch)

@@ -41,6 +41,19 @@ internal ref struct RowKey
 
     public static byte[] ToArray(ReadOnlySpan<byte> key) => [RowPrefix, .. key];
 
+    /// <summary>The stored forms of several keys in one buffer.</summary>
+    public static byte[] Concatenate(IReadOnlyList<byte[]> keys, out nint[] lengths)
+    {
+        lengths = new nint[keys.Count];
+        byte[] all = new byte[keys.Sum(static key => key.Length + 1)];
+        for (int i = 0, at = 0; i < keys.Count; at += (int)lengths[i++])
+        {
+            lengths[i] = new RowKey(keys[i], all.AsSpan(at)).Bytes.Length;
+        }
+
+        return all;
+    }
+
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> stored) => stored[1..];
 
     /// <summary>Whether all stored keys from one on and before another have the same prefix.</summary>

@@ -1,32 +1,40 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.RocksDb.Native;
 
 namespace Marekvs.Storage.RocksDb;
 
 /// <summary>
-/// Gives the disk back that deleted ranges take. To RocksDB a deleted range is one more row until a compaction happens
-/// to come by, which may be never when nothing is written there any more; so large ones are compacted, on a thread of
-/// its own, one after the other.
+/// Frees the disk space of deleted rows. RocksDB keeps them until a compaction happens to reach them, which may be never. Large
+/// deleted ranges are compacted at once, and the rest when it adds up to a good part of the range that it lies in.
 /// </summary>
-/// <remarks>RocksDB may otherwise never give back the space of a large deleted range. Deleting its files outright
-/// could lose data in a crash.</remarks>
+/// <remarks>Deleting the files of a range outright could lose data in a crash.</remarks>
 internal sealed class SpaceReclaimer : IDisposable
 {
-    /// <summary>Less is left to compactions that happen by themselves.</summary>
-    private const ulong RangeBytesAtLeast = 8 * 1024 * 1024;
+    /// <summary>A deleted range of this size gets a compaction of its own, unless <see cref="RangesWaitingMax"/> wait.</summary>
+    private const long LargeRangeBytes = 8 * 1024 * 1024;
+    private const int RangesWaitingMax = 16;
 
-    /// <summary>So many ranges of one batch are looked at: collections that are deleted by the thousand are small.</summary>
-    private const int RangesPerBatchMax = 64;
+    /// <summary>A range is compacted when one in this many of its bytes is garbage, which bounds the write amplification.</summary>
+    private const int GarbageShare = 8;
+    private const long GarbageBytesMin = 1024 * 1024;
+
+    private static readonly (byte[] From, byte[] To) Everything = (RowKey.Watermark.ToArray(), RowKey.End);
 
     private readonly Database _db;
+    private readonly string _path;
+    private readonly GarbageEstimate?[] _tables = new GarbageEstimate?[byte.MaxValue + 1];
     private readonly BlockingCollection<(byte[] From, byte[] To)> _ranges = [];
     private readonly Thread _thread;
     private int _unfinished;
+    private bool _hasOldFiles;
 
-    public SpaceReclaimer(Database db)
+    public SpaceReclaimer(Database db, string path)
     {
-        _db = db;
+        (_db, _path) = (db, path);
+        _hasOldFiles = db.SizeOf(Everything.From, Everything.To) >= LargeRangeBytes;
         _thread = new Thread(() => OutOfMemoryGuard.Run(Run)) { IsBackground = true, Name = "rocksdb-reclaimer" };
         _thread.Start();
     }
@@ -34,21 +42,67 @@ internal sealed class SpaceReclaimer : IDisposable
     /// <summary>Whether a range waits or is being compacted.</summary>
     public bool IsBusy => Volatile.Read(ref _unfinished) > 0;
 
-    /// <summary>Takes note of ranges that the batch just written has deleted.</summary>
-    public void Add(List<(byte[] From, byte[] To)> ranges)
+    /// <summary>Estimates the garbage that a batch is about to leave.</summary>
+    /// <returns>The ranges to <see cref="Add"/> once it is written.</returns>
+    public List<(byte[] From, byte[] To)> Inspect(WriteBatch batch)
     {
-        foreach ((byte[] from, byte[] to) in ranges.Take(RangesPerBatchMax))
+        List<(byte[] From, byte[] To)> large = [];
+        try
         {
-            if (_db.SizeOf(from, to) >= RangeBytesAtLeast)
+            foreach (BatchRow row in batch)
             {
-                Add(from, to);
+                if (row.Operation == BatchOperation.DeleteRange)
+                {
+                    InspectRange(row.Key, row.Value, large);
+                }
+                else if (GarbageEstimate.MayShrink(row))
+                {
+                    TableOf(row.Key).Add(row);
+                }
+            }
+        }
+        catch (RocksDbException)
+        {
+            // A damaged row must not prevent the write that replaces it.
+        }
+
+        return large;
+    }
+
+    /// <summary>Queues a compaction.</summary>
+    public void Add((byte[] From, byte[] To) range)
+    {
+        Interlocked.Increment(ref _unfinished);
+        _ranges.Add(range);
+    }
+
+    /// <summary>Queues the ranges that hold much garbage.</summary>
+    public void AddWorthwhile()
+    {
+        if (IsBusy)
+        {
+            return;
+        }
+
+        if (_hasOldFiles)
+        {
+            _hasOldFiles = false;
+            AddIfWorthwhile(Everything, EstimateFromFiles());
+        }
+
+        foreach (ref GarbageEstimate? table in _tables.AsSpan())
+        {
+            table?.RestartSampling();
+            if (table is { First: { } first } && AddIfWorthwhile((RowKey.ToArray(first), RowKey.ToArray(table.Last)), table.Bytes))
+            {
+                table = null;
             }
         }
     }
 
     /// <summary>Compacts everything, once what waits is done: single deleted rows take their space until
     /// then.</summary>
-    public void AddAll() => Add(RowKey.Watermark.ToArray(), RowKey.End);
+    public void AddAll() => Add(Everything);
 
     /// <summary>Ends the compaction under way, if there is one.</summary>
     public void Dispose()
@@ -59,10 +113,45 @@ internal sealed class SpaceReclaimer : IDisposable
         _ranges.Dispose();
     }
 
-    private void Add(byte[] from, byte[] to)
+    private GarbageEstimate TableOf(ReadOnlySpan<byte> key) => _tables[key.IsEmpty ? 0 : key[0]] ??= new GarbageEstimate(_db);
+
+    private void InspectRange(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, List<(byte[] From, byte[] To)> large)
     {
-        Interlocked.Increment(ref _unfinished);
-        _ranges.Add((from, to));
+        (byte[] from, byte[] to) = (RowKey.ToArray(first), RowKey.ToArray(end));
+        long bytes = first.SequenceCompareTo(end) < 0 ? _db.SizeOf(from, to) : 0;
+        if (bytes >= LargeRangeBytes && large.Count + Volatile.Read(ref _unfinished) < RangesWaitingMax)
+        {
+            large.Add((from, to));
+        }
+        else if (bytes > 0)
+        {
+            TableOf(first).Add(first, end, bytes);
+        }
+    }
+
+    private bool AddIfWorthwhile((byte[] From, byte[] To) range, long garbageBytes)
+    {
+        if (garbageBytes < GarbageBytesMin || garbageBytes < _db.SizeOf(range.From, range.To) / GarbageShare || !HasDiskRoom())
+        {
+            return false;
+        }
+
+        Add(range);
+        return true;
+    }
+
+    /// <summary>A compaction that fills the disk stops writes. On a nearly full disk the caller decides, by <see cref="AddAll"/>.</summary>
+    private bool HasDiskRoom() => new DriveInfo(_path).AvailableFreeSpace >=
+        Math.Min(_db.SizeOf(Everything.From, Everything.To), 2 * RocksDbSettings.CompactionBytesMax);
+
+    /// <summary>Estimates do not survive a restart. Then each delete in the files counts as a row of twice the average size, since it
+    /// is a row itself, and each deleted range as <see cref="GarbageBytesMin"/>.</summary>
+    private long EstimateFromFiles()
+    {
+        string[] words = _db.GetProperty("rocksdb.aggregated-table-properties").Split([';', '='], StringSplitOptions.TrimEntries);
+        long Count(string name) => Array.IndexOf(words, name) is >= 0 and int at ? long.Parse(words[at + 1], CultureInfo.InvariantCulture) : 0;
+        long rowBytes = _db.SizeOf(Everything.From, Everything.To) / Math.Max(1, Count("# entries"));
+        return (Count("# deletions") * 2 * rowBytes) + (Count("# range deletions") * GarbageBytesMin);
     }
 
     private void Run()

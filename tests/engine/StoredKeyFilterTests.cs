@@ -31,6 +31,23 @@ public sealed class StoredKeyFilterTests
     }
 
     [TestMethod]
+    [DataRow(0)]
+    [DataRow(500_000)]
+    public void Filter_AtItsLimit_StopsGrowingAndDeniesNoKey(int expected)
+    {
+        const int BytesMax = 300_000;
+        var random = new Random(5);
+        var filter = StoredKeyFilter.For(expected, BytesMax);
+        filter.IsComplete = true;
+        ulong[] added = [.. Enumerable.Range(0, 500_000).Select(_ => (ulong)random.NextInt64())];
+        Array.ForEach(added, filter.Add);
+
+        Assert.IsLessThanOrEqualTo(BytesMax, filter.Bytes);
+        Assert.IsTrue(Array.TrueForAll(added, filter.MayContain));
+        Assert.IsLessThan(500, Enumerable.Range(0, 1000).Count(_ => filter.MayContain((ulong)random.NextInt64())));
+    }
+
+    [TestMethod]
     public void MayContain_BeforeItIsComplete_AffirmsEverything()
     {
         var filter = new StoredKeyFilter();

@@ -54,6 +54,11 @@ public sealed class SortedStore : IStore
     /// <summary>How often it was told to empty its cache.</summary>
     public int CacheClears { get; private set; }
 
+    /// <summary>The number of rows at the last <see cref="ReclaimDeleted"/>.</summary>
+    public int? RowsAtReclaim { get; private set; }
+
+    public int MultiGets { get; private set; }
+
     /// <summary>Whether a commit waits before it is applied: a slow disk.</summary>
     public bool HoldsCommits
     {
@@ -203,6 +208,14 @@ public sealed class SortedStore : IStore
 
     /// <inheritdoc/>
     public void ClearCache() => CacheClears++;
+
+    public void ReclaimDeleted() => RowsAtReclaim = Count;
+
+    public byte[]?[] MultiGet(IReadOnlyList<byte[]> keys)
+    {
+        MultiGets++;
+        return [.. keys.Select(key => Get(key))];
+    }
 
     /// <inheritdoc/>
     public void Dispose()

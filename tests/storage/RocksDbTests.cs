@@ -209,6 +209,45 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
     }
 
     [TestMethod]
+    public async Task Resize_SetsWhatTheSettingsLeaveOpen()
+    {
+        using var folder = new TemporaryDirectory();
+        using IStore store = Open(folder.Path, ("blockCache", "1000"));
+        StoreMemory taken = store.Resize(new StoreMemory(1 << 20, 4 << 20));
+        Assert.AreEqual((1000L, 4L << 20), (taken.CacheBytes, taken.WriteBufferBytes));
+
+        var random = new Random(1);
+        for (int i = 1; i <= 1000; i++)
+        {
+            CommitBatch(store, random, i);
+        }
+
+        await Eventually.HoldsAsync("the smaller buffer is flushed", () => store.DurableWatermark > 0);
+    }
+
+    [TestMethod]
+    [DataRow(0)]
+    [DataRow(1)]
+    [DataRow(200)]
+    public void MultiGet_OfRowsInFilesAndMemory_AgreesWithGet(int count)
+    {
+        var random = new Random(count);
+        byte[][] keys = [[], .. Enumerable.Range(1, 60).Select(i => Bytes(random, i * 7))];
+        Commit(Store, batch => Array.ForEach(keys[..30], key => batch.Put(key, key)));
+        Store.Flush();
+        Commit(Store, batch => Array.ForEach(keys[20..50], key => batch.Put(key, Bytes(random, random.Next(3)))));
+        Commit(Store, batch => batch.DeleteRange([100], [130]));
+
+        byte[][] wanted = random.GetItems(keys, count);
+        byte[]?[] values = Store.MultiGet(wanted);
+        Assert.HasCount(count, values);
+        for (int i = 0; i < count; i++)
+        {
+            AssertValue(Store.Get(wanted[i]), values[i], $"key {i}");
+        }
+    }
+
+    [TestMethod]
     public void Open_UnknownCompression_SaysWhatToWrite()
     {
         using var folder = new TemporaryDirectory();

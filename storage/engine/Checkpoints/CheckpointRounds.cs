@@ -53,6 +53,9 @@ internal sealed class CheckpointRounds(
     /// <summary>How long a round waits at least.</summary>
     private static readonly TimeSpan GrowthInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Deletes within this time share one compaction.</summary>
+    private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(20);
+
     private readonly Checkpointer _checkpointer = new(data, journal, store);
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _giveUp = new();
@@ -67,6 +70,7 @@ internal sealed class CheckpointRounds(
     private long _flushedTo;
     private long _releasedTo;
     private long? _reclaiming;
+    private long _reclaimedAt = time.GetTimestamp();
     private bool _wasTight;
     private long _failures;
     private long _lastAt = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -171,6 +175,16 @@ internal sealed class CheckpointRounds(
             {
                 _gate.Release();
             }
+        }
+    }
+
+    /// <summary>Has the store free the space of deleted rows at intervals. On a nearly full disk <see cref="DiskRoom"/> decides.</summary>
+    public void ReclaimIfDue()
+    {
+        if (time.GetElapsedTime(_reclaimedAt) >= ReclaimInterval && !IsRunning && !journal.IsTight && !journal.HasFailed)
+        {
+            _reclaimedAt = time.GetTimestamp();
+            Between(store.ReclaimDeleted);
         }
     }
 

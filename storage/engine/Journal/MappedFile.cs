@@ -12,6 +12,9 @@ internal sealed unsafe partial class MappedFile : IDisposable
     private const long PageBytes = 4096;
     private const long PresentAheadBytes = 256 * 1024;
 
+    /// <summary>Written pages are unmapped in steps of this size, so that they do not add up in the process between two syncs.</summary>
+    private const long UnmapStepBytes = 1024 * 1024;
+
     // Windows renames an open file only if it was opened with FileShare.Delete.
     private const FileShare Sharing = FileShare.Read | FileShare.Delete;
 
@@ -30,6 +33,7 @@ internal sealed unsafe partial class MappedFile : IDisposable
     // Null once closed: what a late caller would touch may long be somebody else's memory.
     private byte* _start;
     private long _present;
+    private long _unmapped;
 
     private MappedFile(FileStream file, long length)
     {
@@ -99,6 +103,12 @@ internal sealed unsafe partial class MappedFile : IDisposable
         {
             long from = Math.Max(_present, offset & ~(PageBytes - 1));
             long to = Math.Min(Length, Math.Max(end, from + PresentAheadBytes));
+            if (offset - _unmapped >= 2 * UnmapStepBytes)
+            {
+                Release(_unmapped, _unmapped = (offset & ~(UnmapStepBytes - 1)) - UnmapStepBytes);
+            }
+
+            HeapRoom.OfProcess.Pace(to - from);
             Advise(from, to, PopulateForWriting);
             _present = to;
         }

@@ -33,6 +33,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>Bytes that resident data may take; CONFIG SET maxmemory.</summary>
     public long BytesMax { get; set; } = bytesMax;
 
+    /// <summary>A stricter limit that applies while the process is short of memory.</summary>
+    public long Ceiling { get; set; } = long.MaxValue;
+
     /// <summary>Drops data when a shard holds more than it may. Its lock is held.</summary>
     public void EvictExcess(Shard shard)
     {
@@ -69,7 +72,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>What a shard's resident data may take: its part, less what knowing the stored keys takes.</summary>
     private long LimitOf(Shard shard)
     {
-        long part = (data.Ledger?.MemoryFor(BytesMax) ?? BytesMax) / data.Shards.Length;
+        long part = Math.Min(Ceiling, data.Ledger?.MemoryFor(BytesMax) ?? BytesMax) / data.Shards.Length;
         return Math.Max(part / 4, part - shard.StoredFilter.Bytes);
     }
 

@@ -5,7 +5,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// a new one needs no disk.
 /// A blocked Bloom filter (Putze, Sanders, Singler, "Cache-, Hash- and Space-Efficient Bloom Filters", 2007): seven bits
 /// of one 64-byte block each. It grows by stages of doubling size; a key is looked up in all. Keys are never taken
-/// out: one that was deleted costs a look into the store, until the filter is worn and learnt anew.
+/// out: one that was deleted costs a look into the store, until the filter is worn and learnt anew. At <see cref="BytesMax"/> it
+/// stops growing, and false positives become more frequent instead.
 /// </summary>
 /// <remarks>A write of something new must know that there is nothing old. Each stage errs for one in a thousand, and then
 /// a whole pipeline waits for the disk. The filter is learnt in the background after a start, and is right from the first checkpoint on.
@@ -14,6 +15,7 @@ namespace Marekvs.Storage.Engine.Resident;
 internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRoom)
 {
     private const int UsualRoom = 16 * 1024;
+    private const long UsualBytesMax = 4 * 1024 * 1024;
     private const int BitsPerKey = 16;
     private const int BitsSet = 7;
     private const int WordsPerBlock = 8;
@@ -32,10 +34,16 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
     /// <summary>Bytes the stages take.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The limit for <see cref="Bytes"/>; the first stage is always allocated.</summary>
+    public long BytesMax { get; set; } = UsualBytesMax;
+
+    /// <summary>The keys that further stages can hold.</summary>
+    private long RoomLeft => (BytesMax - Bytes) / (BitsPerKey / 8);
+
     /// <summary>One that has a single stage for the keys there are, and small ones for those that follow.</summary>
-    public static StoredKeyFilter For(long keys)
+    public static StoredKeyFilter For(long keys, long bytesMax = long.MaxValue)
     {
-        var filter = new StoredKeyFilter(Math.Max(UsualRoom, keys / 4));
+        var filter = new StoredKeyFilter(Math.Max(UsualRoom, keys / 4)) { BytesMax = bytesMax };
         if (keys > UsualRoom)
         {
             filter.AddStage(keys);
@@ -46,7 +54,7 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
 
     public void Add(ulong hash)
     {
-        if (_room == 0)
+        if (_room <= 0 && (_stages.Count == 0 || RoomLeft >= UsualRoom))
         {
             AddStage(_stageRoom);
             _stageRoom *= 2;
@@ -104,6 +112,8 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
 
     private void AddStage(long room)
     {
+        // The last stage takes all later keys, so it must not be a small remainder.
+        room = room > UsualRoom && RoomLeft < 3 * room ? Math.Max(UsualRoom, RoomLeft) : room;
         var stage = new ulong[room * BitsPerKey / 64 / WordsPerBlock * WordsPerBlock];
         _stages.Add(stage);
         (_room, Bytes) = (room, Bytes + ((long)stage.Length * sizeof(ulong)));

@@ -11,7 +11,7 @@ internal sealed class BlockCache : IDisposable
     private const int ShardsMax = 64;
 
     private readonly Handle _cache;
-    private readonly nuint _bytes;
+    private nuint _bytes;
 
     public BlockCache(long bytes)
     {
@@ -29,6 +29,8 @@ internal sealed class BlockCache : IDisposable
         rocksdb_block_based_options_set_block_cache(table, _cache);
         rocksdb_options_set_block_based_table_factory(options, table);
     }
+
+    public void Resize(long bytes) => rocksdb_cache_set_capacity(_cache, _bytes = (nuint)bytes);
 
     /// <summary>Lets go of all that nobody holds.</summary>
     public void Clear()

@@ -138,8 +138,24 @@ internal static unsafe partial class CApi
     public static partial nint rocksdb_property_value(Handle db, string name);
 
     [LibraryImport(Library.Name)]
-    public static partial byte* rocksdb_get(
-        Handle db, Handle options, ReadOnlySpan<byte> key, nuint keyLength, out nuint length, ref nint error);
+    public static partial nint rocksdb_get_pinned(Handle db, Handle options, ReadOnlySpan<byte> key, nuint keyLength, ref nint error);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_batched_multi_get_cf(
+        Handle db, Handle options, Handle family, nuint count, ReadOnlySpan<nint> keys, ReadOnlySpan<nint> keyLengths,
+        Span<nint> values, Span<nint> errors, byte isSorted);
+
+    [LibraryImport(Library.Name)]
+    public static partial byte* rocksdb_pinnableslice_value(nint slice, out nuint length);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_pinnableslice_destroy(nint slice);
+
+    [LibraryImport(Library.Name)]
+    public static partial nint rocksdb_get_default_column_family_handle(Handle db);
+
+    [LibraryImport(Library.Name)]
+    public static partial void rocksdb_column_family_handle_destroy(nint family);
 
     [LibraryImport(Library.Name)]
     public static partial void rocksdb_write(Handle db, Handle options, nint batch, ref nint error);

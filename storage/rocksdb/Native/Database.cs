@@ -13,6 +13,7 @@ internal sealed unsafe class Database : IDisposable
     private readonly Handle _reading = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
     private readonly Handle _readingFiles = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
     private readonly Handle _db;
+    private readonly Handle _family;
 
     /// <summary>Opens a directory, with options as RocksDB writes them in its own files.</summary>
     public Database(string path, string options, long cacheBytes)
@@ -23,16 +24,63 @@ internal sealed unsafe class Database : IDisposable
         nint error = 0;
         rocksdb_get_options_from_string(defaults, options, _options, ref error);
         RocksDbException.ThrowIf(error);
-        rocksdb_get_options_from_string(_options, "compression=kNoCompression", _plainOptions, ref error);
+        rocksdb_get_options_from_string(_options, "bottommost_compression=kNoCompression", _plainOptions, ref error);
         RocksDbException.ThrowIf(error);
         _db = new Handle(rocksdb_open(_options, path, ref error), rocksdb_close);
         RocksDbException.ThrowIf(error);
+        _family = new Handle(rocksdb_get_default_column_family_handle(_db), rocksdb_column_family_handle_destroy);
         rocksdb_readoptions_set_read_tier(_readingFiles, PersistedTier);
     }
 
     public BlockCache Cache { get; }
 
     public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _reading);
+
+    /// <summary>Reads the values of keys that are concatenated in one buffer.</summary>
+    public byte[]?[] MultiGet(ReadOnlySpan<byte> keys, ReadOnlySpan<nint> lengths)
+    {
+        int count = lengths.Length;
+        var values = new byte[]?[count];
+        Span<nint> addresses = new nint[3 * count];
+        Span<nint> slices = addresses.Slice(count, count);
+        Span<nint> errors = addresses[(2 * count)..];
+        fixed (byte* first = keys)
+        {
+            for (int i = 0; i < count; i++)
+            {
+                addresses[i] = i == 0 ? (nint)first : addresses[i - 1] + lengths[i - 1];
+            }
+
+            rocksdb_batched_multi_get_cf(_db, _reading, _family, (nuint)count, addresses, lengths, slices, errors, isSorted: 0);
+        }
+
+        try
+        {
+            for (int i = 0; i < count; i++)
+            {
+                values[i] = errors[i] == 0 ? Copy(slices[i]) : throw new RocksDbException(Marshal.PtrToStringUTF8(errors[i]));
+            }
+
+            return values;
+        }
+        finally
+        {
+            for (int i = 0; i < count; i++)
+            {
+                rocksdb_pinnableslice_destroy(slices[i]);
+                rocksdb_free(errors[i]);
+            }
+        }
+    }
+
+    /// <summary>The length of a key and its value, or 0 if there is no such row.</summary>
+    public long RowLength(ReadOnlySpan<byte> key)
+    {
+        nint slice = Pin(key, _reading);
+        long length = slice == 0 ? 0 : (long)key.Length + ValueOf(slice).Length;
+        rocksdb_pinnableslice_destroy(slice);
+        return length;
+    }
 
     /// <summary>Reads files only, never what is still in memory.</summary>
     public byte[]? GetPersisted(ReadOnlySpan<byte> key) => Get(key, _readingFiles);
@@ -74,14 +122,14 @@ internal sealed unsafe class Database : IDisposable
     }
 
     /// <summary>About how many bytes of files a range takes.</summary>
-    public ulong SizeOf(byte[] from, byte[] to)
+    public long SizeOf(byte[] from, byte[] to)
     {
         fixed (byte* first = from, end = to)
         {
             nint error = 0;
             rocksdb_approximate_sizes(_db, 1, &first, (nuint)from.Length, &end, (nuint)to.Length, out ulong size, ref error);
             RocksDbException.ThrowIf(error);
-            return size;
+            return (long)size;
         }
     }
 
@@ -113,6 +161,7 @@ internal sealed unsafe class Database : IDisposable
 
     public void Dispose()
     {
+        _family.Dispose();
         _db.Dispose();
         _reading.Dispose();
         _readingFiles.Dispose();
@@ -121,18 +170,28 @@ internal sealed unsafe class Database : IDisposable
         Cache.Dispose();
     }
 
-    private byte[]? Get(ReadOnlySpan<byte> key, Handle options)
+    private static ReadOnlySpan<byte> ValueOf(nint slice) => new(rocksdb_pinnableslice_value(slice, out nuint length), (int)length);
+
+    private static byte[]? Copy(nint slice) => slice == 0 ? null : ValueOf(slice).ToArray();
+
+    private nint Pin(ReadOnlySpan<byte> key, Handle options)
     {
         nint error = 0;
-        byte* value = rocksdb_get(_db, options, key, (nuint)key.Length, out nuint length, ref error);
+        nint slice = rocksdb_get_pinned(_db, options, key, (nuint)key.Length, ref error);
         RocksDbException.ThrowIf(error);
+        return slice;
+    }
+
+    private byte[]? Get(ReadOnlySpan<byte> key, Handle options)
+    {
+        nint slice = Pin(key, options);
         try
         {
-            return value is null ? null : new ReadOnlySpan<byte>(value, (int)length).ToArray();
+            return Copy(slice);
         }
         finally
         {
-            rocksdb_free((nint)value);
+            rocksdb_pinnableslice_destroy(slice);
         }
     }
 }

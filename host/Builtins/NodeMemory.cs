@@ -1,0 +1,90 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Host.Settings;
+using Marekvs.Storage.Engine;
+
+namespace Marekvs.Host.Builtins;
+
+/// <summary>Applies the <see cref="MemoryBudget"/> to the store and the garbage collector.</summary>
+internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
+{
+    private readonly Lock _lock = new();
+    private IStore? _store;
+
+    public MemoryBudget Budget { get; private set; } = settings.Budget;
+
+    public MemoryGovernor Governor { get; } = new(time);
+
+    /// <summary>Whether the node has the process to itself, and may limit its heap.</summary>
+    public bool OwnsProcess { get; set; }
+
+    /// <summary>A conflict with a configured limit, or null. A conflict with the container's limit only causes a warning.</summary>
+    public string? Error => settings.Get(SettingTable.MemoryLimit).Amount > 0 ? Budget.Conflict : null;
+
+    /// <summary>Gives the store its share, and the rest to the heap.</summary>
+    /// <exception cref="StorageException">The store's own settings do not fit.</exception>
+    public void Attach(IStore store)
+    {
+        lock (_lock)
+        {
+            _store = store;
+            Apply(Budget);
+        }
+
+        if (Error is { } error)
+        {
+            throw new StorageException(error);
+        }
+
+        if (OwnsProcess)
+        {
+            HeapRoom.OfProcess.Pacer = Governor.Check;
+            LimitHeap(Budget.HeapBytes);
+        }
+    }
+
+    /// <summary>Follows <c>CONFIG SET maxmemory</c>; 0 returns to the settings.</summary>
+    public void SetKeyBytes(long bytes)
+    {
+        lock (_lock)
+        {
+            Apply(Budget with { GivenKeyBytes = bytes > 0 ? bytes : settings.GivenMemoryMax });
+        }
+    }
+
+    public void WriteInfo(InfoText text)
+    {
+        MemoryBudget budget = Budget;
+        text.AddBytes("memory_limit", budget.LimitBytes);
+        text.Add("budget_process", budget.TargetBytes);
+        text.Add("budget_runtime", MemoryBudget.RuntimeBytes);
+        text.Add("budget_block_cache", budget.Store.CacheBytes);
+        text.Add("budget_write_buffers", budget.Store.WriteBufferBytes);
+        text.Add("budget_heap", HeapRoom.OfProcess.Capacity);
+        text.Add("budget_keys", Math.Min(budget.KeyBytes, Governor.KeyCeiling));
+        text.Add("budget_collections", Governor.Collections);
+    }
+
+    private static void LimitHeap(long bytes)
+    {
+        if (bytes > 0 && bytes < HeapRoom.OfProcess.Capacity)
+        {
+            HeapRoom.OfProcess.Capacity = bytes;
+            AppContext.SetData("GCHeapHardLimit", (ulong)bytes);
+            try
+            {
+                GC.RefreshMemoryLimit();
+            }
+            catch (InvalidOperationException e)
+            {
+                throw new StorageException($"the store needs more than the {bytes >> 20}mb of heap that memory.limit leaves; raise it", e);
+            }
+        }
+    }
+
+    private void Apply(MemoryBudget budget)
+    {
+        Budget = budget with { StoreTaken = _store?.Resize(budget.StoreOffer) };
+        Governor.SetTarget(Budget.TargetBytes, Budget.YoungBytes, Budget.KeyBytesMin);
+    }
+}

@@ -1,0 +1,176 @@
+namespace Marekvs.Storage.Engine;
+
+/// <summary>
+/// Keeps the resident set size (RSS) of the process under a target. Threads that allocate call <see cref="Check"/>. Near the target it
+/// collects garbage; if that leaves too little room for new garbage, it lowers a ceiling on the keys in memory, which rises again
+/// while there is headroom. It never refuses an allocation.
+/// </summary>
+public sealed class MemoryGovernor
+{
+    private const long Megabyte = 1024 * 1024;
+
+    /// <summary>Covers what is allocated between two checks, and by the collection itself.</summary>
+    private const long MarginBytes = 16 * Megabyte;
+
+    /// <summary>The room for garbage after a collection; at least half of the live heap, so that the cost per byte is constant.</summary>
+    private const long GarbageBytesMin = 24 * Megabyte;
+
+    /// <summary>A process that stays above its target is collected again after this much growth, or after <see cref="RetryAfter"/>.</summary>
+    private const long GrowthBytesMin = 8 * Megabyte;
+
+    /// <summary>A larger heap is collected in the background, because compacting it would stop the node for too long.</summary>
+    private const long CompactedBytesMax = 256 * Megabyte;
+
+    /// <summary>The ceiling gains one in this many bytes of the headroom per <see cref="RaiseEvery"/>.</summary>
+    private const int RaiseShare = 16;
+
+    private static readonly TimeSpan RaiseEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _lock = new();
+    private readonly IProcessMemory _process;
+    private readonly TimeProvider _time;
+    private Func<long> _keyBytes = static () => 0;
+    private Action<long>? _limitKeys;
+    private long _targetBytes;
+    private long _youngBytes;
+    private long _keyBytesMin;
+    private long _ceiling = long.MaxValue;
+    private long _adjustedAt;
+
+    // The lowest readings since the last collection, which approximate what is live.
+    private long _residentLow;
+    private long _heapLow;
+    private long _collectedAt;
+    private bool _mayRetry;
+
+    /// <summary>Governs this process.</summary>
+    /// <param name="time">The clock.</param>
+    public MemoryGovernor(TimeProvider time)
+        : this(new ProcessMemory(), time)
+    {
+    }
+
+    internal MemoryGovernor(IProcessMemory process, TimeProvider time) => (_process, _time) = (process, time);
+
+    /// <summary>The full collections that it has forced.</summary>
+    public long Collections { get; private set; }
+
+    /// <summary>The bytes of keys that fit at present.</summary>
+    public long KeyCeiling => Volatile.Read(ref _ceiling);
+
+    /// <summary>Sets the target.</summary>
+    /// <param name="targetBytes">The RSS to stay under; 0 for none.</param>
+    /// <param name="youngBytes">The allocation between two collections of the youngest generation.</param>
+    /// <param name="keyBytesMin">The lowest ceiling.</param>
+    public void SetTarget(long targetBytes, long youngBytes, long keyBytesMin)
+    {
+        lock (_lock)
+        {
+            (_targetBytes, _youngBytes, _keyBytesMin, _residentLow) = (targetBytes, youngBytes, keyBytesMin, 0);
+            SetCeiling(long.MaxValue);
+        }
+    }
+
+    /// <summary>Makes room if the process is near its target. The caller may hold any lock.</summary>
+    /// <param name="comingBytes">What the caller is about to allocate.</param>
+    public void Check(long comingBytes)
+    {
+        if (Volatile.Read(ref _targetBytes) == 0)
+        {
+            return;
+        }
+
+        lock (_lock)
+        {
+            if (_targetBytes == 0)
+            {
+                return;
+            }
+
+            _process.CollectYoung(_youngBytes);
+            (long resident, long heap) = (_process.ResidentBytes, _process.HeapBytes);
+            (_residentLow, _heapLow) = (Math.Min(_residentLow, resident), Math.Min(_heapLow, heap));
+            bool isLarge = heap > CompactedBytesMax;
+
+            // A background collection must start early, because allocation continues beside it.
+            long headroom = _targetBytes - MarginBytes - resident - (isLarge ? heap / 8 : 0);
+            if (headroom > comingBytes)
+            {
+                RaiseCeiling(headroom);
+            }
+            else if (isLarge)
+            {
+                CollectInBackground(resident, heap);
+            }
+            else
+            {
+                Compact(resident);
+            }
+        }
+    }
+
+    /// <summary>Subjects a keyspace to the ceiling.</summary>
+    /// <param name="keyspace">The keyspace.</param>
+    public void Attach(Keyspace keyspace) => Attach(
+        () => keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes),
+        bytes => keyspace.Data.Memory.Ceiling = bytes);
+
+    /// <summary>Neither function may take a lock.</summary>
+    internal void Attach(Func<long> keyBytes, Action<long> limitKeys)
+    {
+        lock (_lock)
+        {
+            (_keyBytes, _limitKeys) = (keyBytes, limitKeys);
+            SetCeiling(long.MaxValue);
+        }
+    }
+
+    private void Compact(long resident)
+    {
+        bool hasGrown = resident - _residentLow >= Math.Max(GrowthBytesMin, _heapLow / 8) + Math.Max(0, _residentLow - _targetBytes);
+        if (hasGrown || (_mayRetry && _time.GetElapsedTime(_collectedAt) >= RetryAfter))
+        {
+            _process.Compact();
+            Collections++;
+            (_residentLow, _heapLow, _collectedAt) = (_process.ResidentBytes, _process.HeapBytes, _time.GetTimestamp());
+            _mayRetry = hasGrown;
+            FitKeys(_residentLow - _heapLow, _heapLow);
+        }
+    }
+
+    private void CollectInBackground(long resident, long heap)
+    {
+        // Free space within the heap stays resident, but will be reused.
+        long beside = resident - Math.Max(heap, _process.CommittedBytes);
+        if (beside + heap + (heap / 8) >= _targetBytes - MarginBytes && heap - _heapLow >= _heapLow / 16)
+        {
+            FitKeys(beside, Math.Min(heap, Math.Max(_heapLow, _keyBytes() - beside)));
+            _process.CollectInBackground();
+            Collections++;
+            _heapLow = heap;
+        }
+    }
+
+    /// <summary>Moves the ceiling by two thirds of the spare or missing room, since a byte on the heap needs half a byte for garbage.</summary>
+    private void FitKeys(long besideHeap, long liveHeap)
+    {
+        long spare = _targetBytes - MarginBytes - besideHeap - liveHeap - Math.Max(GarbageBytesMin, liveHeap / 2);
+        SetCeiling(Math.Max(_keyBytesMin, _keyBytes() + (spare / 3 * 2)));
+    }
+
+    private void RaiseCeiling(long headroom)
+    {
+        if (_ceiling < _targetBytes && _time.GetElapsedTime(_adjustedAt) >= RaiseEvery)
+        {
+            SetCeiling(_ceiling + (headroom / RaiseShare));
+        }
+    }
+
+    private void SetCeiling(long bytes)
+    {
+        Volatile.Write(ref _ceiling, bytes);
+        _adjustedAt = _time.GetTimestamp();
+        _limitKeys?.Invoke(bytes);
+    }
+}

@@ -1,0 +1,58 @@
+using System.Diagnostics;
+using Marekvs.EndToEnd.Wire;
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.EndToEnd;
+
+/// <summary>The peak RSS of a real process stays within its budget. <c>./dev.sh bench budget</c> runs the same data at 10 GB.</summary>
+[TestClass]
+[OSCondition(OperatingSystems.Linux)]
+public sealed class MemoryLimitTests
+{
+    private const int Megabyte = 1024 * 1024;
+
+    [TestMethod]
+    [DataRow("MAREKVS_MEMORY_LIMIT", 256, 256)]
+    [DataRow("MAREKVS_MEMORY_MAX", 40, 240)]
+    public async Task MoreDataThanMemory_IsServedWithinTheBudget(string variable, int megabytes, int peakMax)
+    {
+        using var directory = new TemporaryDirectory();
+        using NodeProcess node = await NodeProcess.StartAsync(With(directory, variable, megabytes));
+        using RespClient client = node.Connect();
+        var data = new MixedData(client);
+        int units = TestSize.Of(300, whenLong: 2000);
+        for (int unit = 0; unit < units; unit++)
+        {
+            data.Write(unit);
+            if (unit % 10 == 0)
+            {
+                data.Verify(unit / 2);
+            }
+        }
+
+        using var process = Process.GetProcessById(node.ProcessId);
+        Assert.IsLessThan(peakMax, process.PeakWorkingSet64 / Megabyte);
+
+        // Only a limit refuses a value that does not fit.
+        bool hasLimit = ServerFigures.InfoNumber(client, "memory_limit") > 0;
+        Assert.AreEqual(megabytes == peakMax, hasLimit);
+        RespReply reply = client.Call("SETRANGE", "huge", $"{120 * Megabyte}", "x");
+        Assert.AreEqual(hasLimit, reply.IsError, reply.ToString());
+    }
+
+    [TestMethod]
+    public async Task TooSmallALimit_IsAConfigurationError()
+    {
+        using var directory = new TemporaryDirectory();
+        NodeExit exit = await NodeProcess.RunToExitAsync(With(directory, "MAREKVS_MEMORY_LIMIT", 64));
+        Assert.AreEqual(2, exit.ExitCode);
+        Assert.Contains("memory.limit is 64mb, but a node needs at least 192mb", exit.Output);
+    }
+
+    private static NodeSettings With(TemporaryDirectory directory, string variable, int megabytes) => new()
+    {
+        DataDirectory = directory.Path,
+        Environment = new Dictionary<string, string> { [variable] = $"{megabytes}mb" },
+    };
+}

@@ -1,0 +1,109 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>The governor's decisions, on a model of a process whose keys are all on the heap.</summary>
+[TestClass]
+public sealed class MemoryGovernorTests
+{
+    private const long Megabyte = 1024 * 1024;
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly ModelProcess _process = new();
+    private readonly MemoryGovernor _governor;
+    private long _keyBytesMax;
+
+    public MemoryGovernorTests()
+    {
+        _governor = new MemoryGovernor(_process, _time);
+        _governor.Attach(() => _process.Keys, static _ => { });
+    }
+
+    [TestMethod]
+    [DataRow(50)]
+    [DataRow(128)]
+    [DataRow(4000)]
+    public void Churn_StaysUnderTheTarget_WithFewCollections(int keyMegabytes)
+    {
+        SetTarget(keyMegabytes, keyMegabytes + 190);
+        Assert.IsLessThan(keyMegabytes + 190, Write(20 * keyMegabytes));
+        Assert.IsLessThan(100, _governor.Collections);
+        Assert.IsGreaterThan(_keyBytesMax / 2, _process.Keys);
+        Assert.AreEqual(keyMegabytes < 1000, _process.Compactions > 0, "only a small heap is compacted");
+    }
+
+    [TestMethod]
+    public void Keys_MakeRoomForOtherMemory_AndGetItBack()
+    {
+        SetTarget(128, 318);
+        _process.Other += 70 * Megabyte;
+        Assert.IsLessThan(318, Write(500));
+        Assert.IsLessThan(80 * Megabyte, _process.Keys);
+
+        _process.Other -= 70 * Megabyte;
+        for (int second = 0; second < 60; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            _governor.Check(0);
+        }
+
+        Assert.IsGreaterThan(_keyBytesMax, _governor.KeyCeiling);
+    }
+
+    [TestMethod]
+    public void TargetOutOfReach_CausesNoStormOfCollections()
+    {
+        SetTarget(30, 220);
+        _process.Other = 300 * Megabyte;
+        Write(1000);
+        Assert.IsLessThan(15, _governor.Collections);
+        Assert.AreEqual(_keyBytesMax / 3, _process.Keys);
+    }
+
+    private void SetTarget(int keyMegabytes, int targetMegabytes)
+    {
+        _keyBytesMax = keyMegabytes * Megabyte;
+        _governor.SetTarget(targetMegabytes * Megabyte, Megabyte, _keyBytesMax / 3);
+    }
+
+    /// <returns>The peak RSS in megabytes.</returns>
+    private long Write(int megabytes)
+    {
+        long peak = 0;
+        for (int i = 0; i < megabytes; i++)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(10));
+            _governor.Check(Megabyte);
+            _process.HeapBytes += Megabyte;
+            _process.CommittedBytes = Math.Max(_process.CommittedBytes, _process.HeapBytes);
+            _process.Keys = Math.Min(_process.Keys + Megabyte, Math.Min(_keyBytesMax, _governor.KeyCeiling));
+            peak = Math.Max(peak, _process.ResidentBytes);
+        }
+
+        return peak / Megabyte;
+    }
+
+    private sealed class ModelProcess : IProcessMemory
+    {
+        public long Other { get; set; } = 140 * Megabyte;
+
+        public long Keys { get; set; }
+
+        public int Compactions { get; private set; }
+
+        public long ResidentBytes => Other + CommittedBytes;
+
+        public long HeapBytes { get; set; }
+
+        public long CommittedBytes { get; set; }
+
+        public void CollectYoung(long budgetBytes)
+        {
+            // All garbage of the model is old.
+        }
+
+        public void Compact() => (CommittedBytes, HeapBytes, Compactions) = (Keys, Keys, Compactions + 1);
+
+        public void CollectInBackground() => HeapBytes = Keys;
+    }
+}
