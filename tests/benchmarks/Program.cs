@@ -34,10 +34,14 @@ const string Usage = """
                   --rounds 1             interleaved rounds; the table shows medians
                   --valkey PROGRAM       also measure this valkey-server
                   --garnet PROGRAM       also measure this garnet-server
-      cold      a data set ten times the memory limit, compared with plain RocksDB behind the same network layer
-                  --memory 64            memory limit in MB
-                  --value 1000           value size in bytes
-                  --seconds 5            duration of each step
+      cold      throughput, CPU time, p99 latency and peak memory on data larger than memory, compared with Kvrocks
+                  --scale 100            percentage of 4 million writes; 1000 is ten times the size
+                  --memory 128           the node's memory.max and Kvrocks's block cache, in MB
+                  --kvrocks PROGRAM      path of kvrocks, if it is not on PATH
+      budget    peak memory while a node serves mixed types; fails if it exceeds memory.limit
+                  --limit 256            memory.limit in MB
+                  --data 10240           data in MB
+                  --random 10            percentage of each value that does not compress
       import    RDB import, full sync from a Redis master, and replication lag under load
                   --keys 2000000         small strings in the RDB file
                   --memory 1024          memory limit in MB
@@ -74,12 +78,6 @@ const string Usage = """
 
 try
 {
-    if (args is ["raw-store", string directory, string cacheBytes])
-    {
-        await RawStoreServer.RunAsync(directory, cacheBytes);
-        return 0;
-    }
-
     string[] words = [.. args.Skip(1).TakeWhile(word => !word.StartsWith("--", StringComparison.Ordinal))];
     if (words.Length > 0 && args[0] != "large")
     {
@@ -102,8 +100,10 @@ try
             await SizeRun.RunAsync(SizeOptions.From(options));
             return 0;
         case "cold":
-            await ColdRun.RunAsync(ColdOptions.From(options));
+            await ColdRun.RunAsync(options);
             return 0;
+        case "budget":
+            return await BudgetRun.RunAsync(options) ? 0 : 1;
         case "import":
             await new ImportRun(ImportOptions.From(options)).RunAsync();
             return 0;

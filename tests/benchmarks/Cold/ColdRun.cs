@@ -1,93 +1,70 @@
+using Marekvs.Benchmarks.Compare;
 using Marekvs.Benchmarks.Servers;
-using Marekvs.Testing;
+using Marekvs.Benchmarks.Sustained;
 
 namespace Marekvs.Benchmarks.Cold;
 
-/// <summary>
-/// A data set ten times the memory limit. Both servers get the same memory: the limit plus the node's default cache of
-/// its store. Throughput is that of whole bursts of cold and warm keys; latency is that of single requests to a few
-/// keys that are always in memory, alone and beside cold reads.
-/// </summary>
+/// <summary>Compares a node with Kvrocks on data larger than their caches. CPU time includes the compactions that a workload causes.</summary>
 internal static class ColdRun
 {
-    private const long StoreCacheBytes = 64L * 1024 * 1024;
-    private const long Megabyte = 1024 * 1024;
-    private const int HotKeys = 100;
+    private const int MaxScale = 5_000;
+    private const int Pipeline = 16;
 
-    public static async Task RunAsync(ColdOptions options)
+    /// <summary>301 bytes, which LZ4 compresses to about half.</summary>
+    private static readonly string Value = "x" + string.Concat(Enumerable.Repeat("__rand_int__", 25));
+
+    public static async Task RunAsync(Options options)
     {
-        using ServerProcess raw =
-            await ServerProcess.StartRawStoreAsync("raw RocksDB", options.MemoryBytes + StoreCacheBytes);
-        using ServerProcess node =
-            await ServerProcess.StartNodeAsync("marekvs", ("MAREKVS_MEMORY_MAX", $"{options.MemoryBytes}"));
-        ServerProcess[] servers = [raw, node];
-        string value = new('v', options.ValueBytes);
-        Console.WriteLine(
-            $"{options.Keys} keys of {options.ValueBytes} bytes, memory limit {options.MemoryBytes / Megabyte} MB\n");
-        foreach (ServerProcess server in servers)
+        (int scale, int megabytes) = (options.Number("scale", 100), options.Number("memory", 128));
+        string program = options.Text("kvrocks", "kvrocks");
+        options.RejectUnknown();
+        if (scale > MaxScale)
         {
-            long start = TimeProvider.System.GetTimestamp();
-            ColdLoad.Fill(server, options.Keys, value);
-            double seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
-            Console.WriteLine($"{server.Name}: filled with {options.Keys / seconds:N0} SET/s");
+            throw new OptionException($"--scale is {scale}; the maximum is {MaxScale} percent");
         }
 
-        KeyChoice uniform = KeyChoice.Uniform(options.Keys);
-        KeyChoice zipf = KeyChoice.Zipf(options.Keys);
-        Console.WriteLine($"\n| Load | {raw.Name} /s | {node.Name} /s | ratio |\n|---|--:|--:|--:|");
-        await CompareAsync("GET uniform", servers, uniform, value: null, options.Step);
-        await CompareAsync("GET zipf", servers, zipf, value: null, options.Step);
-        await CompareAsync("SET uniform", servers, uniform, value, options.Step);
-        await CompareAsync("SET zipf", servers, zipf, value, options.Step);
+        string version = await SustainedRun.ReadVersionAsync(program, "put kvrocks on PATH or pass --kvrocks PROGRAM");
+        await SustainedRun.ReadVersionAsync("redis-benchmark", "install it and put it on PATH");
+        using ServerProcess kvrocks = await ServerProcess.StartKvrocksAsync("Kvrocks", program, megabytes);
+        using ServerProcess node = await ServerProcess.StartNodeAsync("Marekvs", ("MAREKVS_MEMORY_MAX", $"{megabytes}mb"));
+        (int keys, int requests) = (40_000 * scale, 6_000 * Math.Min(scale, 100));
+        var table = new SustainedTable(kvrocks.Name);
+        await CompareCommandAsync("fill", keys, Pipeline, $"SET k:__rand_int__ {Value}");
+        await CompareCommandAsync("GET, uniform", requests, Pipeline, "GET k:__rand_int__");
+        await CompareCommandAsync("GET, no pipeline", requests / 3, 1, "GET k:__rand_int__");
+        var zipf = new ZipfReads(keys, requests, Pipeline);
+        await CompareAsync("GET, Zipf", requests, server => Task.Run(() => zipf.Run(server.EndPoint)));
+        await CompareCommandAsync("overwrite", requests, Pipeline, $"SET k:__rand_int__ {Value}");
+        await CompareCommandAsync("HSET, mostly new keys", requests, Pipeline, $"HSET h:__rand_int__ a {Value}");
+        await CompareCommandAsync("INCR, mostly new keys", requests, Pipeline, "INCR c:__rand_int__");
 
-        Console.WriteLine("\n| Hot key | alone p50 | alone p99 | beside cold reads p50 | p99 | own memory |");
-        Console.WriteLine("|---|--:|--:|--:|--:|--:|");
-        foreach (ServerProcess server in servers)
+        Console.WriteLine($"{version}\ncores: {Environment.ProcessorCount}, {keys:N0} writes of 301 bytes, {megabytes} MB of cache\n");
+        table.Print(Console.Out);
+        Console.WriteLine($"\nPeak RSS: Marekvs {node.PeakBytes >> 20} MB, Kvrocks {kvrocks.PeakBytes >> 20} MB");
+
+        Task CompareCommandAsync(string name, int count, int pipeline, string command) =>
+            CompareAsync(name, count, server => LoadGenerator.RunAsync(server, command.Split(' '), pipeline, count, keys));
+
+        async Task CompareAsync(string name, int count, Func<ServerProcess, Task<LoadResult>> load)
         {
-            (double p50, double p99) = await ProbeAsync(server, load: null, options.Step);
-            (double busyP50, double busyP99) = await ProbeAsync(server, uniform, options.Step);
-            Console.WriteLine(
-                $"| {server.Name} | {p50:F3} ms | {p99:F3} ms | {busyP50:F3} ms | {busyP99:F3} ms " +
-                $"| {server.AnonymousBytes / Megabyte} MB |");
+            LoadResult ofNode = await MeasureAsync(node, count, load, checkpoint: true);
+            LoadResult ofKvrocks = await MeasureAsync(kvrocks, count, load, checkpoint: false);
+            table.Add(name, ofNode, ofKvrocks);
+            Console.Error.WriteLine($"{name}: Marekvs {ofNode.RequestsPerSecond:N0}/s, Kvrocks {ofKvrocks.RequestsPerSecond:N0}/s");
         }
     }
 
-    private static async Task CompareAsync(
-        string name, ServerProcess[] servers, KeyChoice keys, string? value, TimeSpan step)
+    private static async Task<LoadResult> MeasureAsync(
+        ServerProcess server, int requests, Func<ServerProcess, Task<LoadResult>> load, bool checkpoint)
     {
-        var rates = new List<double>();
-        foreach (ServerProcess server in servers)
+        TimeSpan before = await SustainedRun.CpuTimeWhenIdleAsync(server);
+        LoadResult result = await load(server);
+        if (checkpoint)
         {
-            using var stop = new CancellationTokenSource(step);
-            rates.Add(await ColdLoad.RunAsync(server, keys, value, stop.Token) / step.TotalSeconds);
+            await LoadGenerator.SendAsync(server, ["SAVE"]);
         }
 
-        Console.WriteLine($"| {name} | {rates[0]:N0} | {rates[1]:N0} | {rates[1] / rates[0]:F2} |");
-    }
-
-    private static async Task<(double P50, double P99)> ProbeAsync(
-        ServerProcess server, KeyChoice? load, TimeSpan step)
-    {
-        using var stop = new CancellationTokenSource(step);
-        Task<long> loading =
-            load is null ? Task.FromResult(0L) : ColdLoad.RunAsync(server, load, value: null, stop.Token);
-        List<double> milliseconds = await Task.Run(() => ReadHotKeys(server, stop.Token));
-        await loading;
-        milliseconds.Sort();
-        return (milliseconds[milliseconds.Count / 2], milliseconds[milliseconds.Count * 99 / 100]);
-    }
-
-    private static List<double> ReadHotKeys(ServerProcess server, CancellationToken stop)
-    {
-        using RespClient client = RespClient.Connect(server.EndPoint);
-        var milliseconds = new List<double>();
-        for (int i = 0; !stop.IsCancellationRequested; i++)
-        {
-            long start = TimeProvider.System.GetTimestamp();
-            client.Call("GET", KeyChoice.NameOf(i % HotKeys));
-            milliseconds.Add(TimeProvider.System.GetElapsedTime(start).TotalMilliseconds);
-        }
-
-        return milliseconds;
+        TimeSpan used = await SustainedRun.CpuTimeWhenIdleAsync(server) - before;
+        return result with { ServerMicroseconds = used.TotalMicroseconds / requests };
     }
 }

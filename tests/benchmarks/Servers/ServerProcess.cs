@@ -66,6 +66,16 @@ internal sealed partial class ServerProcess : IDisposable
         }
     }
 
+    /// <summary>The highest resident set size so far.</summary>
+    public long PeakBytes
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.PeakWorkingSet64;
+        }
+    }
+
     /// <summary>Redis as most people run it when they want to keep their data.</summary>
     public static Task<ServerProcess> StartRedisAsync(string name, string program = "redis-server", string[]? options = null)
     {
@@ -110,17 +120,18 @@ internal sealed partial class ServerProcess : IDisposable
         return new ServerProcess(name, start, directory, PortInBanner).WhenReadyAsync();
     }
 
-    /// <summary>RocksDB behind the node's sockets and nothing else; see <see cref="Cold.RawStoreServer"/>.</summary>
-    public static Task<ServerProcess> StartRawStoreAsync(string name, long cacheBytes)
+    /// <summary>Kvrocks with the node's compression and a worker per core.</summary>
+    public static Task<ServerProcess> StartKvrocksAsync(string name, string program, int cacheMegabytes)
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory("marekvs-bench-");
-        string cache = cacheBytes.ToString(CultureInfo.InvariantCulture);
+        int port = FreePort();
         var start = new ProcessStartInfo(
-            "dotnet", ["exec", typeof(ServerProcess).Assembly.Location, "raw-store", directory.FullName, cache]);
-        start.Environment["DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS"] = "1";
-        start.Environment["DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT"] =
-            Math.Max(1, Environment.ProcessorCount / 2).ToString(CultureInfo.InvariantCulture);
-        return new ServerProcess(name, start, directory, PortInBanner).WhenReadyAsync();
+            program,
+            [
+                "--port", $"{port}", "--bind", "127.0.0.1", "--dir", directory.FullName, "--log-dir", "stdout",
+                "--workers", $"{Environment.ProcessorCount}", "--rocksdb.block_cache_size", $"{cacheMegabytes}", "--rocksdb.compression", "lz4",
+            ]);
+        return new ServerProcess(name, start, directory, line => IsReady(line) ? port : null).WhenReadyAsync();
     }
 
     /// <summary>Ends the process in order.</summary>

@@ -32,7 +32,7 @@ internal static class SustainedRun
         await ReadVersionAsync("redis-cli", "install it and put it on PATH");
         using ServerProcess valkey = await ServerProcess.StartRedisAsync("Valkey", program);
         using ServerProcess node = await ServerProcess.StartNodeAsync("Marekvs");
-        var table = new SustainedTable();
+        var table = new SustainedTable(valkey.Name);
         for (int round = 1; round <= rounds; round++)
         {
             foreach (SustainedWorkload workload in SustainedWorkload.All.Select(full => full.Scale(scale)))
@@ -69,7 +69,7 @@ internal static class SustainedRun
         return result with { ServerMicroseconds = used.TotalMicroseconds / workload.Requests };
     }
 
-    private static async Task<TimeSpan> CpuTimeWhenIdleAsync(ServerProcess server)
+    public static async Task<TimeSpan> CpuTimeWhenIdleAsync(ServerProcess server)
     {
         for (int sample = 0; sample < MaxIdleSamples; sample++)
         {
@@ -92,7 +92,7 @@ internal static class SustainedRun
         return client.Call("INFO", "persistence").Text.Contains("aof_rewrite_in_progress:1", StringComparison.Ordinal);
     }
 
-    private static async Task<string> ReadVersionAsync(string program, string remedy)
+    public static async Task<string> ReadVersionAsync(string program, string remedy)
     {
         try
         {
