@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
@@ -23,14 +24,13 @@ namespace Marekvs.Storage.Engine;
 /// <param name="context">What is applied.</param>
 /// <param name="store">The store.</param>
 /// <param name="journal">Knows what room the disk has.</param>
-/// <param name="keys">Tells which keys there are.</param>
 /// <param name="tombstones">What records hold that no reader sees.</param>
 /// <param name="rounds">The checkpoints.</param>
 /// <param name="exchange">Joins what cannot be loaded.</param>
 /// <param name="isJournalFollowed">Whether a backup or a Redis relies on hearing of every change.</param>
 /// <param name="applyLock">Excludes peers' writes.</param>
 internal sealed class BulkLoader(
-    KeyspaceData data, CausalContext context, IStore store, JournalLog journal, KeyReader keys, Tombstones tombstones,
+    KeyspaceData data, CausalContext context, IStore store, JournalLog journal, Tombstones tombstones,
     CheckpointRounds rounds, PartitionExchange exchange, Func<bool> isJournalFollowed, ApplyLock applyLock) : IBulkLoader
 {
     private readonly WriteBatch _batch = new();
@@ -111,15 +111,12 @@ internal sealed class BulkLoader(
     private LoadedPartition Add(LoadedRows rows, PartitionChunks chunks, List<LeftChunk> left)
     {
         var partition = new LoadedPartition(chunks.Partition, context.AppliedIn(chunks.Partition));
-
-        // Listing enters the shard, so calls that began before writes were refused are over.
         _known.Clear();
-        _known.UnionWith(keys.KeysOf(chunks.Partition, withBlank: true, storedFrom: FirstRowOf(chunks)).Select(static key => key.Hash));
         foreach (ReadOnlyMemory<byte> bytes in ChunksOf(chunks))
         {
             KeyChunk chunk = KeyChunk.Read(bytes.Span);
-            ulong hash = data.HashOf(chunk.Name);
-            if (!_known.Add(hash) || !rows.TryAdd(partition, chunk, hash))
+            ulong hash = data.HashOf(chunks.Partition, chunk.Name);
+            if (!_known.Add(hash) || Exists(hash, chunk.Name) || !rows.TryAdd(partition, chunk, hash))
             {
                 left.Add(new LeftChunk(chunks, bytes));
             }
@@ -128,25 +125,27 @@ internal sealed class BulkLoader(
         return partition;
     }
 
-    /// <summary>From where on the store could have the same keys. A large partition comes in several loads, nearly in the order of its
-    /// rows, so few of those before are looked at again.</summary>
-    private byte[] FirstRowOf(PartitionChunks chunks)
+    /// <summary>Keys are checked one by one, because every node orders them by a hash seed of its own.</summary>
+    private bool Exists(ulong hash, ReadOnlySpan<byte> name)
     {
-        byte[] first = StorageKeys.RecordsOf(chunks.Partition + 1);
-        if (data.Partitions.VersionOf(chunks.Partition) == 0)
+        ushort partition = KeyHash.PartitionOf(hash);
+        Shard shard = data.ShardOf(partition);
+
+        // Taking the lock also waits for calls that began before writes were refused.
+        lock (shard.Lock)
         {
-            // Nothing was ever there.
-            return first;
+            if (shard.Has(hash, name))
+            {
+                return true;
+            }
+
+            if (data.Partitions.Keys[partition] == 0 || !shard.MayHaveCold(hash))
+            {
+                return false;
+            }
         }
 
-        var row = new RecordWriter();
-        foreach (ReadOnlyMemory<byte> chunk in ChunksOf(chunks))
-        {
-            StorageKeys.WriteRecordPrefix(row, chunks.Partition, KeyChunk.Read(chunk.Span).Name);
-            first = row.Written.SequenceCompareTo(first) < 0 ? row.ToArray() : first;
-        }
-
-        return first;
+        return store.Get(StorageKeys.Head(StoredName.SpaceOf(name), hash, name)) is not null;
     }
 
     private void Commit(LoadedRows rows, LoadedPartition[] loaded)
@@ -157,10 +156,11 @@ internal sealed class BulkLoader(
             context.Mention(partition.Partition, partition.Heard);
         }
 
+        // This also records the object IDs that the rows use.
         rounds.Run(watermark: null);
         foreach (LoadedPartition partition in loaded)
         {
-            partition.Added = rows.Close(partition.Partition, store.Get(StorageKeys.Partition(partition.Partition)));
+            partition.Added = rows.Close(partition.Partition, store);
         }
 
         _batch.Sort();
@@ -174,7 +174,7 @@ internal sealed class BulkLoader(
         Shard shard = data.ShardOf(partition.Partition);
         lock (shard.Lock)
         {
-            data.AddStored(partition.Partition, partition.Added);
+            Array.ForEach(partition.Added, added => data.AddStored(added.Space, partition.Partition, added.Slice));
             partition.Hashes.ForEach(shard.NoteStored);
             shard.StoreVersion++;
 

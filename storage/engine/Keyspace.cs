@@ -10,6 +10,7 @@ using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Export;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Migration;
 using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Storage.Engine.Resident;
@@ -175,7 +176,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             });
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time, _sliced.Commits);
         _loader = new BulkLoader(
-            _data, _context, store, journal, _reader.Keys, _tombstones, _rounds, _exchange,
+            _data, _context, store, journal, _tombstones, _rounds, _exchange,
             () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
         var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner));
@@ -536,7 +537,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     {
         lock (_data.ShardOf(partition).Lock)
         {
-            _data.Partitions.Digest(partition).CopyTo(buckets);
+            _data.Partitions.Digest(partition, buckets);
         }
     }
 
@@ -787,8 +788,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private void Load(CheckpointState? state)
     {
         var recovery = new Recovery(_data, _context, _reader, _tombstones, _changes, _holdings, _remembered.Starts);
+        _data.Objects.Load(_store);
+        if (state is not null)
+        {
+            new StoreMigration(_data, _store, _rounds.BatchBytes, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);
+        }
+
         recovery.LoadPartitions(_store);
-        _data.Masking.Load(_store);
         _sweeper.Resume(_store);
         if (state is null)
         {

@@ -20,10 +20,10 @@ public sealed class KeyspaceOpening(TimeProvider time, CancellationToken cancell
         init => _outside.DatabasesToBe = value;
     }
 
-    /// <summary>Bytes of the journal to be replayed; 0 until they are known.</summary>
+    /// <summary>Bytes of the store to be migrated, and then of the journal to be replayed; 0 until they are known.</summary>
     public long TotalBytes => Volatile.Read(ref _total);
 
-    /// <summary>Bytes of the journal replayed.</summary>
+    /// <summary>How many of them are done.</summary>
     public long DoneBytes => Volatile.Read(ref _done);
 
     /// <summary>Runs a command that needs no data.</summary>
@@ -61,7 +61,7 @@ public sealed class KeyspaceOpening(TimeProvider time, CancellationToken cancell
         return true;
     }
 
-    /// <summary>The replay has come so far.</summary>
+    /// <summary>The migration or replay has come so far.</summary>
     /// <exception cref="OperationCanceledException">It shall not go on.</exception>
     internal void Advance(long done, long total)
     {

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
@@ -26,10 +25,11 @@ internal sealed class Recovery(
     /// <exception cref="StorageException">The store failed.</exception>
     public void LoadPartitions(IStore store)
     {
-        using IStoreScan scan = store.Scan([StorageKeys.PartitionSpace], [StorageKeys.PartitionSpace + 1]);
+        using IStoreScan scan = store.Scan([StorageKeys.Slices], [StorageKeys.Slices + 1]);
         while (scan.MoveNext())
         {
-            data.AddStored(BinaryPrimitives.ReadUInt16BigEndian(scan.Key[1..]), scan.Value);
+            (int space, ushort partition) = StorageKeys.ReadSlice(scan.Key);
+            data.AddStored(space, partition, Slice.Read(scan.Value));
         }
     }
 
@@ -132,7 +132,7 @@ internal sealed class Recovery(
 
     private KeyEntry Find(Shard shard, in JournalEntry.RecordEnumerator record)
     {
-        ulong hash = data.HashOf(record.Name);
+        ulong hash = data.HashOf(record.Partition, record.Name);
         if (!shard.MayHaveCold(hash) || shard.Find(hash, record.Name) is not null)
         {
             return data.Resident.GetOrAdd(record.Partition, record.Name);

@@ -19,7 +19,7 @@ public sealed class BundleTests
     {
         await using KeyspaceRunner runner = Open(stagesEagerly: false);
         (string Command, int Rows)[] steps =
-            [("HSET k a 1 b 2", 1), ("HSET k c 3 d 4 e 5", 5), ("HDEL k a b", 1), ("EXPIRE k 100", 2), ("DEL k", 0)];
+            [("HSET k a 1 b 2", 1), ("HSET k c 3 d 4 e 5", 6), ("HDEL k a b", 1), ("EXPIRE k 100", 1), ("DEL k", 0)];
         foreach ((string command, int rows) in steps)
         {
             runner.Run(command);
@@ -72,34 +72,6 @@ public sealed class BundleTests
     }
 
     [TestMethod]
-    public async Task Bundle_BesideRowsThatItsWriterDidNotKnow_TakesThemIn()
-    {
-        await using KeyspaceRunner runner = Open(stagesEagerly: false);
-        runner.Run("HSET k a 1 b 2 c 3 d 4 e 5");
-        await runner.Keyspace.CheckpointAsync();
-        var rows = new WriteBatch();
-        using (IStoreScan scan = runner.Store.Scan([StorageKeys.RecordSpace], [StorageKeys.RecordSpace + 1]))
-        {
-            while (scan.MoveNext())
-            {
-                rows.Put(scan.Key, scan.Value);
-            }
-        }
-
-        runner.Run("HDEL k c d e");
-        runner.Run("HSET k a 9");
-        await runner.Keyspace.CheckpointAsync();
-        runner.Store.Commit(rows);
-        runner.Keyspace.Data.Memory.DropClean();
-
-        Assert.AreEqual(":3\r\n", runner.Run("HDEL k b c d"));
-        await runner.Keyspace.CheckpointAsync();
-        runner.Keyspace.Data.Memory.DropClean();
-        Assert.AreEqual("*2\r\n$1\r\n9\r\n$1\r\n5\r\n", runner.Run("HMGET k a e"));
-        Assert.AreEqual(1, CountRecords(runner.Store));
-    }
-
-    [TestMethod]
     [DataRow("")]
     [DataRow("0000007C291F940101000100")]
     [DataRow("0000007C291F940101000100" + "120506C86E616D650076616C75")]
@@ -144,7 +116,7 @@ public sealed class BundleTests
 
     private static int CountRecords(IStore store)
     {
-        using IStoreScan scan = store.Scan([StorageKeys.RecordSpace], [StorageKeys.RecordSpace + 1]);
+        using IStoreScan scan = store.Scan([StorageKeys.Heads], [StorageKeys.Slices]);
         int rows = 0;
         while (scan.MoveNext())
         {

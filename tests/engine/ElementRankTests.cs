@@ -28,7 +28,7 @@ public sealed class ElementRankTests : IAsyncDisposable
         await _runner.Keyspace.CheckpointAsync();
         ushort partition = KeyAddress.PartitionOf("bag"u8);
         var key = new Abstractions.Crdt.RecordWriter();
-        StorageKeys.WriteRecord(key, partition, "bag"u8, StorageKeys.RunTag, [200, .. "n030x"u8]);
+        StorageKeys.WriteElement(key, space: 0, ObjectIds.FirstOf(partition) + 1, [StorageKeys.RunTag, 200, .. "n030x"u8]);
         var batch = new Abstractions.Storage.WriteBatch();
         batch.Put(key.Written, RowOf(count: 4));
         _runner.Store.Commit(batch);

@@ -33,7 +33,7 @@ public sealed class JournalFailureTests
         Assert.IsFalse(keyspace.Statistics.IsWritable);
         Assert.AreEqual("$1\r\n1\r\n", client.Run("BAG.GET b before"));
         Assert.IsTrue(keyspace.WhenFailed.IsCompleted);
-        Assert.IsNull(store.Get(StorageKeys.Partition(Abstractions.Records.KeyAddress.PartitionOf("b"u8))));
+        Assert.IsNull(store.Get(StorageKeys.Slice(space: 0, Abstractions.Records.KeyAddress.PartitionOf("b"u8))));
     }
 
     [TestMethod]

@@ -123,7 +123,7 @@ public sealed class RestingKeysTests
     private static (ulong Hash, byte[] Name) Name(int number)
     {
         byte[] name = Encoding.ASCII.GetBytes($"k{number}");
-        return (KeyspaceData.HashOf(name, Seed), name);
+        return (KeyHash.Of(KeyspaceData.PartitionOf(name), name, Seed), name);
     }
 
     private void Fill(int count)
@@ -132,7 +132,7 @@ public sealed class RestingKeysTests
         {
             (ulong hash, byte[] name) = Name(i);
             byte[] payload = Encoding.ASCII.GetBytes($"value {i}");
-            var entry = new KeyEntry(name, hash, 0)
+            var entry = new KeyEntry(name, hash, KeyHash.PartitionOf(hash))
             {
                 IsUsed = true,
                 Value = new RecordState

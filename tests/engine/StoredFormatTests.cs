@@ -2,10 +2,12 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Modules.Keys;
 using Marekvs.Modules.Strings;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Replication;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -14,6 +16,11 @@ namespace Marekvs.Storage.Engine.Tests;
 [TestClass]
 public sealed class StoredFormatTests
 {
+    // The clock stands at 1735689600000 ms = 0x01941F297C00, and "k" is in partition 0x0773.
+    private const string Dot = "0000007C291F9401" + "01000100";
+    private const string Deadline = "E87F291F94010000";
+    private const string HashOfK = "3B9AD451B526F703";
+
     [TestMethod]
     public void CheckpointState_HasTheseBytes()
     {
@@ -22,7 +29,7 @@ public sealed class StoredFormatTests
         var writer = new RecordWriter();
         state.Write(writer);
         Assert.AreEqual(
-            "05000000" + "33221100554477668899AABBCCDDEEFF" + "03000100" + "8877665544332211" + "01" + "AB",
+            "06000000" + "33221100554477668899AABBCCDDEEFF" + "03000100" + "8877665544332211" + "01" + "AB",
             Convert.ToHexString(writer.Written));
         CheckpointState read = CheckpointState.Read(writer.Written);
         Assert.AreEqual(state.Identity, read.Identity);
@@ -35,7 +42,7 @@ public sealed class StoredFormatTests
     public void CheckpointState_AnotherVersionOrCutShort_Stops()
     {
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([1, 0, 0, 0]));
-        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([6, .. new byte[40]]));
+        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([7, .. new byte[40]]));
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([4, 0, 0, 0, 9]));
     }
 
@@ -84,85 +91,79 @@ public sealed class StoredFormatTests
     }
 
     [TestMethod]
-    public async Task Rows_OfAStringAndABag_HaveTheseBytes()
-    {
-        var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new StringsModule(), new BagModule());
-        runner.Run("SET k v PX 1000");
-        runner.Run("BAG.PUT bag name value");
-        await runner.Keyspace.CheckpointAsync();
+    public async Task Rows_OfAString_HaveTheseBytes() => Assert.AreEqual(
+        $"""
+        10 0000 {HashOfK} 6B = 13 01 {Deadline} 04 {Dot} {Deadline} 76
+        13 0000 0773 = slice
+        14 000001941F297FE8 0773 6B =
+        16 6F = 0000000000000000
+        """.Replace(" ", "", StringComparison.Ordinal),
+        await RowsAsync(new RunnerSettings(), "SET k v PX 1000"));
 
-        // The clock stands at 1735689600000 ms = 0x01941F297C00; "k" is in partition 0x0773, "bag" in 0x0454.
-        const string FirstStamp = "0000007C291F9401";
-        const string SecondStamp = "0100007C291F9401";
-        const string Self = "01000100";
-        AssertRow(
-            store, [1, 0x07, 0x73], "010773" + "016B" + "73", "04" + FirstStamp + Self + "E87F291F94010000" + "76");
-        AssertRow(
-            store, [1, 0x04, 0x54], "010454" + "03626167" + "C8" + "6E616D65", "00" + SecondStamp + Self + "76616C7565");
-        AssertRow(store, [4], "04" + "000001941F297FE8" + "0773" + "6B", "");
-        Dictionary<string, string> keyRows = Rows(store, 2);
-        Assert.AreEqual("0773" + "01" + "E87F291F94010000" + "00", keyRows["6B"]);
-        StringAssert.StartsWith(keyRows["626167"], "0454" + "C8" + "FFFFFFFFFFFFFF7F" + "01" + "C801", StringComparison.Ordinal);
-        Assert.AreEqual(28 + 16 + 2, keyRows["626167"].Length, "the collection's digest sum and flags follow");
-        Assert.EndsWith("00", keyRows["626167"], "nothing in it counts");
-        runner.Run("BAG.ADD bag number 1");
-        await runner.Keyspace.CheckpointAsync();
-        Assert.EndsWith("01", Rows(store, 2)["626167"], "something in it counts");
-        Assert.HasCount(2, Rows(store, 3));
+    [TestMethod]
+    public async Task Rows_OfALargeString_HaveTheseBytes() => Assert.AreEqual(
+        $"""
+        10 0000 {HashOfK} 6B = 8102 01
+        12 0000 {HashOfK} 6B = 00 {Dot} {new string('7', 2 * 9000)}
+        13 0000 0773 = slice
+        16 6F = 0000000000000000
+        """.Replace(" ", "", StringComparison.Ordinal),
+        await RowsAsync(new RunnerSettings(), "SET k " + new string('w', 9000)));
+
+    [TestMethod]
+    public async Task Rows_OfALargeCollection_HaveTheseBytes() => Assert.AreEqual(
+        $"""
+        10 0000 {HashOfK} 6B = 8101 C8 0100000000007307 0D 00 01 C801 724DEA7044EEF3CE 00
+        11 0000 0773000000000001 C8 C24A77D5 6E616D65 = 00 {Dot} 76616C7565
+        13 0000 0773 = slice
+        16 6F = 0100000000000000
+        """.Replace(" ", "", StringComparison.Ordinal),
+        await RowsAsync(RunnerSettings.RowForEach, "BAG.PUT k name value"));
+
+    [TestMethod]
+    public async Task Rows_OfASmallCollection_HaveTheseBytes() => Assert.AreEqual(
+        $"""
+        10 0000 {HashOfK} 6B = 6B C8 {Deadline} 17 050001 01000100 0100007C291F9401 {Deadline} {Dot} 22 0903 C8 C24A77D5 6E616D65 00 00 06
+        13 0000 0773 = slice
+        14 000001941F297FE8 0773 6B =
+        16 6F = 0000000000000000
+        """.Replace(" ", "", StringComparison.Ordinal),
+        await RowsAsync(new RunnerSettings(), "BAG.ADD k name 3", "PEXPIRE k 1000"));
+
+    [TestMethod]
+    public void SliceRow_HasTheseBytes()
+    {
+        var slice = new Slice { Keys = 2, KeysWithDeadline = 1, ChangedThrough = new Stamp(9) };
+        slice.Digest.Toggle(keyHash: 0x105, contribution: 0xAB);
+        var row = new RecordWriter();
+        slice.Write(row);
+        Assert.AreEqual(
+            "0200000000000000" + "0100000000000000" + "0900000000000000" + "00" + "05" + "AB00000000000000", Convert.ToHexString(row.Written));
     }
 
     [TestMethod]
-    public async Task Rows_OfABagOrderedByHash_HaveTheseBytes()
+    [DataRow("")]
+    [DataRow("0101")]
+    [DataRow("1101")]
+    [DataRow("1301E87F")]
+    [DataRow("810201FF")]
+    [DataRow("9180010100")]
+    public void HeadRow_ThatIsDamaged_IsRefused(string row) =>
+        Assert.ThrowsExactly<RecordFormatException>(() => _ = HeadRow.Read(Convert.FromHexString(row)).IsEmpty);
+
+    private static async Task<string> RowsAsync(RunnerSettings settings, params string[] commands)
     {
-        var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new BagModule(order: ElementOrder.ByHash));
-        runner.Run("BAG.PUT bag name value");
+        await using var runner = new KeyspaceRunner(
+            settings, new SortedStore(), new StringsModule(), new KeysModule(), new BagModule(order: ElementOrder.ByHash));
+        Array.ForEach(commands, command => runner.Run(command));
         await runner.Keyspace.CheckpointAsync();
-        AssertRow(
-            store,
-            [1, 0x04, 0x54],
-            "010454" + "03626167" + "C8" + "C24A77D5" + "6E616D65",
-            "00" + "0000007C291F9401" + "01000100" + "76616C7565");
-    }
-
-    [TestMethod]
-    public async Task Row_OfASmallBag_HasTheseBytes()
-    {
-        var store = new SortedStore();
-        await using var runner = new KeyspaceRunner(store, new BagModule());
-        runner.Run("BAG.PUT bag name value");
-        runner.Run("BAG.ADD bag n 3");
-        await runner.Keyspace.CheckpointAsync();
-        AssertRow(
-            store,
-            [1, 0x04, 0x54],
-            "010454" + "03626167",
-            "0000007C291F9401" + "01000100" + "22" + "0203" + "C86E" + "02" + "02" + "06" +
-            "12" + "0506" + "C86E616D65" + "00" + "76616C7565");
-        Assert.EndsWith("05", Rows(store, 2)["626167"], "it is bundled, and something in it counts");
-    }
-
-    private static void AssertRow(SortedStore store, byte[] prefix, string key, string value)
-    {
-        using IStoreScan scan = store.Scan(prefix, [.. prefix, 0xFF, 0xFF]);
-        Assert.IsTrue(scan.MoveNext());
-        Assert.AreEqual(key, Convert.ToHexString(scan.Key));
-        Assert.AreEqual(value, Convert.ToHexString(scan.Value));
-        Assert.IsFalse(scan.MoveNext());
-    }
-
-    /// <summary>The rows of a space by what follows the hash in their keys.</summary>
-    private static Dictionary<string, string> Rows(SortedStore store, byte space)
-    {
-        var rows = new Dictionary<string, string>();
-        using IStoreScan scan = store.Scan([space], [(byte)(space + 1)]);
+        List<string> rows = [];
+        using IStoreScan scan = runner.Store.Scan([StorageKeys.MetaSpace + 1], []);
         while (scan.MoveNext())
         {
-            int nameAt = space == 2 ? 9 : 1;
-            rows[Convert.ToHexString(scan.Key[nameAt..])] = Convert.ToHexString(scan.Value);
+            rows.Add($"{Convert.ToHexString(scan.Key)}={(scan.Key[0] == StorageKeys.Slices ? "slice" : Convert.ToHexString(scan.Value))}");
         }
 
-        return rows;
+        return string.Join('\n', rows);
     }
 }

@@ -278,7 +278,7 @@ internal static class NodeChecks
 
         foreach (((ushort partition, int bucket), ulong sum) in sums)
         {
-            if (keyspace.Data.Partitions.Digest(partition)[bucket] != sum)
+            if (keyspace.Data.Partitions.Digest(partition, new ulong[Abstractions.Limits.DigestBuckets])[bucket] != sum)
             {
                 return $"the digest of partition {partition} is not that of its keys";
             }

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 5 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 6 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -17,11 +17,13 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 internal sealed record CheckpointState(
     Guid Identity, Origin Origin, ulong HashSeed, bool IsClean, byte[] Replication)
 {
-    private const uint Version = 5;
+    private const uint Version = 6;
 
-    /// <summary>Its stores are like today's without an <see cref="Resident.ElementBundle"/>, and get those as keys are written.
-    /// </summary>
+    /// <summary>Versions 4, 5 and 6 are data formats 1, 2 and 3.</summary>
     private const uint FirstVersion = 4;
+
+    /// <summary>Whether it was read from a store whose migration has not begun.</summary>
+    public bool IsLegacy { get; private init; }
 
     public void Write(RecordWriter writer)
     {
@@ -51,7 +53,7 @@ internal sealed record CheckpointState(
             var origin = new Origin(reader.ReadUInt32());
             ulong seed = reader.ReadUInt64();
             bool isClean = reader.ReadByte() == 1;
-            return new CheckpointState(identity, origin, seed, isClean, bytes[reader.Position..].ToArray());
+            return new CheckpointState(identity, origin, seed, isClean, bytes[reader.Position..].ToArray()) { IsLegacy = version < Version };
         }
         catch (RecordFormatException e)
         {

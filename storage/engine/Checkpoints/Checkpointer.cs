@@ -32,7 +32,6 @@ internal sealed class Checkpointer
     private readonly RecordWriter _value = new();
     private readonly List<Taken> _taken = [];
     private readonly List<KeyEntry> _large = [];
-    private readonly byte[] _row = new byte[PartitionTable.RowBytes];
 
     // Keeps its size for one round: it grows while a shard waits, and a node that is filled stages whole partitions.
     private RecordWriter _staged = new(kept: int.MaxValue);
@@ -45,7 +44,7 @@ internal sealed class Checkpointer
     {
         (_data, _journal, _store) = (data, journal, store);
         _rows = new KeyRows(data.Types, data.ResidentElementsMax, _batch);
-        _collections = new CollectionWriter(_rows);
+        _collections = new CollectionWriter(data, _rows);
     }
 
     /// <summary>How much the store is given at once.</summary>
@@ -211,8 +210,7 @@ internal sealed class Checkpointer
             entry = next;
         }
 
-        partitions.WriteRow(partition, _row);
-        _batch.Put(StorageKeys.Partition(partition), _data.Databases.HasSeveral ? _data.Databases.WriteRow(partition, _row) : _row);
+        _data.WriteSlices(partition, _batch, _value);
     }
 
     private void BeginPurge()
@@ -268,16 +266,13 @@ internal sealed class Checkpointer
             Entry = entry,
             Attention = entry.HasContent ? entry.Attention : Cell.NoDeadline,
             IsStored = entry.HasContent,
-            IsValueStored = !entry.Value.IsEmpty,
         };
         if (entry.Elements is { } elements)
         {
             _collections.Write(shard, entry, elements);
         }
 
-        // After the elements: with them the store may have been told to remove all that is under the name.
-        _rows.WriteKey(entry);
-        _data.Masking.Write(entry, _batch);
+        taken.HasLargeValueRow = _rows.WriteKey(entry);
         _taken.Add(taken);
     }
 
@@ -285,6 +280,7 @@ internal sealed class Checkpointer
     {
         TakeRefilled();
         _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
+        _data.Objects.Write(_batch);
         _batch.Sort();
         _journal.Sync();
         _store.Commit(_batch);
@@ -325,7 +321,7 @@ internal sealed class Checkpointer
         }
 
         entry.IsStored = taken.IsStored;
-        entry.IsValueStored = taken.IsValueStored;
+        entry.HasLargeValueRow = taken.HasLargeValueRow;
         entry.StoredAttention = taken.Attention;
         if (!entry.IsDirty && entry.IsBlank && !entry.IsStored)
         {
@@ -377,7 +373,7 @@ internal sealed class Checkpointer
         public Shard Shard;
         public KeyEntry Entry;
         public bool IsStored;
-        public bool IsValueStored;
+        public bool HasLargeValueRow;
         public long Attention;
     }
 }

@@ -10,7 +10,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// else out of the shard for a second. What changes meanwhile is written again, later in the same batch.
 /// </para>
 /// </summary>
-internal sealed class CollectionWriter(KeyRows rows)
+internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
 {
     /// <summary>Leaves that are written as one.</summary>
     private const int LeavesAtOnce = 32;
@@ -24,8 +24,8 @@ internal sealed class CollectionWriter(KeyRows rows)
 
     private readonly List<Taken> _taken = [];
 
-    /// <summary>Collections whose bundle was written or removed, and whether the store had one before.</summary>
-    private readonly List<(Shard Shard, Collection Elements, bool WasBundled)> _bundles = [];
+    /// <summary>Where the store had the elements of each collection before this batch.</summary>
+    private readonly List<(Shard Shard, Collection Elements, bool WasBundled, ulong ObjectId)> _places = [];
 
     /// <summary>Copies of the packed elements that were taken last, each a block of its own.</summary>
     private readonly RecordWriter _copies = new(kept: LeavesAtOnce * ushort.MaxValue);
@@ -34,38 +34,37 @@ internal sealed class CollectionWriter(KeyRows rows)
     public static bool IsLarge(Collection elements) =>
         elements.Tree.DirtyLeaves > LeavesAtOnce || elements.RemovedCount > RemovedAtOnce;
 
-    /// <summary>Writes all that changed.</summary>
+    /// <summary>Writes the element rows that changed; the head row has to follow.</summary>
     /// <param name="shard">Where the collection is; its lock is held.</param>
     /// <param name="entry">The collection.</param>
     /// <param name="elements">What is in it.</param>
     public void Write(Shard shard, KeyEntry entry, Collection elements)
     {
-        bool hasLost = elements.RemovedCount > 0 || elements.IsPurgePending;
-        TakeRemovals(shard, entry, elements)?.Write();
-        if (rows.CanBundle(elements))
+        bool isExhausted = IsExhausted(entry, elements);
+        if (isExhausted)
         {
-            WriteBundle(shard, entry, elements, hasLost);
-        }
-        else
-        {
-            TakeLeaves(entry, elements, int.MaxValue);
-            WriteCopies(entry);
+            elements.Empty(isFlushing: true);
         }
 
-        if (elements.NoteTaken())
+        if (elements.NoteTaken() || isExhausted)
         {
             shard.Account(entry);
         }
 
+        TakeRemovals(shard, entry, elements)?.Write();
         if (elements.HasRuns)
         {
             WriteRuns(entry, elements.Runs);
         }
 
-        if (elements.IsRegisterDirty)
+        if (NeedsRows(elements))
         {
-            elements.IsRegisterDirty = false;
-            rows.WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
+            TakeLeaves(entry, elements, int.MaxValue);
+            WriteCopies(entry);
+        }
+        else
+        {
+            MoveIntoHead(entry, elements);
         }
     }
 
@@ -86,23 +85,27 @@ internal sealed class CollectionWriter(KeyRows rows)
     public void Confirm()
     {
         _taken.Clear();
-        _bundles.Clear();
+        _places.Clear();
     }
 
     /// <summary>The store refused: what was written is changed again.</summary>
     public void GiveBack()
     {
         _copies.Clear();
-        foreach ((Shard shard, Collection elements, bool wasBundled) in Enumerable.Reverse(_bundles))
+        foreach ((Shard shard, Collection elements, bool wasBundled, ulong id) in Enumerable.Reverse(_places))
         {
             lock (shard.Lock)
             {
-                elements.IsBundled = wasBundled;
-                elements.MarkAllChanged();
+                if (elements.ObjectId != id)
+                {
+                    elements.MarkAllChanged();
+                }
+
+                (elements.IsBundled, elements.ObjectId) = (wasBundled, id);
             }
         }
 
-        _bundles.Clear();
+        _places.Clear();
         KeyEntry? last = null;
         foreach (Taken taken in _taken)
         {
@@ -162,41 +165,54 @@ internal sealed class CollectionWriter(KeyRows rows)
     /// <returns>What is yet to be written of that.</returns>
     private ElementRemovals? TakeRemovals(Shard shard, KeyEntry entry, Collection elements)
     {
+        _places.Add((shard, elements, elements.IsBundled, elements.ObjectId));
         bool isPurged = elements.TakePurge();
         if (isPurged)
         {
+            // New elements get a new ID, so that reading them does not step over the deleted range.
             rows.RemoveRange(entry, [], [StorageKeys.BehindAllTags]);
+            elements.ObjectId = 0;
         }
 
         RemovedElements? removed = elements.TakeRemoved();
         _taken.Add(new Taken(shard, entry, removed, isPurged));
-        if (!elements.IsBundled)
+        if (elements.ObjectId != 0)
         {
             return removed is null ? null : new ElementRemovals(rows, entry, removed);
         }
 
-        if (!rows.CanBundle(elements))
+        if (NeedsRows(elements))
         {
-            _bundles.Add((shard, elements, WasBundled: true));
-            rows.RemoveBundle(entry);
-            elements.IsBundled = false;
-            elements.MarkAllChanged();
+            if (elements.IsBundled)
+            {
+                elements.MarkAllChanged();
+            }
+
+            (elements.ObjectId, elements.IsBundled) = (data.Objects.Next(entry.Partition), false);
         }
 
-        // What it has lost goes with the bundle that it was in.
         return null;
     }
 
-    private void WriteBundle(Shard shard, KeyEntry entry, Collection elements, bool hasLost)
+    private bool NeedsRows(Collection elements) => elements.IsPaged || (elements.Tree.Count > 0 && !rows.CanBundle(elements));
+
+    /// <summary>Whether a paged collection has lost its last record. Its head row would otherwise stay forever.</summary>
+    private bool IsExhausted(KeyEntry entry, Collection elements) =>
+        elements is { IsPaged: true, IsVisible: false, DigestSum: 0, Register.IsEmpty: true } &&
+        !Array.Exists(data.Tombstones.In(entry.Partition), record => record.Entry == entry);
+
+    /// <summary>Deletes the element rows of a collection that is small or empty.</summary>
+    private void MoveIntoHead(KeyEntry entry, Collection elements)
     {
-        if (!hasLost && !PackedElements.HasDirty(elements.Tree.Packed))
+        for (ElementTree.Position at = elements.Tree.First(); elements.ObjectId != 0 && at.IsValid; at = at.Next())
         {
-            return;
+            if (at.Has(ElementMarks.Stored))
+            {
+                rows.WriteRecord(entry, at.SuffixBytes, default);
+            }
         }
 
-        _bundles.Add((shard, elements, elements.IsBundled));
-        rows.WriteBundle(entry, elements);
-        elements.IsBundled = true;
+        (elements.ObjectId, elements.IsBundled) = (0, elements.Tree.Count > 0);
         foreach (ElementTree.Position at in elements.Tree.TakeDirty())
         {
             at.Marks |= ElementMarks.Stored;

@@ -17,7 +17,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
         {
             // In this order: a key that has left memory is in the store.
             Array.ForEach(data.Shards, shard => EnterResident(ledger, shard));
-            EnterStored(ledger);
+            Array.ForEach(data.Databases.SpacesInUse, space => EnterStored(ledger, space));
         }
 
         while (data.Ledger == ledger && ledger.Sizes.Unmeasured.TryPeek(out ColdKey key))
@@ -55,11 +55,11 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
         }
     }
 
-    private void EnterStored(KeyLedger ledger)
+    private void EnterStored(KeyLedger ledger, int space)
     {
         for (ulong? from = 0; from is { } at && data.Ledger == ledger;)
         {
-            KeyPage page = reader.Keys.ReadPage(new KeyPageRequest(at, PageRows));
+            KeyPage page = reader.Keys.ReadPage(new KeyPageRequest(space, at, PageRows));
             foreach (StoredKey key in page.Keys)
             {
                 Enter(ledger, new ColdKey(key.Hash, key.Partition, key.Name));
@@ -73,7 +73,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
     {
         Shard shard = data.ShardOf(key.Partition);
         long version = 0;
-        for (KeyEntry? stored = null; ; stored = reader.Keys.Peek(key))
+        for (KeyEntry? stored = null; ; stored = reader.Keys.Read(key))
         {
             lock (shard.Lock)
             {
@@ -102,7 +102,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
     private void Measure(KeyLedger ledger, ColdKey key)
     {
         (long bytes, long count) = (0, 0);
-        var entry = new KeyEntry(key.Name, key.Hash, key.Partition);
+        KeyEntry entry = reader.Keys.Read(key);
         foreach (StoredElement element in reader.ReadFrom(entry, []).TakeWhile(_ => data.Ledger == ledger))
         {
             if (element.State.IsVisible && element.Suffix[0] != StorageKeys.RunTag)

@@ -140,7 +140,7 @@ internal sealed class LedgerTable
         return at;
     }
 
-    /// <summary>By the low half: the keys of a database have their highest bits in common.</summary>
+    /// <summary>By the low half: the keys of a partition have their highest bits in common.</summary>
     private int HomeOf(ulong hash) => (int)(((hash & uint.MaxValue) * (ulong)_slots.Length) >> 32);
 
     private int Next(int at) => at + 1 == _slots.Length ? 0 : at + 1;

@@ -95,9 +95,12 @@ internal sealed class VictimChoice(KeyspaceData data, ColdReader reader, Random 
                 missedAt = shard.StoreVersion;
             }
 
-            if (reader.Keys.ReadPage(new KeyPageRequest(hash, Rows: 1, Last: hash)).Keys is [var stored, ..])
+            foreach (int space in data.Databases.SpacesIn(partition))
             {
-                return stored.Name;
+                if (reader.Keys.ReadPage(new KeyPageRequest(space, hash, Rows: 1, Last: hash)).Keys is [var stored, ..])
+                {
+                    return stored.Name;
+                }
             }
         }
     }

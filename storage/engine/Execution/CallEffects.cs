@@ -271,7 +271,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         step.State = elements.Register;
         step.Change = _digests.ChangeOf(entry, suffix, elements.Register, state);
         elements.Register = state;
-        elements.IsRegisterDirty = true;
         ToggleElement(entry, step.Change);
         if (state.Cell is { HasMarkers: true })
         {
@@ -663,7 +662,8 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         }
     }
 
-    private void Toggle(KeyEntry entry, ulong change) => _sums.Toggle(entry.Partition, (ulong)entry.DigestSeed, change);
+    private void Toggle(KeyEntry entry, ulong change) =>
+        _sums.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, change);
 
     private void ToggleElement(KeyEntry entry, ulong change)
     {

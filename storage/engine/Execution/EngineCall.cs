@@ -72,8 +72,8 @@ internal sealed class EngineCall : KeyspaceCall
         (_refusals, _locks, _random) = (refusals, locks, random);
         _repeated = new RepeatedRandom(random);
         _types = data.Types;
-        _walk = new KeyspaceWalk(data, _presence, reader.Keys);
         _effects = new CallEffects(data, tombstones);
+        _walk = new KeyspaceWalk(data, _presence, reader.Keys, _effects.Touched);
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Runtime.CompilerServices;
+using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
 
@@ -44,7 +45,7 @@ public ref struct KeysAhead
         shard.Table.FetchBucket(key.Hash);
         if (_areWritten)
         {
-            _data.Partitions.Fetch(key.Partition, XxHash3.HashToUInt64(name));
+            _data.Partitions.Fetch(StoredName.SpaceOf(name), key.Partition, XxHash3.HashToUInt64(name));
         }
 
         if (_context?.Presence.IsHere(key.Partition) == false)

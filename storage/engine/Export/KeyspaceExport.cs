@@ -46,8 +46,7 @@ public sealed class KeyspaceExport
     private KeyspaceSnapshot? Take(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
     {
         KeyspaceSnapshot? snapshot = null;
-        _rounds.RunAtOneMoment(
-            AtOnce, () => snapshot?.Rows = _store.Scan([StorageKeys.RecordSpace], [StorageKeys.RecordSpace + 1]), cancellation);
+        _rounds.RunAtOneMoment(AtOnce, () => snapshot?.Open(_store), cancellation);
         return snapshot;
 
         void AtOnce(Action takeChanges)

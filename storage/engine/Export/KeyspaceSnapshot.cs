@@ -21,6 +21,10 @@ public sealed class KeyspaceSnapshot : IDisposable
     private readonly (long Keys, long KeysWithDeadline)[] _sizes;
     private readonly Dictionary<byte[], CellEnding> _doubts = new(BytesComparer.Instance);
     private readonly Dictionary<string, long> _leftOut = [];
+    private SnapshotTable? _heads;
+    private SnapshotTable? _elements;
+    private SnapshotTable? _largeValues;
+    private long _rows;
 
     /// <summary>Takes what the store does not know of the moment; all shards are entered.</summary>
     internal KeyspaceSnapshot(KeyspaceData data, CausalContext context, TimeProvider time)
@@ -45,12 +49,9 @@ public sealed class KeyspaceSnapshot : IDisposable
     /// <summary>Keys with deadlines up to here are not in it.</summary>
     internal long Passed { get; }
 
-    /// <summary>The records of the store, once it has all of the moment.</summary>
-    internal IStoreScan? Rows { get; set; }
-
     /// <summary>Writes all keys, once.</summary>
     /// <param name="file">Receives them.</param>
-    /// <param name="openScratch">Makes a file in which one large collection at a time is laid aside.</param>
+    /// <param name="openScratch">Creates a temporary file.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="StorageException">The store failed.</exception>
     /// <exception cref="IOException">One of the files did.</exception>
@@ -64,37 +65,98 @@ public sealed class KeyspaceSnapshot : IDisposable
 
         using var records = new SnapshotRecords(openScratch);
         var call = new SnapshotCall(_types, records, _time);
-        for (long rows = 0; Rows!.MoveNext();)
+        using var deferred = new DeferredHeads(openScratch);
+        var row = new RecordWriter();
+        while (_heads!.MoveNext([]))
         {
-            cancellation.ThrowIfCancellationRequested();
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(Rows.Key, out ReadOnlySpan<byte> suffix);
-            if (rows == 0 || !name.SequenceEqual(call.Name))
+            CountRow(file, cancellation);
+            HeadRow head = ReadHead();
+            if (head.ObjectId == 0)
             {
+                Begin(call, StorageKeys.NameIn(_heads.Key).ToArray(), head);
                 Write(call, file);
-                byte[] next = name.ToArray();
-                call.Begin(next, _doubts.GetValueOrDefault(next));
-            }
-
-            if (suffix.IsEmpty)
-            {
-                ElementBundle.Read(Rows.Value).ForEach(element => call.Add(element.Suffix, element.State));
             }
             else
             {
-                call.Add(suffix, RecordState.Read(Rows.Value));
-            }
-
-            if (++rows % RowsInSilenceMax == 0)
-            {
-                file.KeepAlive();
+                head.Write(row);
+                deferred.Add(StorageKeys.NameIn(_heads.Key), head.ObjectId, row.Written);
             }
         }
 
-        Write(call, file);
+        foreach ((byte[] name, byte[] bytes) in deferred.Sorted())
+        {
+            HeadRow head = HeadRow.Read(bytes);
+            Begin(call, name, head);
+            for (byte[] prefix = StorageKeys.Element(StoredName.SpaceOf(name), head.ObjectId, []); _elements!.MoveNext(prefix);)
+            {
+                CountRow(file, cancellation);
+                call.Add(StorageKeys.SuffixIn(_elements.Key), RecordState.Read(_elements.Value));
+            }
+
+            Write(call, file);
+        }
     }
 
     /// <summary>Lets the store forget the moment.</summary>
-    public void Dispose() => Rows?.Dispose();
+    public void Dispose()
+    {
+        _heads?.Dispose();
+        _elements?.Dispose();
+        _largeValues?.Dispose();
+    }
+
+    /// <summary>Opens the scans. The store has all of the moment, and nothing is committed meanwhile.</summary>
+    internal void Open(IStore store)
+    {
+        try
+        {
+            _heads = new SnapshotTable(store, StorageKeys.Heads);
+            _elements = new SnapshotTable(store, StorageKeys.Elements);
+            _largeValues = new SnapshotTable(store, StorageKeys.LargeValues);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>The current head row, with its value even if that is large.</summary>
+    private HeadRow ReadHead()
+    {
+        HeadRow head = HeadRow.Read(_heads!.Value);
+        return !head.HasLargeValue ? head
+            : _largeValues!.MoveNext([StorageKeys.LargeValues, .. _heads.Key[1..]]) ? head with { Value = _largeValues.Value }
+            : throw new RecordFormatException("the row of a large value is missing");
+    }
+
+    private void Begin(SnapshotCall call, byte[] name, in HeadRow head)
+    {
+        call.Begin(name, _doubts.GetValueOrDefault(name));
+        if (!head.Value.IsEmpty && _types.Single is { } single)
+        {
+            call.Add([single.Kind.Tag], RecordState.Read(head.Value));
+        }
+
+        if (!head.Register.IsEmpty)
+        {
+            call.Add([StorageKeys.RegisterTag], RecordState.Read(head.Register));
+        }
+
+        if (!head.Bundle.IsEmpty)
+        {
+            ElementBundle.Read(head.Bundle).ForEach(element => call.Add(element.Suffix, element.State));
+        }
+    }
+
+    private void CountRow(RdbFileWriter file, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (++_rows % RowsInSilenceMax == 0)
+        {
+            file.KeepAlive();
+        }
+    }
 
     private void Write(SnapshotCall call, RdbFileWriter file)
     {

@@ -106,7 +106,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
             pass.After(keys: 1);
             for (byte[]? from = []; from is not null; chunk.Clear())
             {
-                from = StoredChunks.TryWrite(chunk, key, data.Types, bytesMax)
+                from = StoredChunks.TryWrite(chunk, key, data.Types)
                     ? null
                     : Read(partition, key.Name, from, bytesMax, chunk, readsAhead: true);
                 yield return chunk.WrittenMemory;

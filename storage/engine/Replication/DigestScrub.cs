@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
@@ -137,7 +138,7 @@ internal sealed class DigestScrub(
     private IEnumerable<int> Check(ushort partition)
     {
         Shard shard = data.ShardOf(partition);
-        var sums = new ulong[Limits.DigestBuckets];
+        Dictionary<int, ulong[]> sums = [];
         for (int attempt = 0; ; attempt++)
         {
             long version = data.Partitions.VersionOf(partition);
@@ -148,7 +149,7 @@ internal sealed class DigestScrub(
             }
 
             long epoch = Volatile.Read(ref shard.StoreVersion);
-            Array.Clear(sums);
+            sums.Clear();
             List<ColdKey> keys = [];
             foreach (PassedKey passed in reader.Keys.Pass(partition))
             {
@@ -158,7 +159,7 @@ internal sealed class DigestScrub(
                 if (passed.Form == PassedRows.Value)
                 {
                     var entry = new KeyEntry(key.Name, key.Hash, partition) { Value = RecordState.Read(passed.First) };
-                    sums[BucketOf(entry)] ^= _digests.Of(entry);
+                    BucketOf(sums, entry) ^= _digests.Of(entry);
                     continue;
                 }
 
@@ -176,7 +177,7 @@ internal sealed class DigestScrub(
     }
 
     /// <summary>Checks a key, and adds what it contributes.</summary>
-    private IEnumerable<int> Add(ColdKey key, ulong[] sums)
+    private IEnumerable<int> Add(ColdKey key, Dictionary<int, ulong[]> sums)
     {
         Shard shard = data.ShardOf(key.Partition);
         var supplies = new CallSupplies();
@@ -194,11 +195,11 @@ internal sealed class DigestScrub(
 
             if (entry is null)
             {
-                KeyEntry stored = reader.Keys.Peek(key);
+                KeyEntry stored = reader.Keys.Read(key);
                 if (stored.Elements is not { } elements ||
                     (!elements.IsPaged && elements.DigestSum == _digests.SumOf(stored)))
                 {
-                    sums[BucketOf(stored)] ^= _digests.Of(stored);
+                    BucketOf(sums, stored) ^= _digests.Of(stored);
                     yield return stored.Elements?.Tree.Count ?? 0;
                     yield break;
                 }
@@ -222,7 +223,7 @@ internal sealed class DigestScrub(
         }
     }
 
-    private int Add(Shard shard, KeyEntry entry, ulong[] sums)
+    private int Add(Shard shard, KeyEntry entry, Dictionary<int, ulong[]> sums)
     {
         lock (shard.Lock)
         {
@@ -231,7 +232,7 @@ internal sealed class DigestScrub(
                 PutRight(shard, entry, _digests.SumOf(entry));
             }
 
-            sums[BucketOf(entry)] ^= _digests.Of(entry);
+            BucketOf(sums, entry) ^= _digests.Of(entry);
             return entry.Elements is { IsPaged: false } elements ? elements.Tree.Count : 0;
         }
     }
@@ -279,14 +280,14 @@ internal sealed class DigestScrub(
         }
 
         Tell(entry.Partition, "(one collection)");
-        data.Partitions.Toggle(entry.Partition, (ulong)entry.DigestSeed, elements.DigestSum ^ sum);
+        data.Partitions.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, elements.DigestSum ^ sum);
         elements.DigestSum = sum;
         shard.MarkDirty(entry);
     }
 
     /// <summary>Compares what the keys of a partition contribute with its digest.</summary>
     /// <returns>False when it has changed meanwhile.</returns>
-    private bool Conclude(ushort partition, long version, long epoch, List<ColdKey> keys, ulong[] sums)
+    private bool Conclude(ushort partition, long version, long epoch, List<ColdKey> keys, Dictionary<int, ulong[]> sums)
     {
         Shard shard = data.ShardOf(partition);
         lock (shard.Lock)
@@ -297,39 +298,40 @@ internal sealed class DigestScrub(
                 return false;
             }
 
-            ReadOnlySpan<ulong> digest = data.Partitions.Digest(partition);
-            if (digest.SequenceEqual(sums))
+            foreach ((int space, Slice slice) in data.Partitions.SlicesOf(partition))
             {
-                return true;
+                slice.Digest.AddTo(BucketsOf(sums, space));
             }
 
-            Tell(partition, "(whole partition)");
-            for (int bucket = 0; bucket < digest.Length; bucket++)
+            // What is left is the difference between records and digest.
+            foreach ((int space, ulong[] errors) in sums.Where(static pair => pair.Value.AsSpan().ContainsAnyExcept(0UL)))
             {
-                if (digest[bucket] != sums[bucket])
+                Tell(partition, "(whole partition)");
+                for (int bucket = 0; bucket < errors.Length; bucket++)
                 {
-                    data.Partitions.Toggle(partition, (ulong)bucket, digest[bucket] ^ sums[bucket]);
+                    data.Partitions.Toggle(space, partition, (ulong)bucket, errors[bucket]);
                 }
+
+                shard.QueuePartition(partition);
             }
 
-            shard.QueuePartition(partition);
             return true;
         }
     }
 
     /// <summary>Sums up a partition of which all keys are in memory. The lock is held.</summary>
-    private bool TrySumAtOnce(Shard shard, ushort partition, List<ColdKey> keys, ulong[] sums)
+    private bool TrySumAtOnce(Shard shard, ushort partition, List<ColdKey> keys, Dictionary<int, ulong[]> sums)
     {
         if (keys.Count > AtOnceMax || keys.Exists(key => shard.Find(key.Hash, key.Name) is null))
         {
             return false;
         }
 
-        Array.Clear(sums);
+        sums.Clear();
         shard.WakeStaged(partition);
         foreach (KeyEntry entry in shard.Table.OfPartition(partition))
         {
-            sums[BucketOf(entry)] ^= _digests.Of(entry);
+            BucketOf(sums, entry) ^= _digests.Of(entry);
         }
 
         return true;
@@ -347,5 +349,9 @@ internal sealed class DigestScrub(
         }
     }
 
-    private static int BucketOf(KeyEntry entry) => (int)((ulong)entry.DigestSeed % Limits.DigestBuckets);
+    private static ulong[] BucketsOf(Dictionary<int, ulong[]> sums, int space) =>
+        sums.TryGetValue(space, out ulong[]? buckets) ? buckets : sums[space] = new ulong[Limits.DigestBuckets];
+
+    private static ref ulong BucketOf(Dictionary<int, ulong[]> sums, KeyEntry entry) =>
+        ref BucketsOf(sums, StoredName.SpaceOf(entry.Name))[(ulong)entry.DigestSeed % Limits.DigestBuckets];
 }

@@ -19,7 +19,6 @@ internal sealed class LoadedRows
     private readonly KeyRows _rows;
     private readonly CallEffects _effects;
     private readonly PartitionTable _sums = new();
-    private readonly Databases _spaces = new(count: 1);
     private readonly RecordWriter _scratch = new();
     private readonly Stamp _acceptable;
     private readonly long _now;
@@ -65,26 +64,27 @@ internal sealed class LoadedRows
         }
 
         _effects.Reset();
-        _rows.WriteWhole(entry);
+        _rows.WriteWhole(entry, _data.Objects);
         Count(entry);
         into.Hashes.Add(hash);
         return true;
     }
 
-    /// <summary>Writes the row of a partition of which all keys are added.</summary>
-    /// <param name="partition">The partition.</param>
-    /// <param name="stored">The row that the store has.</param>
-    /// <returns>What is added to it, in the same form.</returns>
-    public byte[] Close(ushort partition, byte[]? stored)
+    /// <summary>Writes the slice rows of a partition of which all keys are added.</summary>
+    /// <returns>What is added to each slice.</returns>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public (int Space, Slice Slice)[] Close(ushort partition, IStore store)
     {
-        byte[] added = RowOf(partition);
-        if (stored is not null)
+        (int Space, Slice Slice)[] added = [.. _sums.SlicesOf(partition).Where(static one => one.Slice.Keys > 0)];
+        foreach ((int space, Slice slice) in added)
         {
-            _sums.AddRow(partition, stored);
-            _spaces.AddRow(partition, stored.AsSpan(PartitionTable.RowBytes));
+            byte[] key = StorageKeys.Slice(space, partition);
+            Slice sum = store.Get(key) is { } stored ? Slice.Read(stored) : new Slice();
+            sum.Add(slice);
+            sum.Write(_scratch);
+            _batch.Put(key, _scratch.Written);
         }
 
-        _batch.Put(StorageKeys.Partition(partition), stored is null ? added : RowOf(partition));
         return added;
     }
 
@@ -111,14 +111,9 @@ internal sealed class LoadedRows
 
     private void Count(KeyEntry entry)
     {
-        (entry.IsCounted, entry.HasCountedDeadline) = (true, entry.GivenDeadline != Cell.NoDeadline);
-        _sums.Keys[entry.Partition]++;
-        _sums.KeysWithDeadline[entry.Partition] += entry.HasCountedDeadline ? 1 : 0;
-        if (StoredName.IsMarked(entry.Name))
-        {
-            _spaces.Settle(entry, wasCounted: false, hadDeadline: false);
-        }
-
+        Slice slice = _sums.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition);
+        slice.Keys++;
+        slice.KeysWithDeadline += entry.GivenDeadline != Cell.NoDeadline ? 1 : 0;
         FirstDeadline = Math.Min(FirstDeadline, entry.Attention);
         if (_data.Ledger is { } ledger)
         {
@@ -127,13 +122,6 @@ internal sealed class LoadedRows
                 ledger.Enter(entry, idleMilliseconds: 0);
             }
         }
-    }
-
-    private byte[] RowOf(ushort partition)
-    {
-        byte[] row = new byte[PartitionTable.RowBytes];
-        _sums.WriteRow(partition, row);
-        return _spaces.HasSeveral ? _spaces.WriteRow(partition, row) : row;
     }
 }
 
@@ -149,5 +137,5 @@ internal sealed record LoadedPartition(ushort Partition, VersionVector Applied)
     public VersionVector Heard { get; } = new();
 
     /// <summary>See <see cref="LoadedRows.Close"/>.</summary>
-    public byte[] Added { get; set; } = [];
+    public (int Space, Slice Slice)[] Added { get; set; } = [];
 }

@@ -52,7 +52,7 @@ internal sealed class PartitionExchange(
         lock (data.ShardOf(partition).Lock)
         {
             VersionVector applied = context.AppliedIn(partition);
-            data.Partitions.Digest(partition).CopyTo(buckets);
+            data.Partitions.Digest(partition, buckets);
             return new PartitionContext(applied, _removals.In(partition), context.IsTidy(partition));
         }
     }
@@ -159,7 +159,7 @@ internal sealed class PartitionExchange(
 
         if (_rootVersions[partition] != version)
         {
-            _roots[partition] = XxHash3.HashToUInt64(MemoryMarshal.AsBytes(data.Partitions.Digest(partition)));
+            _roots[partition] = XxHash3.HashToUInt64(MemoryMarshal.AsBytes(data.Partitions.Digest(partition, stackalloc ulong[Limits.DigestBuckets])));
             _rootVersions[partition] = version;
         }
 

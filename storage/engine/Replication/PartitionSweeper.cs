@@ -22,7 +22,6 @@ internal sealed class PartitionSweeper(
     private const int KeysPerStep = 16;
 
     private readonly CallEffects _effects = new(data, tombstones);
-    private readonly RecordDigests _digests = new(data.Types);
     private readonly KeyRange _ranges = new(data, reader);
 
     private IEnumerator<PassedKey>? _keys;
@@ -206,26 +205,9 @@ internal sealed class PartitionSweeper(
         }
     }
 
-    /// <returns>Null unless it shows all that it has; only then do its rows say that the store counts it.</returns>
-    private KeyEntry? EntryOf(in ColdKey key, in PassedKey passed)
-    {
-        var entry = new KeyEntry(key.Name, key.Hash, key.Partition) { IsStored = true };
-        if (passed.Form == PassedRows.Value)
-        {
-            (entry.Value, entry.IsValueStored) = (RecordState.Read(passed.First), true);
-        }
-        else if (passed.Form == PassedRows.Bundle)
-        {
-            // Whether it has counters is in the row of the key, and matters to none that goes without a trace.
-            ElementBundle.Check(passed.First);
-            RecordState register = passed.Register.IsEmpty ? default : RecordState.Read(passed.Register);
-            entry.Elements = Collection.Packed(passed.First.ToArray(), register, hasCounters: true, isBundled: true);
-            entry.Elements.DigestSum = _digests.SumOf(entry);
-        }
-
-        entry.StoredAttention = entry.Attention;
-        return entry is { HasContent: true, Value.Cell: null, Elements: null or { IsSimple: true } } ? entry : null;
-    }
+    /// <returns>Null unless its head row holds all of it.</returns>
+    private KeyEntry? EntryOf(in ColdKey key, in PassedKey passed) =>
+        passed.Form == PassedRows.None ? null : reader.Keys.Decode(key, passed.Head.Span);
 
     private void Remove(Shard shard, KeyEntry entry)
     {

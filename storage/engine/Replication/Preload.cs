@@ -30,7 +30,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <returns>The key, or null if it is absent or has to be loaded.</returns>
     public KeyEntry? NeedKey(ushort partition, ReadOnlySpan<byte> name)
     {
-        (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(name));
+        (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(partition, name));
         KeyEntry? entry = shard.Find(hash, name);
         if (entry is null && shard.MayHaveCold(hash) && !(_keys is [.., var last] && name.SequenceEqual(last.Name)))
         {

@@ -89,7 +89,7 @@ internal sealed class PurgingFlush(KeyspaceData data, CausalContext context, Col
     {
         var key = new ColdKey(data.HashOf(name), partition, name);
         KeyEntry? known = data.ShardOf(partition).Find(key.Hash, name);
-        KeyEntry entry = known ?? reader.Keys.Peek(key);
+        KeyEntry entry = known ?? reader.Keys.Read(key);
         List<StoredElement> left = [];
         for (byte[]? from = []; from is not null;)
         {

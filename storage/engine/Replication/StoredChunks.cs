@@ -3,12 +3,12 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>Makes the chunk of a small key of its rows.</summary>
+/// <summary>Makes the chunk of a small key from its head row.</summary>
 internal static class StoredChunks
 {
-    /// <returns>False when they have not come, or are too long for one chunk.</returns>
+    /// <returns>False when the key has to be looked up.</returns>
     /// <exception cref="RecordFormatException">A row is damaged.</exception>
-    public static bool TryWrite(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types, int bytesMax)
+    public static bool TryWrite(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types)
     {
         switch (key.Form)
         {
@@ -16,10 +16,8 @@ internal static class StoredChunks
                 WriteBundle(chunk, key, types);
                 return true;
             case PassedRows.Value:
-            case PassedRows.Records when key.Rows.Length <= bytesMax:
-                // A chunk has its records in the same form.
-                KeyChunk.WriteHead(chunk, key.Name, from: [], to: null, key.Count);
-                chunk.WriteBytes(key.Rows.Span);
+                KeyChunk.WriteHead(chunk, key.Name, from: [], to: null, 1);
+                KeyChunk.WriteRecord(chunk, [types.Single!.Kind.Tag], key.First);
                 return true;
             default:
                 return false;

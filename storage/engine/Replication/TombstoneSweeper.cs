@@ -21,7 +21,6 @@ internal sealed class TombstoneSweeper(
     private const int KeptPerRoundMax = 2000;
 
     private readonly CallEffects _effects = new(data, tombstones);
-    private readonly RecordDigests _digests = new(data.Types);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly Preload _preload = new(data, reader);
 
@@ -153,20 +152,10 @@ internal sealed class TombstoneSweeper(
                 ulong hash = data.HashOf(name);
                 reader.Load(new ColdKey(hash, partition, name), supplies);
                 entry = shard.Find(hash, name)!;
-                if (entry.IsCounted && !reader.Keys.HasKeyRow(entry))
-                {
-                    ResidentKeys.Uncount(shard, entry);
-                }
             }
 
             lock (shard.Lock)
             {
-                if (!entry.HasContent && entry.Elements is null && !tombstones.IsValue(suffix))
-                {
-                    entry.Elements = reader.Keys.ReadHidden(entry);
-                    entry.Elements.DigestSum = _digests.SumOf(entry);
-                }
-
                 data.Tombstones.Add(new Tombstone(entry, suffix));
                 _deadlines.Conclude(entry, now, now, _effects);
                 if (entry.IsTouched)

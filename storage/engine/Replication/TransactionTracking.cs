@@ -24,7 +24,7 @@ internal static class TransactionTracking
             }
             else
             {
-                context.Transactions.Add(record.Partition, data.HashOf(record.Name), write);
+                context.Transactions.Add(record.Partition, data.HashOf(record.Partition, record.Name), write);
             }
         }
     }

@@ -318,7 +318,7 @@ internal sealed class ColdReader : IDisposable
         return elements.IsPaged ? resident.Concat(ReadUnknown(entry)) : resident;
     }
 
-    /// <summary>All records of a key in the store from a suffix on; the lock of the key is held.</summary>
+    /// <summary>The element rows of a key from a suffix on; the lock of the key is held.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public IEnumerable<StoredElement> ReadFrom(KeyEntry entry, byte[] suffix) => _elements.ReadAll(entry, suffix);
 
@@ -518,8 +518,5 @@ internal sealed class ColdReader : IDisposable
     }
 
     private IEnumerable<StoredElement> ReadUnknown(KeyEntry entry) => _elements.ReadAll(entry).Where(stored =>
-        _data.Types.TypeOf(stored.Suffix[0]) is not { IsSingle: true } &&
-        !_data.Types.IsDerived(stored.Suffix[0]) &&
-        stored.Suffix[0] != StorageKeys.RegisterTag &&
-        !entry.Elements!.Knows(stored.Suffix));
+        !_data.Types.IsDerived(stored.Suffix[0]) && !entry.Elements!.Knows(stored.Suffix));
 }

@@ -18,8 +18,8 @@ internal sealed record ColdRequest(
 /// <summary>A key a call needs that may be in the store.</summary>
 internal readonly record struct ColdKey(ulong Hash, ushort Partition, byte[] Name);
 
-/// <summary>A run of key rows a call needs from the store.</summary>
-internal sealed record KeyPageRequest(ulong From, int Rows, ulong Last = ulong.MaxValue, long NameBytes = long.MaxValue);
+/// <summary>A run of head rows a call needs from the store.</summary>
+internal sealed record KeyPageRequest(int Space, ulong From, int Rows, ulong Last = KeyHash.Last, long NameBytes = long.MaxValue);
 
 /// <summary>An element of a paged collection that may be in the store.</summary>
 internal readonly record struct ColdElement(KeyEntry Entry, Collection Elements, int Generation, byte[] Suffix);

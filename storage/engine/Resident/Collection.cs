@@ -75,7 +75,8 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <summary>Whether what the store has of the elements is an <see cref="ElementBundle"/>. All are in memory then.</summary>
     public bool IsBundled { get; set; }
 
-    public bool IsRegisterDirty { get; set; }
+    /// <summary>Identifies its element rows in the store; 0 if it has none. Only checkpoints change it.</summary>
+    public ulong ObjectId { get; set; }
 
     /// <summary>Elements that the store has yet to be told are gone.</summary>
     public int RemovedCount => _removed?.Count ?? 0;
@@ -83,8 +84,6 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <summary>Whether so many elements came or went since the last checkpoint that the next should not wait for its time.
     /// Those that only changed do not count: the longer it waits, the fewer of their changes are written.</summary>
     public bool IsFarAhead => Math.Max(Tree.Count - _takenCount, RemovedCount) > AheadMax;
-
-    public bool IsRegisterStored { get; set; }
 
     /// <summary>Some element counts, or once did: a clear vector cannot say what a sum was, so a delete has to.
     /// </summary>
@@ -125,7 +124,7 @@ internal sealed class Collection(ElementTree? tree = null)
 
     /// <summary>Whether one packed block and at most a plain deadline are all there is to say of it.</summary>
     public bool IsSimple =>
-        !IsPaged && Tree.IsPacked && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
+        !IsPaged && ObjectId == 0 && Tree.IsPacked && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
         (Register.IsEmpty || Register.IsDeadline);
 
     public ref readonly ElementCounts Counts => ref _visible;
@@ -166,7 +165,6 @@ internal sealed class Collection(ElementTree? tree = null)
         {
             _visible = counts,
             Register = register,
-            IsRegisterStored = !register.IsEmpty,
             HasCounters = hasCounters,
             IsBundled = isBundled,
         };
@@ -271,8 +269,7 @@ internal sealed class Collection(ElementTree? tree = null)
     /// </param>
     public CollectionContent Empty(bool isFlushing)
     {
-        bool areFew = !IsPaged && !IsPurgePending && !HasRuns && Tree.Count < RangeAtLeast && Register.IsEmpty &&
-            !IsRegisterDirty;
+        bool areFew = !IsPaged && !IsPurgePending && !HasRuns && Tree.Count < RangeAtLeast;
         var before = new CollectionContent(
             Tree,
             IsPaged,
@@ -283,7 +280,6 @@ internal sealed class Collection(ElementTree? tree = null)
             HasCounters,
             Register,
             IsPurgePending,
-            IsRegisterDirty,
             NextDeadline,
             _runs);
         _removed = null;
@@ -303,7 +299,6 @@ internal sealed class Collection(ElementTree? tree = null)
         HasCounters = false;
         NextDeadline = Cell.NoDeadline;
         Register = default;
-        IsRegisterDirty = false;
         IsPurgePending = !areFew;
         return before;
     }
@@ -324,7 +319,6 @@ internal sealed class Collection(ElementTree? tree = null)
         HasCounters = before.HasCounters;
         Register = before.Register;
         IsPurgePending = before.IsPurgePending;
-        IsRegisterDirty = before.IsRegisterDirty;
         NextDeadline = before.NextDeadline;
     }
 
@@ -461,13 +455,6 @@ internal sealed class Collection(ElementTree? tree = null)
         }
     }
 
-    /// <summary>The next checkpoint that writes the key removes all of it from the store first.</summary>
-    public void WriteAnew()
-    {
-        MarkAllChanged();
-        IsPurgePending = IsRegisterDirty = true;
-    }
-
     /// <summary>The store may not have what it was given last: everything that changed in memory is changed again.</summary>
     public void ReturnWritten()
     {
@@ -481,7 +468,6 @@ internal sealed class Collection(ElementTree? tree = null)
         }
 
         Runs.Ignore();
-        IsRegisterDirty = true;
     }
 
     private void Add(ReadOnlySpan<byte> suffix, ElementTree.Position missed, in RecordState state, bool isStored, bool isQueued)
@@ -655,7 +641,6 @@ internal sealed record CollectionContent(
     bool HasCounters,
     RecordState Register,
     bool IsPurgePending,
-    bool IsRegisterDirty,
     long NextDeadline,
     CollectionRuns? Runs);
 

@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -10,20 +8,11 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <see cref="StoredName"/>. To swap two databases is to swap what their numbers stand for, so no key is touched.
 /// </summary>
 /// <remarks>
-/// Space 0 has its keys all over the order of hashes, where earlier versions had them. Every other lies in one
-/// sixteenth of it, so that a walk through a small database passes only that part of a large database 0.
 /// What is counted of a space stays when its last key goes: whoever has ever had keys in several spaces knows it.
 /// </remarks>
 /// <param name="count">How many databases there are.</param>
 internal sealed class Databases(int count)
 {
-    /// <summary>Into so many parts the order of hashes is divided for numbered spaces.</summary>
-    public const int Ranges = 1 << RangeBits;
-
-    private const int RangeBits = 4;
-    private const int HashBits = 63;
-    private const int RowBytes = sizeof(ushort) + (2 * sizeof(long));
-
     private int[] _spaces = [.. Enumerable.Range(0, count)];
     private SpaceCounts?[] _counts = [];
 
@@ -48,21 +37,11 @@ internal sealed class Databases(int count)
     /// <summary>The database that stands for a space; -1 when there is none.</summary>
     public int NumberOf(int space) => Array.IndexOf(Spaces, space);
 
-    /// <summary>Where in the order of hashes a key of a numbered space lies.</summary>
-    public static ulong Place(ulong hash, int space) =>
-        (hash >> RangeBits) | ((ulong)(space % Ranges) << (HashBits - RangeBits));
+    /// <summary>Space 0 and those that have had keys, in order.</summary>
+    public int[] SpacesInUse => [0, .. Enumerable.Range(0, Volatile.Read(ref _counts).Length).Where(space => CountsOf(space) is not null)];
 
-    /// <summary>The first hash that a key of a space can have, and the last.</summary>
-    public static (ulong First, ulong Last) RangeOf(int space)
-    {
-        if (space == 0)
-        {
-            return (0, long.MaxValue);
-        }
-
-        ulong first = Place(0, space);
-        return (first, first + (1UL << (HashBits - RangeBits)) - 1);
-    }
+    /// <summary>The spaces in which a partition may have keys that only the store has. Uncounted keys stay in memory.</summary>
+    public int[] SpacesIn(ushort partition) => Array.FindAll(SpacesInUse, space => space == 0 || CountsOf(space)?.Keys[partition] > 0);
 
     /// <summary>What is counted of a space other than 0; null when it never had a key.</summary>
     public SpaceCounts? CountsOf(int space)
@@ -70,11 +49,6 @@ internal sealed class Databases(int count)
         SpaceCounts?[] counts = Volatile.Read(ref _counts);
         return space < counts.Length ? counts[space] : null;
     }
-
-    /// <summary>The keys of the numbered spaces in whose range a hash lies.</summary>
-    public long CountNumberedAt(ulong hash) => Volatile.Read(ref _counts)
-        .Where((_, space) => space % Ranges == (int)(hash >> (HashBits - RangeBits)))
-        .Sum(static counts => counts?.All.Keys ?? 0);
 
     /// <summary>The keys of all numbered spaces in a partition.</summary>
     public long CountNumberedIn(ushort partition)
@@ -107,37 +81,12 @@ internal sealed class Databases(int count)
     /// <summary>Everything was removed; all shards are entered.</summary>
     public void Clear() => Volatile.Write(ref _counts, []);
 
-    /// <summary>
-    /// What is counted of a partition, behind its row in the store; the lock of its shard is held.
-    /// <code>{ space u16 | keys u64 | keys with deadline u64 }</code>
-    /// </summary>
-    public byte[] WriteRow(ushort partition, byte[] row)
+    /// <summary>Counts keys that only the store has.</summary>
+    public void Add(int space, ushort partition, Slice added)
     {
-        SpaceCounts?[] counts = Volatile.Read(ref _counts);
-        var writer = new RecordWriter(row.Length + (counts.Length * RowBytes));
-        writer.WriteBytes(row);
-        for (int space = 0; space < counts.Length; space++)
+        if (space != 0)
         {
-            if (counts[space] is { } of)
-            {
-                writer.WriteUInt16((ushort)space);
-                writer.WriteInt64(of.Keys[partition]);
-                writer.WriteInt64(of.KeysWithDeadline[partition]);
-            }
-        }
-
-        return writer.ToArray();
-    }
-
-    /// <summary>Adds what <see cref="WriteRow"/> has put behind the row of a partition.</summary>
-    public void AddRow(ushort partition, ReadOnlySpan<byte> counts)
-    {
-        for (; counts.Length >= RowBytes; counts = counts[RowBytes..])
-        {
-            Find(BinaryPrimitives.ReadUInt16LittleEndian(counts)).Add(
-                partition,
-                BinaryPrimitives.ReadInt64LittleEndian(counts[sizeof(ushort)..]),
-                BinaryPrimitives.ReadInt64LittleEndian(counts[(sizeof(ushort) + sizeof(long))..]));
+            Find(space).Add(partition, added.Keys, added.KeysWithDeadline);
         }
     }
 

@@ -3,11 +3,11 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// All elements of a small collection as one row of the store, the one without a suffix: a block of
+/// All elements of a small collection in its <see cref="HeadRow"/>: a block of
 /// <see cref="PackedElements"/> in which each is marked as stored.
 /// </summary>
 /// <remarks>A store works by the row, whatever its length: with one for each field, sorting and merging a million sessions
-/// cost more than to take them in. A collection has a bundle or rows of elements; its register is a row in both cases.</remarks>
+/// cost more than to take them in. A collection has a bundle or rows of elements.</remarks>
 internal static class ElementBundle
 {
     /// <summary>Checks a row.</summary>

@@ -1,5 +1,5 @@
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -15,7 +15,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <exception cref="StorageException">The store failed.</exception>
     public RecordState Read(KeyEntry entry, ReadOnlySpan<byte> suffix)
     {
-        byte[]? value = store.Get(StorageKey(entry, suffix));
+        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), ObjectOf(entry), suffix));
         return value is null ? default : RecordState.Read(value);
     }
 
@@ -27,9 +27,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         byte[] low = request.Reverse ? request.Limit ?? [request.Tag] : request.Bound;
         byte[] high = request.Reverse ? request.Bound : request.Limit ?? [(byte)(request.Tag + 1)];
         var rows = new List<StoredElement>();
-        int prefix = StorageKey(request.Entry, default).Length;
-        using IStoreScan scan = store.Scan(
-            StorageKey(request.Entry, low), StorageKey(request.Entry, high), request.Reverse);
+        using IStoreScan scan = Open(request.Entry, low, high, request.Reverse, out int prefix);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
         List<long> skipped = [];
@@ -91,24 +89,14 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         return scan.MoveNext() ? scan.Key[prefix..].ToArray() : null;
     }
 
-    /// <summary>All records of a key from a suffix on, its register and its single record included.</summary>
+    /// <summary>The element rows of a key from a suffix on.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public IEnumerable<StoredElement> ReadAll(KeyEntry entry, byte[]? suffix = null)
     {
-        byte[] prefix = StorageKey(entry, default);
-        using IStoreScan scan = store.Scan(StorageKey(entry, suffix), [.. prefix, byte.MaxValue]);
+        using IStoreScan scan = Open(entry, suffix ?? [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
         while (scan.MoveNext())
         {
-            if (scan.Key.Length > prefix.Length)
-            {
-                yield return new StoredElement(scan.Key[prefix.Length..].ToArray(), RecordState.Read(scan.Value));
-                continue;
-            }
-
-            foreach (StoredElement element in ElementBundle.Read(scan.Value))
-            {
-                yield return element;
-            }
+            yield return new StoredElement(scan.Key[prefix..].ToArray(), RecordState.Read(scan.Value));
         }
     }
 
@@ -116,7 +104,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <exception cref="StorageException">The store failed.</exception>
     public void ReadAhead(KeyEntry entry, byte[] suffix, long bytes)
     {
-        using IStoreScan scan = store.Scan(StorageKey(entry, suffix), [.. StorageKey(entry, default), StorageKeys.BehindAllTags]);
+        using IStoreScan scan = Open(entry, suffix, [StorageKeys.BehindAllTags], reverse: false, out _);
         while (bytes > 0 && scan.MoveNext())
         {
             bytes -= RowCost + scan.Value.Length;
@@ -132,16 +120,12 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <exception cref="StorageException">The store failed.</exception>
     public IStoreScan Open(KeyEntry entry, byte[] low, byte[] high, bool reverse, out int prefix)
     {
-        byte[] from = StorageKey(entry, low);
-        prefix = from.Length - low.Length;
-        return store.Scan(from, StorageKey(entry, high), reverse);
+        (int space, ulong id) = (StoredName.SpaceOf(entry.Name), ObjectOf(entry));
+        prefix = StorageKeys.PrefixBytes;
+        return store.Scan(StorageKeys.Element(space, id, low), StorageKeys.Element(space, id, high), reverse);
     }
 
-    private static byte[] StorageKey(KeyEntry entry, ReadOnlySpan<byte> suffix)
-    {
-        var key = new RecordWriter(entry.Name.Length + suffix.Length + 16);
-        StorageKeys.WriteRecordPrefix(key, entry.Partition, entry.Name);
-        key.WriteBytes(suffix);
-        return key.ToArray();
-    }
+    /// <remarks>Read without the lock. The ID of a paged collection with rows changes only after it was emptied or dropped, and
+    /// callers then discard what they read. Object 0 has no rows.</remarks>
+    private static ulong ObjectOf(KeyEntry entry) => entry.Elements?.ObjectId ?? 0;
 }

@@ -24,7 +24,7 @@ internal sealed class KeyEntry : KeyHandle
 
     public byte[] Name { get; }
 
-    /// <summary>63-bit seeded hash: the order of SCAN and of the table.</summary>
+    /// <summary>See <see cref="KeyHash"/>.</summary>
     public ulong Hash { get; private set; }
 
     public ushort Partition { get; private set; }
@@ -64,11 +64,11 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>The store has nothing of this key and never had: it was made since the last checkpoint.</summary>
     public bool IsUnwritten;
 
-    /// <summary>The store has a row for this key.</summary>
+    /// <summary>The store counts this key.</summary>
     public bool IsStored;
 
-    /// <summary>The store has the single record.</summary>
-    public bool IsValueStored;
+    /// <summary>The store may have a row for this key under <see cref="StorageKeys.LargeValues"/>.</summary>
+    public bool HasLargeValueRow;
 
     /// <summary>Counted in the number of keys.</summary>
     public bool IsCounted;

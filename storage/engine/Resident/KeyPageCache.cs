@@ -1,8 +1,8 @@
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>A run of key rows read from the store: every stored key with a hash from <paramref name="From"/> up to,
-/// not including, <paramref name="To"/> (null: to the end).</summary>
-internal sealed record KeyPage(ulong From, ulong? To, long StoreVersion, IReadOnlyList<StoredKey> Keys);
+/// <summary>A run of head rows: every stored key of a space with a hash from <paramref name="From"/> up to,
+/// not including, <paramref name="To"/> (null: to the end). <paramref name="Rows"/> is how many were asked for.</summary>
+internal sealed record KeyPage(int Space, ulong From, int Rows, ulong? To, long StoreVersion, IReadOnlyList<StoredKey> Keys);
 
 /// <summary>A key as the store's row tells it.</summary>
 internal sealed record StoredKey(ulong Hash, byte[] Name, ushort Partition, byte TypeOrder, long Deadline);
@@ -20,8 +20,10 @@ internal sealed class KeyPageCache
     public void Add(KeyPage page) => _pages.Add(page);
 
     /// <summary>The newest page that covers the whole range of a request.</summary>
-    public KeyPage? FindNewest(KeyPageRequest rows) => _pages.FindLast(page => page.From <= rows.From && !(page.To <= rows.Last));
+    public KeyPage? FindNewest(KeyPageRequest rows) =>
+        _pages.FindLast(page => page.Space == rows.Space && page.From <= rows.From && !(page.To <= rows.Last));
 
-    public KeyPage? Find(ulong from, long storeVersion) =>
-        _pages.Find(page => page.From == from && page.StoreVersion == storeVersion);
+    public KeyPage? Find(KeyPageRequest rows, long storeVersion) =>
+        _pages.Find(page => page.Space == rows.Space && page.From == rows.From && page.StoreVersion == storeVersion &&
+            (page.To is null || page.Rows >= rows.Rows));
 }

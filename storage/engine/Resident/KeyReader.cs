@@ -1,7 +1,7 @@
-using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -9,97 +9,41 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <summary>Reads keys from the rows of the store, on the thread that asks. None of them comes into memory by that.</summary>
 internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader elementReader)
 {
-    /// <summary>Partition, type order and deadline in a key row, before what it says of elements.</summary>
-    private const int KeyRowBytes = 2 + 1 + 8;
-
     /// <summary>The memory of a <see cref="StoredKey"/> without its name.</summary>
     private const int StoredKeyBytes = 80;
 
-    /// <summary>Who lists keys steps over so many rows of one, which costs about as much as a new scan behind it.</summary>
-    private const int RowsPassedMax = 256;
+    /// <summary>Attempts to read a large value that checkpoints keep removing and writing again.</summary>
+    private const int AttemptsMax = 8;
 
-    private readonly RecordDigests _digests = new(data.Types);
     private readonly ConcurrentQueue<RecordWriter> _sparePages = [];
 
-    /// <summary>What the store shows of a key; of a collection larger than memory only what its row says.</summary>
+    /// <summary>The key of the head row.</summary>
+    public static byte[] RowKey(in ColdKey key) => StorageKeys.Head(StoredName.SpaceOf(key.Name), key.Hash, key.Name);
+
+    /// <summary>What the store has of a key; of a collection larger than memory only what its head row says.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry Read(in ColdKey key)
+    public KeyEntry Read(in ColdKey key) => Decode(key, store.Get(RowKey(key)));
+
+    /// <summary>Makes an entry from a head row, which is empty for an absent key.</summary>
+    /// <remarks>Only a large key costs more reads. They see no common snapshot, so the result is valid only if the key is not in memory
+    /// afterwards and <see cref="Shard.StoreVersion"/> is what it was before the head row was read.</remarks>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public KeyEntry Decode(in ColdKey key, ReadOnlySpan<byte> row)
     {
         var entry = new KeyEntry(key.Name, key.Hash, key.Partition);
-        var storageKey = new RecordWriter(key.Name.Length + 32);
-        byte? tag = data.Types.Single?.Kind.Tag;
-        if (tag is byte single)
+        for (int attempt = 1; !row.IsEmpty && !TryFill(entry, HeadRow.Read(row)); attempt++)
         {
-            StorageKeys.WriteRecord(storageKey, key.Partition, key.Name, single, default);
-            byte[]? value = store.Get(storageKey.Written);
-            if (value is not null)
-            {
-                entry.Value = RecordState.Read(value);
-                entry.IsValueStored = true;
-                if (entry.Value is { Cell: null, IsVisible: true } && !data.Masking.Has(key.Name))
-                {
-                    entry.IsStored = true;
-                    entry.StoredAttention = entry.Attention;
-                    return entry;
-                }
-
-                // What is left of a value, a tombstone say, may lie beside a collection that took its place.
-            }
-        }
-
-        StorageKeys.WriteKey(storageKey, key.Hash, key.Name);
-        byte[]? row = store.Get(storageKey.Written);
-        if (row is null)
-        {
-            return entry;
-        }
-
-        CollectionRow counts = CollectionRow.Read(row.AsSpan(KeyRowBytes));
-        Collection elements = counts.Elements > data.ResidentElementsMax && !counts.IsBundled
-            ? ReadPaged(entry, counts)
-            : ReadResident(entry, counts);
-        entry.Elements = entry.IsValueStored && elements.IsBlank ? null : elements;
-        entry.IsStored = entry.HasContent;
-        entry.StoredAttention = entry.HasContent ? entry.Attention : Cell.NoDeadline;
-        return entry;
-    }
-
-    /// <summary>As <see cref="Read"/>, with the records that no reader sees.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry Peek(in ColdKey key)
-    {
-        KeyEntry entry = Read(key);
-        if (entry.Elements is null && ReadHidden(entry) is { IsBlank: false } hidden)
-        {
-            entry.Elements = hidden;
-            hidden.DigestSum = _digests.SumOf(entry);
-
-            // Earlier versions did not list such keys.
-            data.Masking.TryAdd(entry);
+            row = attempt < AttemptsMax ? store.Get(RowKey(key)) : throw new RecordFormatException("the row of a large value is missing");
         }
 
         return entry;
     }
 
-    /// <summary>Whether the store counts a key. One that it does not count may have records all the same: removals, and
-    /// what was hidden when they were written.</summary>
+    /// <summary>Type and deadline of a key that the store counts.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public bool HasKeyRow(KeyEntry entry) => FindKeyRow(new ColdKey(entry.Hash, entry.Partition, entry.Name)) is not null;
+    public StoredKey? FindKeyRow(in ColdKey key) => store.Get(RowKey(key)) is { } found ? Describe(key.Hash, key.Name, found) : null;
 
-    /// <summary>What the store says of a key that it counts.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public StoredKey? FindKeyRow(in ColdKey key)
-    {
-        var row = new RecordWriter(key.Name.Length + 16);
-        StorageKeys.WriteKey(row, key.Hash, key.Name);
-        return store.Get(row.Written) is { } found ? ReadKeyRow(key.Hash, key.Name, found) : null;
-    }
-
-    /// <summary>The records of a collection without content, of which the store has no key row.</summary>
-    /// <exception cref="StorageException">The store failed.</exception>
-    public Collection ReadHidden(KeyEntry entry) => ReadResident(entry, new CollectionRow([], 0, HasCounters: false));
-
-    /// <summary>Reads key rows in hash order.</summary>
+    /// <summary>Lists the stored keys of a space in hash order.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     /// <exception cref="InsufficientMemoryException">The rows do not fit into the given heap.</exception>
     public KeyPage ReadPage(KeyPageRequest request, HeapRoom? room = null)
@@ -108,26 +52,27 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         long nameBytes = 0;
         long epoch = data.StoreVersion;
         var keys = new List<StoredKey>();
-        Span<byte> from = stackalloc byte[9];
-        from[0] = StorageKeys.KeySpace;
-        BinaryPrimitives.WriteUInt64BigEndian(from[1..], request.From);
-        using IStoreScan scan = store.Scan(from, [StorageKeys.KeySpace + 1]);
-        ulong? end = null;
+        using IStoreScan scan = store.Scan(
+            StorageKeys.Head(request.Space, request.From), StorageKeys.Head(request.Space, request.Last + 1));
+        ulong? end = request.Last < KeyHash.Last ? request.Last + 1 : null;
         while (scan.MoveNext())
         {
-            ulong hash = BinaryPrimitives.ReadUInt64BigEndian(scan.Key[1..]);
-            if (hash > request.Last || ((keys.Count >= request.Rows || nameBytes >= request.NameBytes) && keys[^1].Hash != hash))
+            ulong hash = StorageKeys.HashIn(scan.Key);
+            if ((keys.Count >= request.Rows || nameBytes >= request.NameBytes) && keys[^1].Hash != hash)
             {
                 end = hash;
                 break;
             }
 
-            keys.Add(ReadKeyRow(hash, scan.Key[9..].ToArray(), scan.Value));
-            nameBytes += keys[^1].Name.Length;
-            meter.Add(keys[^1].Name.Length + StoredKeyBytes);
+            if (Describe(hash, StorageKeys.NameIn(scan.Key).ToArray(), scan.Value) is { } key)
+            {
+                keys.Add(key);
+                nameBytes += key.Name.Length;
+                meter.Add(key.Name.Length + StoredKeyBytes);
+            }
         }
 
-        return new KeyPage(request.From, end, epoch, keys);
+        return new KeyPage(request.Space, request.From, request.Rows, end, epoch, keys);
     }
 
     /// <summary>Names of stored keys whose deadline has passed, oldest first.</summary>
@@ -140,11 +85,10 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
     /// <param name="partition">The partition.</param>
     /// <param name="withBlank">Those as well of which memory only knows that they have none.</param>
-    /// <param name="storedFrom">The store is not asked for keys that lie before this row.</param>
     /// <remarks>Memory is asked first: a key leaves it only when the store has it, so one that is on its way is seen.
     /// </remarks>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false, byte[]? storedFrom = null)
+    public List<ColdKey> KeysOf(ushort partition, bool withBlank = false)
     {
         Shard shard = data.ShardOf(partition);
         List<ColdKey> resident;
@@ -159,109 +103,107 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             ];
         }
 
-        return [.. StoredKeysOf(partition, storedFrom).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
+        return [.. StoredKeysOf(partition).UnionBy(resident, static key => key.Name, SuffixComparer.Instance)];
     }
 
     /// <summary>See <see cref="PartitionPass.Read"/>.</summary>
     public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null) =>
         new PartitionPass(data, store, partition, _sparePages).Read(isWanted ?? (static _ => true));
 
-    private static StoredKey ReadKeyRow(ulong hash, byte[] name, ReadOnlySpan<byte> row) => new(
-        hash,
-        name,
-        BinaryPrimitives.ReadUInt16BigEndian(row),
-        row[2],
-        BinaryPrimitives.ReadInt64LittleEndian(row[3..]));
+    private static StoredKey? Describe(ulong hash, byte[] name, ReadOnlySpan<byte> row) =>
+        HeadRow.Read(row) is { TypeOrder: byte type } head ? new StoredKey(hash, name, KeyHash.PartitionOf(hash), type, head.Deadline) : null;
 
-    private List<ColdKey> StoredKeysOf(ushort partition, byte[]? first)
+    private List<ColdKey> StoredKeysOf(ushort partition)
     {
         var keys = new List<ColdKey>();
-        for (byte[]? from = first ?? StorageKeys.RecordsOf(partition); from is not null && !data.Purge.IsPending;)
+        foreach (int space in data.Purge.IsPending ? [] : data.Databases.SpacesIn(partition))
         {
-            from = AddStoredKeys(partition, from, keys);
+            using IStoreScan scan = store.Scan(
+                StorageKeys.Head(space, KeyHash.FirstOf(partition)), StorageKeys.Head(space, KeyHash.FirstOf(partition + 1)));
+            while (scan.MoveNext())
+            {
+                keys.Add(new ColdKey(StorageKeys.HashIn(scan.Key), partition, StorageKeys.NameIn(scan.Key).ToArray()));
+            }
         }
 
         return keys;
     }
 
-    /// <returns>Where to go on behind a key with many rows; null at the end.</returns>
-    private byte[]? AddStoredKeys(ushort partition, byte[] from, List<ColdKey> keys)
+    /// <returns>False if its large value is gone.</returns>
+    private bool TryFill(KeyEntry entry, in HeadRow head)
     {
-        using IStoreScan scan = store.Scan(from, StorageKeys.RecordsOf(partition + 1));
-        for (int rows = 0; scan.MoveNext(); rows++)
+        ReadOnlySpan<byte> value = head.HasLargeValue ? store.Get(StorageKeys.LargeValue(entry.Hash, entry.Name)) : head.Value;
+        if (head.HasLargeValue && value.IsEmpty)
         {
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(scan.Key);
-            if (rows > 0 && name.SequenceEqual(keys[^1].Name))
-            {
-                if (rows >= RowsPassedMax)
-                {
-                    return StorageKeys.BehindKeyOf(scan.Key);
-                }
-
-                continue;
-            }
-
-            rows = 0;
-            keys.Add(new ColdKey(data.HashOf(name), partition, name.ToArray()));
+            return false;
         }
 
-        return null;
+        entry.Value = value.IsEmpty ? default : RecordState.Read(value);
+        entry.HasLargeValueRow = head.HasLargeValue;
+        if (head.HasCollection)
+        {
+            ReadCollection(entry, head);
+        }
+
+        // Content that was hidden when the row was written is visible now, but is counted only from the key's next change on.
+        entry.IsStored = head.TypeOrder is not null && entry.HasContent;
+        entry.StoredAttention = entry.IsStored ? entry.Attention : Cell.NoDeadline;
+        return true;
     }
 
-    private Collection ReadPaged(KeyEntry entry, CollectionRow counts)
+    private void ReadCollection(KeyEntry entry, in HeadRow head)
     {
-        var elements = Collection.Paged(counts);
-        elements.Register = elementReader.Read(entry, [StorageKeys.RegisterTag]);
-        elements.IsRegisterStored = !elements.Register.IsEmpty;
+        RecordState register = head.Register.IsEmpty ? default : RecordState.Read(head.Register);
+        if (head.ObjectId == 0)
+        {
+            entry.Elements = head.Bundle.IsEmpty ? new Collection { Register = register } : ReadBundle(head, register);
+            entry.Elements.DigestSum = new RecordDigests(data.Types).SumOf(entry);
+            return;
+        }
+
+        CollectionRow summary = CollectionRow.Read(head.Summary);
+        Collection elements = entry.Elements = summary.Elements > data.ResidentElementsMax ? Collection.Paged(summary) : new Collection();
+        (elements.ObjectId, elements.Register, elements.DigestSum) = (head.ObjectId, register, summary.DigestSum);
+        if (elements.IsPaged)
+        {
+            ReadRuns(entry, elements);
+        }
+        else
+        {
+            ReadElements(entry, elements);
+        }
+    }
+
+    private static Collection ReadBundle(in HeadRow head, in RecordState register)
+    {
+        ElementBundle.Check(head.Bundle);
+        return Collection.Packed(head.Bundle.ToArray(), register, head.HasCounters, isBundled: true);
+    }
+
+    private void ReadRuns(KeyEntry entry, Collection elements)
+    {
         elements.Runs.Load(elementReader.ReadKind(entry, StorageKeys.RunTag), data.Runs, elements.CountOf);
         foreach (ElementRuns runs in elements.Runs.Kinds)
         {
             runs.First = elementReader.ReadEnd(entry, runs.Tag, reverse: false);
             runs.Last = elementReader.ReadEnd(entry, runs.Tag, reverse: true);
         }
-
-        return elements;
     }
 
-    private Collection ReadResident(KeyEntry entry, CollectionRow counts)
+    private void ReadElements(KeyEntry entry, Collection elements)
     {
-        var elements = new Collection();
-        bool hasRows = false;
-        using IStoreScan scan = elementReader.Open(entry, [], [byte.MaxValue], reverse: false, out int prefix);
+        using IStoreScan scan = elementReader.Open(entry, [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
         while (scan.MoveNext())
         {
             ReadOnlySpan<byte> suffix = scan.Key[prefix..];
-            if (suffix.IsEmpty)
-            {
-                ElementBundle.Check(scan.Value);
-                elements = Collection.Packed(scan.Value.ToArray(), default, counts.HasCounters, isBundled: true);
-            }
-            else if (suffix[0] == StorageKeys.RegisterTag)
-            {
-                elements.Register = RecordState.Read(scan.Value);
-                elements.IsRegisterStored = true;
-            }
-            else if (suffix[0] == StorageKeys.RunTag)
+            if (suffix[0] == StorageKeys.RunTag)
             {
                 elements.Runs.Ignore();
             }
-            else if (suffix[0] != data.Types.Single?.Kind.Tag)
+            else
             {
-                hasRows = true;
-                if (!elements.IsBundled || !elements.Tree.Find(suffix).IsValid)
-                {
-                    elements.Load(suffix, RecordState.Read(scan.Value), data.Types.KindOf(suffix[0]) is { IsQueued: true });
-                }
+                elements.Load(suffix, RecordState.Read(scan.Value), data.Types.KindOf(suffix[0]) is { IsQueued: true });
             }
         }
-
-        if (hasRows && elements.IsBundled)
-        {
-            // A value masked them, in a version that did not list such keys, so who wrote the bundle knew nothing of them.
-            elements.WriteAnew();
-        }
-
-        elements.DigestSum = counts.DigestSum;
-        return elements;
     }
 }

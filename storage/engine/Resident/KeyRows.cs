@@ -1,5 +1,6 @@
-using System.Buffers.Binary;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -10,121 +11,154 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <param name="batch">Receives them.</param>
 internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch batch)
 {
+    /// <summary>A longer value has a row of its own, so that listing keys does not read it.</summary>
+    public const int InlineValueBytesMax = 8 * 1024;
+
     private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
+    private readonly RecordWriter _register = new();
+    private readonly RecordWriter _elements = new();
+    private readonly RecordWriter _head = new();
 
-    /// <summary>Writes the single record of a key, its own row and that of its deadline, as far as the store has others.
-    /// </summary>
-    public void WriteKey(KeyEntry entry)
+    /// <summary>Writes the head row of a key, its large value and its deadline row. Element rows must be written first.</summary>
+    /// <returns>Whether it has a large value now.</returns>
+    public bool WriteKey(KeyEntry entry)
     {
-        bool hasValue = !entry.Value.IsEmpty;
-        if (types.Single is { } type && (hasValue || entry.IsValueStored))
-        {
-            WriteRecord(entry, [type.Kind.Tag], entry.Value);
-        }
-
         long attention = entry.HasContent ? entry.Attention : Cell.NoDeadline;
         if (entry.StoredAttention != attention)
         {
             MoveDeadline(entry, attention);
         }
-        else if (hasValue && entry is { Elements: null, IsStored: true, IsValueStored: true })
-        {
-            return;
-        }
 
-        StorageKeys.WriteKey(_key, entry.Hash, entry.Name);
-        if (!entry.HasContent)
-        {
-            batch.Delete(_key.Written);
-            return;
-        }
-
-        _value.Clear();
-        BinaryPrimitives.WriteUInt16BigEndian(_value.Reserve(2), entry.Partition);
-        _value.WriteByte(types.TypeOf(entry)!.Order);
-        _value.WriteInt64(entry.Deadline);
-        CollectionRow.Write(_value, entry.Elements);
-        batch.Put(_key.Written, _value.Written);
-    }
-
-    /// <summary>Writes all of a key that is in memory as a whole, and has lost no element that the store has.</summary>
-    public void WriteWhole(KeyEntry entry)
-    {
+        var head = new HeadRow { TypeOrder = types.TypeOf(entry)?.Order, Deadline = entry.Deadline, Value = Encode(entry.Value, _value) };
         if (entry.Elements is { } elements)
         {
-            WriteElements(entry, elements);
-            if (elements.IsRegisterDirty)
+            head.Register = Encode(elements.Register, _register);
+            DescribeElements(elements, ref head);
+        }
+
+        bool isLarge = WriteHead(entry.Hash, entry.Name, head);
+        if (entry.HasLargeValueRow && !isLarge)
+        {
+            batch.Delete(StorageKeys.LargeValue(entry.Hash, entry.Name));
+        }
+
+        entry.HasLargeValueRow |= isLarge;
+        _value.Clear();
+        return isLarge;
+    }
+
+    /// <summary>Writes a head row, or deletes it if it is empty.</summary>
+    /// <returns>Whether the value went into a row of its own.</returns>
+    public bool WriteHead(ulong hash, ReadOnlySpan<byte> name, HeadRow head)
+    {
+        StorageKeys.WriteHead(_key, hash, name);
+        if (head.IsEmpty)
+        {
+            batch.Delete(_key.Written);
+            return false;
+        }
+
+        if (head.Value.Length > InlineValueBytesMax)
+        {
+            batch.Put(StorageKeys.LargeValue(hash, name), head.Value);
+            head = head with { Value = default, HasLargeValue = true };
+        }
+
+        head.Write(_head);
+        batch.Put(_key.Written, _head.Written);
+        return head.HasLargeValue;
+    }
+
+    /// <summary>Writes a key that is in memory as a whole and has no element rows yet.</summary>
+    public void WriteWhole(KeyEntry entry, ObjectIds ids)
+    {
+        entry.Elements?.IsBundled = CanBundle(entry.Elements);
+        if (entry.Elements is { IsBundled: false, Tree.Count: > 0 } elements)
+        {
+            elements.ObjectId = ids.Next(entry.Partition);
+            for (ElementTree.Position at = elements.Tree.First(); at.IsValid; at = at.Next())
             {
-                WriteRecord(entry, [StorageKeys.RegisterTag], elements.Register);
+                WriteRecord(entry, at.SuffixBytes, at.State);
             }
         }
 
         WriteKey(entry);
     }
 
-    /// <summary>Writes a record, or removes it when it is empty.</summary>
-    public void WriteRecord(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
-    {
-        if (state.IsEmpty)
-        {
-            batch.Delete(KeyOf(entry, suffix));
-            return;
-        }
-
-        _value.Clear();
-        state.Write(_value);
-        batch.Put(KeyOf(entry, suffix), _value.Written);
-    }
+    /// <summary>Writes an element row, or deletes it if the record is empty.</summary>
+    public void WriteRecord(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state) =>
+        WriteElement(entry, suffix, Encode(state, _value));
 
     /// <summary>Writes the record of an element in a block of <see cref="PackedElements"/>.</summary>
     public void WritePacked(KeyEntry entry, ReadOnlySpan<byte> block, int at)
     {
         _value.Clear();
         PackedElements.WriteRecord(block, at, _value);
-        batch.Put(KeyOf(entry, PackedElements.SuffixAt(block, at)), _value.Written);
+        WriteElement(entry, PackedElements.SuffixAt(block, at), _value.Written);
     }
 
     /// <summary>Whether the elements of a collection belong into an <see cref="ElementBundle"/>.</summary>
     public bool CanBundle(Collection elements) =>
         elements is { IsPaged: false, Tree: { IsPacked: true, Count: > 0 and int count } } && count <= bundledMax;
 
-    /// <summary>Writes all elements as one row, in place of those that the store has of them.</summary>
-    public void WriteBundle(KeyEntry entry, Collection elements)
+    /// <summary>Deletes the element rows of a key from one suffix up to another.</summary>
+    public void RemoveRange(KeyEntry entry, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
-        ReadOnlySpan<byte> block = elements.Tree.Packed;
-        for (int at = PackedElements.First; !elements.IsBundled && at < block.Length; at = PackedElements.Next(block, at))
+        if (entry.Elements is { ObjectId: not 0 and ulong id })
         {
-            if ((PackedElements.MarksAt(block, at) & ElementMarks.Stored) != 0)
-            {
-                batch.Delete(KeyOf(entry, PackedElements.SuffixAt(block, at)));
-            }
+            int space = StoredName.SpaceOf(entry.Name);
+            batch.DeleteRange(StorageKeys.Element(space, id, from), StorageKeys.Element(space, id, to));
         }
-
-        _value.Clear();
-        _value.WriteBytes(block);
-        PackedElements.MarkStored(_value.At(0, block.Length));
-        batch.Put(KeyOf(entry, []), _value.Written);
     }
 
-    public void RemoveBundle(KeyEntry entry) => batch.Delete(KeyOf(entry, []));
-
-    /// <summary>Removes the records of a key from one suffix up to another.</summary>
-    public void RemoveRange(KeyEntry entry, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
-        batch.DeleteRange(KeyOf(entry, from).ToArray(), KeyOf(entry, to));
-
-    private void WriteElements(KeyEntry entry, Collection elements)
+    /// <summary>Sets the bundle of a head row, or its object ID and summary. They are valid until the next call.</summary>
+    public void DescribeElements(Collection elements, ref HeadRow head)
     {
-        if (CanBundle(elements))
+        _elements.Clear();
+        if (elements.ObjectId != 0)
         {
-            WriteBundle(entry, elements);
-            elements.IsBundled = true;
+            CollectionRow.Of(elements).Write(_elements);
+            head.ObjectId = elements.ObjectId;
+            head.Summary = _elements.Written;
+        }
+        else if (elements.Tree.Count > 0)
+        {
+            Invariant.That(CanBundle(elements), "a collection without element rows fits into its head row");
+            _elements.WriteBytes(elements.Tree.Packed);
+            PackedElements.MarkStored(_elements.At(0, _elements.Length));
+            head.Bundle = _elements.Written;
+            head.HasCounters = elements.HasCounters;
+        }
+    }
+
+    private static ReadOnlySpan<byte> Encode(scoped in RecordState state, RecordWriter cell)
+    {
+        cell.Clear();
+        if (!state.IsEmpty)
+        {
+            state.Write(cell);
+        }
+
+        return cell.Written;
+    }
+
+    private void WriteElement(KeyEntry entry, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> cell)
+    {
+        // A flush may drop a collection while a part of it is written without the lock.
+        if (entry.Elements is not { ObjectId: not 0 and ulong id })
+        {
             return;
         }
 
-        for (ElementTree.Position at = elements.Tree.First(); at.IsValid; at = at.Next())
+        StorageKeys.WriteElement(_key, StoredName.SpaceOf(entry.Name), id, suffix);
+        if (cell.IsEmpty)
         {
-            WriteRecord(entry, at.SuffixBytes, at.State);
+            batch.Delete(_key.Written);
+        }
+        else
+        {
+            batch.Put(_key.Written, cell);
         }
     }
 
@@ -141,12 +175,5 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
             StorageKeys.WriteDeadline(_key, attention, entry.Partition, entry.Name);
             batch.Put(_key.Written, default);
         }
-    }
-
-    private ReadOnlySpan<byte> KeyOf(KeyEntry entry, scoped ReadOnlySpan<byte> suffix)
-    {
-        StorageKeys.WriteRecordPrefix(_key, entry.Partition, entry.Name);
-        _key.WriteBytes(suffix);
-        return _key.Written;
     }
 }

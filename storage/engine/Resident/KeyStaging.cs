@@ -70,7 +70,7 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
 
             if (CanStageRemoval(entry))
             {
-                WriteRemoval(_rows, entry);
+                _rows.WriteKey(entry);
                 shard.TryStageRemoval(entry, _batch);
                 _batch.Clear();
             }
@@ -79,7 +79,8 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
             {
                 _firstDeadline = Math.Min(_firstDeadline, entry.Attention);
                 bool wasBundled = entry.Elements is { IsBundled: true };
-                _rows.WriteWhole(entry);
+                entry.Elements?.IsBundled = true;
+                _rows.WriteKey(entry);
                 shard.TryStage(entry, _batch);
                 _batch.Clear();
 
@@ -103,19 +104,9 @@ internal sealed class KeyStaging(KeyTypeCatalog types, int bundledMax)
     /// <summary>What the store lists with a deadline would be woken when that passes.</summary>
     private static bool CanStageRemoval(KeyEntry entry) =>
         entry is { IsStored: true, IsBlank: true, Doubt: null, StoredAttention: Cell.NoDeadline } &&
-        entry.Elements is null or { IsBundled: true, IsSimple: true, IsRegisterDirty: false };
+        entry.Elements is null or { IsBundled: true, IsSimple: true };
 
     /// <summary>What has lost elements cannot be: woken and grown beyond memory, it would find them in the store.</summary>
     private static bool CanStage(KeyEntry entry) =>
         entry is { HasContent: true, Value.Length: < BlockSlabs.BlockBytesMax, Elements: null or { IsSimple: true, RemovedCount: 0 } };
-
-    private static void WriteRemoval(KeyRows rows, KeyEntry entry)
-    {
-        if (entry.Elements is not null)
-        {
-            rows.RemoveBundle(entry);
-        }
-
-        rows.WriteKey(entry);
-    }
 }

@@ -1,7 +1,7 @@
-using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Eviction;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -68,8 +68,7 @@ internal sealed class KeyspaceData
     /// <summary>The records that hold what no reader sees.</summary>
     public TombstoneTable Tombstones { get; } = new();
 
-    /// <summary>Stored keys that have a collection behind their value.</summary>
-    public MaskingKeys Masking { get; } = new();
+    public ObjectIds Objects { get; } = new();
 
     /// <summary>Where the store has deadlines to look at.</summary>
     public StoredDeadlines StoredDeadlines { get; } = new();
@@ -150,22 +149,38 @@ internal sealed class KeyspaceData
 
     /// <summary>Counts keys that only the store has, and adds them to the digest. The lock of their shard is held, or nobody else is
     /// there yet.</summary>
-    /// <param name="partition">Their partition.</param>
-    /// <param name="row">What a partition with only these keys has for its row.</param>
-    public void AddStored(ushort partition, ReadOnlySpan<byte> row)
+    public void AddStored(int space, ushort partition, Slice added)
     {
-        (long keys, long keysWithDeadline) = Partitions.AddRow(partition, row);
-        Databases.AddRow(partition, row[PartitionTable.RowBytes..]);
+        Partitions.Add(space, partition, added);
+        Databases.Add(space, partition, added);
         Shard shard = ShardOf(partition);
-        shard.Keys += keys;
-        shard.StoredKeys += keys;
-        shard.KeysWithDeadline += keysWithDeadline;
+        shard.Keys += added.Keys;
+        shard.StoredKeys += added.Keys;
+        shard.KeysWithDeadline += added.KeysWithDeadline;
+    }
+
+    /// <summary>Writes the slice rows of a partition; the lock of its shard is held.</summary>
+    public void WriteSlices(ushort partition, WriteBatch batch, RecordWriter row)
+    {
+        foreach ((int space, Slice slice) in Partitions.SlicesOf(partition))
+        {
+            slice.Keys = CountIn(space, partition);
+            slice.KeysWithDeadline = space != 0
+                ? Databases.CountsOf(space)?.KeysWithDeadline[partition] ?? 0
+                : Partitions.KeysWithDeadline[partition] - Databases.Counts.Sum(counts => counts.KeysWithDeadline[partition]);
+            slice.Write(row);
+            batch.Put(StorageKeys.Slice(space, partition), row.Written);
+        }
     }
 
     /// <summary>Who the key is that has this <see cref="StoredName"/>, which in database 0 is mostly what clients call
     /// it.
     /// </summary>
-    public KeyIdentity Identify(ReadOnlySpan<byte> name) => new(name, PartitionOf(name), HashOf(name));
+    public KeyIdentity Identify(ReadOnlySpan<byte> name)
+    {
+        ushort partition = PartitionOf(name);
+        return new KeyIdentity(name, partition, HashOf(partition, name));
+    }
 
     /// <summary>The partition of the key that a client calls so.</summary>
     public static ushort PartitionOf(ReadOnlySpan<byte> name) => KeyAddress.PartitionOf(name);
@@ -174,14 +189,15 @@ internal sealed class KeyspaceData
     public Shard ShardOf(ReadOnlySpan<byte> name) => ShardOf(PartitionOf(name));
 
     /// <summary>The place of a key in the order of SCAN, and in the table of its shard.</summary>
-    public ulong HashOf(ReadOnlySpan<byte> name) => HashOf(name, _hashSeed);
+    public ulong HashOf(ReadOnlySpan<byte> name) => HashOf(PartitionOf(name), name);
 
-    /// <summary>The same, for whoever knows the seed.</summary>
-    public static ulong HashOf(ReadOnlySpan<byte> name, long seed)
-    {
-        ulong hash = XxHash3.HashToUInt64(name, seed) >> 1;
-        return StoredName.SpaceOf(name) is not 0 and int space ? Databases.Place(hash, space) : hash;
-    }
+    /// <summary>The same, without computing the partition again.</summary>
+    public ulong HashOf(ushort partition, ReadOnlySpan<byte> name) => KeyHash.Of(partition, name, _hashSeed);
+
+    /// <summary>The existing keys of a space in a partition.</summary>
+    public long CountIn(int space, ushort partition) => Partitions.Keys[partition] == 0 ? 0
+        : space != 0 ? Databases.CountsOf(space)?.Keys[partition] ?? 0
+        : Math.Max(0, Partitions.Keys[partition] - Databases.CountNumberedIn(partition));
 
     public Shard ShardOf(ushort partition) => Shards[partition % Shards.Length];
 }

@@ -67,9 +67,7 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
         return EndAt(KeyQuery.End);
     }
 
-    private long CountIn(ushort partition) => query.Space != 0
-        ? data.Databases.CountsOf(query.Space)?.Keys[partition] ?? 0
-        : Math.Max(0, data.Partitions.Keys[partition] - data.Databases.CountNumberedIn(partition));
+    private long CountIn(ushort partition) => data.CountIn(query.Space, partition);
 
     private void AddSlice(ushort partition, ulong from, ulong to)
     {

@@ -5,7 +5,7 @@ using Marekvs.Abstractions.Storage;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// One pass over the keys of a partition. Those that only the store has, and that fit into a page, come with their rows, so nobody
+/// One pass over the keys of a partition. Those that only the store has come with their head rows, so nobody
 /// has to look them up one by one, and memory stays as it is.
 /// </summary>
 /// <remarks>Memory is asked first for the keys that the store may not have as they are. Of all others the store has from then
@@ -34,12 +34,16 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
         }
 
         RecordWriter rows = spare.TryDequeue(out RecordWriter? used) ? used : new RecordWriter(kept: 2 * PageBytes);
-        for (byte[]? from = StorageKeys.RecordsOf(partition); from is not null && StoreVersion() is { } version;)
+        foreach (int space in data.Databases.SpacesIn(partition))
         {
-            from = ReadPage(from, version, name => isWanted(name) && !ahead.Contains(name), rows);
-            foreach (PassedKey key in _page)
+            byte[] to = StorageKeys.Head(space, KeyHash.FirstOf(partition + 1));
+            for (byte[]? from = StorageKeys.Head(space, KeyHash.FirstOf(partition)); from is not null && StoreVersion() is { } version;)
             {
-                yield return key;
+                from = ReadPage(from, to, version, name => isWanted(name) && !ahead.Contains(name), rows);
+                foreach (PassedKey key in _page)
+                {
+                    yield return key;
+                }
             }
         }
 
@@ -70,88 +74,28 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
         }
     }
 
-    /// <returns>Where to go on, which is never among the rows of a key: they may be others by then. Null at the end.</returns>
-    private byte[]? ReadPage(byte[] from, long version, Func<byte[], bool> isWanted, RecordWriter rows)
+    /// <returns>Where to go on; null at the end.</returns>
+    private byte[]? ReadPage(byte[] from, byte[] to, long version, Func<byte[], bool> isWanted, RecordWriter rows)
     {
         _page.Clear();
         rows.Clear();
-        byte[]? last = null;
-        bool isListed = false;
-        int begun = 0;
-        using IStoreScan scan = store.ScanOnce(from, StorageKeys.RecordsOf(partition + 1));
-        for ((long bytes, int keys) = (0, 0); scan.MoveNext();)
+        using IStoreScan scan = store.ScanOnce(from, to);
+        for (long bytes = 0; scan.MoveNext(); bytes += scan.Key.Length + scan.Value.Length)
         {
-            ReadOnlySpan<byte> row = scan.Key;
-            ReadOnlySpan<byte> name = StorageKeys.NameIn(row, out ReadOnlySpan<byte> suffix);
-            bool isNext = last is null || !name.SequenceEqual(last);
             if (bytes >= PageBytes)
             {
-                return isNext ? StorageKeys.BeforeKeyOf(row) : EndWithin(row, isListed, isFirst: keys == 1);
+                return scan.Key.ToArray();
             }
 
-            if (isNext)
+            byte[] name = StorageKeys.NameIn(scan.Key).ToArray();
+            if (isWanted(name))
             {
-                (last, begun, keys) = (name.ToArray(), rows.Length, keys + 1);
-                if (isListed = isWanted(last))
-                {
-                    _page.Add(new PassedKey(last) { StoreVersion = version });
-                }
-            }
-
-            ReadOnlySpan<byte> value = scan.Value;
-            bytes += row.Length + value.Length;
-            if (isListed)
-            {
-                _page[^1] = Add(_page[^1], isNext ? FormOf(suffix) : FormOf(_page[^1].Form, suffix), suffix, value, rows, begun);
+                int begun = rows.Length;
+                rows.WriteBytes(scan.Value);
+                _page.Add(new PassedKey(name) { Head = rows.WrittenMemory[begun..], StoreVersion = version });
             }
         }
 
         return null;
     }
-
-    /// <summary>The page is full among the rows of a key. It begins the next page, or else has too many.</summary>
-    private byte[] EndWithin(ReadOnlySpan<byte> row, bool isListed, bool isFirst)
-    {
-        if (isListed && !isFirst)
-        {
-            _page.RemoveAt(_page.Count - 1);
-            return StorageKeys.BeforeKeyOf(row);
-        }
-
-        if (isListed)
-        {
-            _page[^1] = new PassedKey(_page[^1].Name);
-        }
-
-        return StorageKeys.BehindKeyOf(row);
-    }
-
-    private PassedKey Add(in PassedKey key, PassedRows form, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> value, RecordWriter rows, int begun)
-    {
-        if (suffix is [byte tag, ..] && data.Types.IsDerived(tag))
-        {
-            return key with { Form = form };
-        }
-
-        rows.WriteLength(suffix.Length);
-        rows.WriteBytes(suffix);
-        rows.WriteLength(value.Length);
-        rows.WriteBytes(value);
-        return key with { Form = form, Rows = rows.WrittenMemory[begun..], Count = key.Count + 1 };
-    }
-
-    private PassedRows FormOf(ReadOnlySpan<byte> first) => first switch
-    {
-        [] => PassedRows.Bundle,
-        [byte tag] when tag == data.Types.Single?.Kind.Tag => PassedRows.Value,
-        _ => PassedRows.Records,
-    };
-
-    /// <remarks>Which elements count where rows lie beside a bundle is for <see cref="KeyReader"/> to say.</remarks>
-    private static PassedRows FormOf(PassedRows before, ReadOnlySpan<byte> next) => before switch
-    {
-        PassedRows.Value or PassedRows.Records => PassedRows.Records,
-        PassedRows.Bundle when next is [StorageKeys.RegisterTag] => PassedRows.Bundle,
-        _ => PassedRows.None,
-    };
 }

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -11,55 +9,64 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class PartitionTable
 {
-    public const int RowBytes = 16 + (Limits.DigestBuckets * sizeof(ulong));
-
-    private static readonly ulong[] EmptyDigest = new ulong[Limits.DigestBuckets];
-
-    /// <summary>Null where nothing has ever been: a node with little data touches few partitions.</summary>
-    private readonly PartitionDigest?[] _digests = new PartitionDigest[Limits.Partitions];
+    private readonly Lock _growth = new();
     private readonly long[] _versions = new long[Limits.Partitions];
+
+    /// <summary>By space and partition; null where nothing has ever been.</summary>
+    private volatile Slice?[]?[] _slices = [];
 
     public readonly KeyEntry?[] DirtyKeys = new KeyEntry?[Limits.Partitions];
     public readonly bool[] IsQueued = new bool[Limits.Partitions];
     public readonly long[] Keys = new long[Limits.Partitions];
     public readonly long[] KeysWithDeadline = new long[Limits.Partitions];
 
-    public ReadOnlySpan<ulong> Digest(ushort partition) => _digests[partition] is { } digest ? digest.Sums : EmptyDigest.AsSpan();
+    /// <summary>The digest of all spaces together, which is what peers compare.</summary>
+    public ReadOnlySpan<ulong> Digest(ushort partition, Span<ulong> buckets)
+    {
+        buckets.Clear();
+        foreach (Slice?[]? slices in _slices)
+        {
+            slices?[partition]?.Digest.AddTo(buckets);
+        }
+
+        return buckets;
+    }
+
+    public Slice? Find(int space, ushort partition) => _slices is var slices && space < slices.Length ? slices[space]?[partition] : null;
+
+    public Slice SliceOf(int space, ushort partition) => Find(space, partition) ?? Create(space, partition);
+
+    public IEnumerable<(int Space, Slice Slice)> SlicesOf(ushort partition)
+    {
+        for (int space = 0; space < _slices.Length; space++)
+        {
+            if (Find(space, partition) is { } slice)
+            {
+                yield return (space, slice);
+            }
+        }
+    }
 
     /// <summary>Grows with every change of a digest.</summary>
     public long VersionOf(ushort partition) => Volatile.Read(ref _versions[partition]);
 
-    public void Toggle(ushort partition, ulong keyHash, ulong contribution)
+    public void Toggle(int space, ushort partition, ulong keyHash, ulong contribution)
     {
-        // Apart, or the compiler tests for null by reading the head of the digest, which nobody has fetched.
-        int bucket = (int)(keyHash % Limits.DigestBuckets);
-        if (_digests[partition] is { } digest)
-        {
-            digest.Sums[bucket] ^= contribution;
-        }
-        else
-        {
-            Buckets(partition)[bucket] = contribution;
-        }
-
+        SliceOf(space, partition).Digest.Toggle(keyHash, contribution);
         _versions[partition]++;
     }
 
     /// <summary>Has the processor fetch what a change of a key writes here. No lock need be held.</summary>
-    public void Fetch(ushort partition, ulong keyHash)
+    public void Fetch(int space, ushort partition, ulong keyHash)
     {
-        if (_digests[partition] is { } digest)
-        {
-            CacheLines.Fetch(ref digest.Sums[(int)(keyHash % Limits.DigestBuckets)]);
-        }
-
+        Find(space, partition)?.Digest.Fetch(keyHash);
         CacheLines.Fetch(ref _versions[partition]);
     }
 
     /// <summary>Forgets everything.</summary>
     public void Clear()
     {
-        Array.Clear(_digests);
+        _slices = [];
         for (int p = 0; p < _versions.Length; p++)
         {
             _versions[p]++;
@@ -71,45 +78,23 @@ internal sealed class PartitionTable
         Array.Clear(KeysWithDeadline);
     }
 
-    public void WriteRow(ushort partition, Span<byte> row)
+    /// <summary>Adds keys that only the store has.</summary>
+    public void Add(int space, ushort partition, Slice added)
     {
-        BinaryPrimitives.WriteInt64LittleEndian(row, Keys[partition]);
-        BinaryPrimitives.WriteInt64LittleEndian(row[8..], KeysWithDeadline[partition]);
-        ReadOnlySpan<ulong> digest = Digest(partition);
-        for (int i = 0; i < digest.Length; i++)
-        {
-            BinaryPrimitives.WriteUInt64LittleEndian(row[(16 + (i * 8))..], digest[i]);
-        }
-    }
-
-    /// <summary>Adds what <see cref="WriteRow"/> has written.</summary>
-    /// <returns>The counts in it.</returns>
-    public (long Keys, long KeysWithDeadline) AddRow(ushort partition, ReadOnlySpan<byte> row)
-    {
-        (long keys, long keysWithDeadline) = (BinaryPrimitives.ReadInt64LittleEndian(row), BinaryPrimitives.ReadInt64LittleEndian(row[8..]));
-        Keys[partition] += keys;
-        KeysWithDeadline[partition] += keysWithDeadline;
+        SliceOf(space, partition).Add(added);
+        Keys[partition] += added.Keys;
+        KeysWithDeadline[partition] += added.KeysWithDeadline;
         _versions[partition]++;
-        Span<ulong> digest = Buckets(partition);
-        for (int i = 0; i < digest.Length; i++)
+    }
+
+    private Slice Create(int space, ushort partition)
+    {
+        lock (_growth)
         {
-            digest[i] ^= BinaryPrimitives.ReadUInt64LittleEndian(row[(16 + (i * 8))..]);
+            Slice?[]?[] slices = _slices;
+            Array.Resize(ref slices, Math.Max(slices.Length, space + 1));
+            _slices = slices;
+            return (slices[space] ??= new Slice?[Limits.Partitions])[partition] = new Slice();
         }
-
-        return (keys, keysWithDeadline);
-    }
-
-    private Span<ulong> Buckets(ushort partition) => (_digests[partition] ??= new PartitionDigest()).Sums;
-
-    [InlineArray(Limits.DigestBuckets)]
-    private struct BucketSums
-    {
-        private ulong _first;
-    }
-
-    /// <summary>No array, whose length would be another wait for memory.</summary>
-    private sealed class PartitionDigest
-    {
-        public BucketSums Sums;
     }
 }

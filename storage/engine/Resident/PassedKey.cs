@@ -1,46 +1,35 @@
-using Marekvs.Abstractions.Crdt;
-
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>A key of a <see cref="PartitionPass"/>. It comes with all its rows or with none; they are valid until the next key is
-/// asked for.</summary>
+/// <summary>A key of a <see cref="PartitionPass"/>.</summary>
 /// <param name="Name">Its name.</param>
 internal readonly record struct PassedKey(byte[] Name)
 {
-    /// <summary>What its rows are.</summary>
-    public PassedRows Form { get; init; }
+    /// <summary>Its <see cref="HeadRow"/>, valid until the next key is asked for; empty if memory is ahead of the store.</summary>
+    public ReadOnlyMemory<byte> Head { get; init; }
 
-    /// <summary>Those that are not derived, in their order: of each the suffix and then the value, both behind their lengths.</summary>
-    public ReadOnlyMemory<byte> Rows { get; init; }
-
-    /// <summary>How many they are.</summary>
-    public int Count { get; init; }
-
-    /// <summary>See <see cref="Shard.StoreVersion"/>; of a time before the rows were read.</summary>
+    /// <summary>See <see cref="Shard.StoreVersion"/>; of a time before the row was read.</summary>
     public long StoreVersion { get; init; }
 
+    /// <summary>What the row holds.</summary>
+    public PassedRows Form => Head.IsEmpty ? PassedRows.None : HeadRow.Read(Head.Span) switch
+    {
+        { HasLargeValue: true } => PassedRows.None,
+        { HasCollection: false } => PassedRows.Value,
+        { Value.IsEmpty: true, Bundle.IsEmpty: false } => PassedRows.Bundle,
+        _ => PassedRows.None,
+    };
+
     /// <summary>The record of a value, or the <see cref="ElementBundle"/> of a small collection.</summary>
-    public ReadOnlySpan<byte> First => ValueOf(row: 0);
+    public ReadOnlySpan<byte> First => HeadRow.Read(Head.Span) is var head && head.Value.IsEmpty ? head.Bundle : head.Value;
 
     /// <summary>The register beside a bundle; empty where there is none.</summary>
-    public ReadOnlySpan<byte> Register => Count > 1 ? ValueOf(row: 1) : default;
-
-    private ReadOnlySpan<byte> ValueOf(int row)
-    {
-        var reader = new RecordReader(Rows.Span);
-        for (int passed = 0; passed <= 2 * row; passed++)
-        {
-            reader.ReadBytes(reader.ReadLength());
-        }
-
-        return reader.ReadBytes(reader.ReadLength());
-    }
+    public ReadOnlySpan<byte> Register => HeadRow.Read(Head.Span).Register;
 }
 
-/// <summary>What the rows of a <see cref="PassedKey"/> are.</summary>
+/// <summary>What the head row of a <see cref="PassedKey"/> holds.</summary>
 internal enum PassedRows : byte
 {
-    /// <summary>They have not come: memory knows better, or they are too many.</summary>
+    /// <summary>The key has to be looked up: memory is ahead of the store, or the key is large or has several types.</summary>
     None,
 
     /// <summary>A value and nothing else.</summary>
@@ -48,7 +37,4 @@ internal enum PassedRows : byte
 
     /// <summary>A bundle, and maybe a register.</summary>
     Bundle,
-
-    /// <summary>Other records, each in a row.</summary>
-    Records,
 }

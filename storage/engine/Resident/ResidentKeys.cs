@@ -13,7 +13,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     public KeyEntry GetOrAdd(ushort partition, ReadOnlySpan<byte> name)
     {
         Shard shard = data.ShardOf(partition);
-        ulong hash = data.HashOf(name);
+        ulong hash = data.HashOf(partition, name);
         KeyEntry? entry = shard.Find(hash, name);
         if (entry is null)
         {
@@ -28,7 +28,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     /// <summary>Takes a key in that was read from the store.</summary>
     public void Admit(Shard shard, KeyEntry entry, bool mayEvict = true)
     {
-        entry.IsCounted = entry.HasContent;
+        entry.IsCounted = entry.IsStored;
         entry.HasCountedDeadline = entry.IsCounted && entry.GivenDeadline != Cell.NoDeadline;
         MarkUsed(entry);
 
@@ -39,15 +39,6 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         shard.QueueDeadline(entry);
         shard.RestLater(entry);
         MakeRoom(shard, mayEvict);
-    }
-
-    /// <summary>A key was taken in that the store has records of and does not count: all of it was hidden when they were
-    /// written, and shows now. It counts from its next change on.</summary>
-    public static void Uncount(Shard shard, KeyEntry entry)
-    {
-        shard.ResidentStoredKeys -= entry.IsStored ? 1 : 0;
-        entry.IsStored = entry.IsCounted = entry.HasCountedDeadline = false;
-        entry.StoredAttention = Cell.NoDeadline;
     }
 
     /// <summary>Accounts for elements of a key that were read from the store.</summary>

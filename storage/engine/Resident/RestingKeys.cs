@@ -95,7 +95,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
     /// <summary>The bytes of a key; see <see cref="RestingForm"/>.</summary>
     public Span<byte> At(uint block) => _blocks.At(block);
 
-    public ulong HashOf(uint block) => KeyspaceData.HashOf(RestingForm.NameIn(_blocks.At(block)), hashSeed);
+    public ulong HashOf(uint block) => KeyHash.Of(RestingForm.PartitionIn(At(block)), RestingForm.NameIn(At(block)), hashSeed);
 
     /// <summary>What a key takes.</summary>
     public int CostOf(uint block) => _blocks.At(block).Length + PlaceCost;

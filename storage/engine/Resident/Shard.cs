@@ -135,7 +135,6 @@ internal sealed class Shard
         bool isStaged = IsStaged(block);
         KeyEntry entry = Resting.Take(hash, block);
         entry.IsStored = entry.IsCounted = true;
-        entry.IsValueStored = !entry.Value.IsEmpty;
         entry.HasCountedDeadline = entry.GivenDeadline != Cell.NoDeadline;
         entry.StoredAttention = entry.Attention;
         if (entry.Elements is { } elements)
@@ -176,7 +175,7 @@ internal sealed class Shard
     {
         foreach (byte[] name in Staged.NamesOf(partition))
         {
-            Find(KeyspaceData.HashOf(name, _hashSeed), name);
+            Find(KeyHash.Of(partition, name, _hashSeed), name);
         }
     }
 
@@ -408,7 +407,7 @@ internal sealed class Shard
         {
             foreach (byte[] name in Staged.NamesOf(partition))
             {
-                _nextFilter.Add(KeyspaceData.HashOf(name, _hashSeed));
+                _nextFilter.Add(KeyHash.Of(partition, name, _hashSeed));
             }
         }
     }

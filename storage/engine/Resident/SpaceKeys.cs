@@ -7,8 +7,6 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class SpaceKeys(KeyspaceData data, int space)
 {
-    private readonly (ulong First, ulong Last) _range = Databases.RangeOf(space);
-
     /// <summary>How many exist.</summary>
     public long Count => space == 0
         ? data.Keys - data.Databases.Counts.Sum(static counts => counts.All.Keys)
@@ -20,7 +18,7 @@ internal sealed class SpaceKeys(KeyspaceData data, int space)
     /// <summary>The rows of the store among which they are; null when memory has them all.</summary>
     public KeyPageRequest? FindStored() =>
         data.HasColdKeys && Awake().Count(static entry => entry.IsCounted) + data.Shards.Sum(shard => Resting(shard).Count) != Count
-            ? new KeyPageRequest(_range.First, int.MaxValue, _range.Last)
+            ? new KeyPageRequest(space, From: 0, int.MaxValue)
             : null;
 
     /// <summary>Those among these rows.</summary>
@@ -50,7 +48,7 @@ internal sealed class SpaceKeys(KeyspaceData data, int space)
     {
         List<T> found = [];
         List<T> page = [];
-        for (ulong? from = _range.First; from <= _range.Last; page.Clear())
+        for (ulong? from = 0; from is not null; page.Clear())
         {
             from = collectPage(from.Value, 1, page);
             found.AddRange(page.Where(belongs));

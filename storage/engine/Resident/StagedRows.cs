@@ -182,7 +182,7 @@ internal sealed class StagedRows
         for (ReadOnlySpan<byte> rest = _rows.Written; !rest.IsEmpty;)
         {
             Read(ref rest, out ReadOnlySpan<byte> key, out _);
-            if (key[0] == StorageKeys.RecordSpace)
+            if (key[0] == StorageKeys.Heads)
             {
                 names.Add(StorageKeys.NameIn(key).ToArray());
             }

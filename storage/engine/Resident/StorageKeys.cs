@@ -1,43 +1,40 @@
 using System.Buffers.Binary;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
 /// The keys under which the store holds everything, big-endian so that byte order is the wanted order.
 /// <code>
-/// 0x00 name                                            meta: "state" (see CheckpointState)
-/// 0x01 partition u16 | klen varint | key | suffix      a replicated record (canonical bytes of a Cell, or of the
-///                                                      register of a collection under tag 'm'); the suffix is a
-///                                                      tag and a name, see ElementSuffix. Without a suffix: all
-///                                                      elements of a small collection, see ElementBundle
-/// 0x02 hash u64 | key                                  one row per existing key: partition u16 | type order u8
-///                                                      | deadline i64 | n u8 | n x { tag u8, count varint }
-///                                                      | when n is not 0: digest u64 (XOR over the key's elements)
-///                                                      | flags u8, see CollectionRow
-/// 0x03 partition u16                                   keys u64 | keys with deadline u64 | 256 x digest u64 | the same
-///                                                      counts of each space of keys but the first, see Databases
-/// 0x04 deadline u64 | partition u16 | key              one row per key with a deadline of its own or of an element,
-///                                                      the earlier of the two; empty value
-/// 0x05 partition u16 | klen varint | key | suffix      one row per record that holds what no reader sees (see
-///                                                      TombstoneSweeper); empty value
-/// 0x06 key                                             one row per key whose value masks a collection (see MaskingKeys);
-///                                                      empty value
+/// 0x00 name                                        metadata: "state" (CheckpointState)
+/// 0x01 to 0x06                                     formats 1 and 2, see Migration
+/// 0x10 space u16 | hash u64 | key                  HeadRow; the hash begins with the partition, see KeyHash
+/// 0x11 space u16 | object ID u64 | suffix          an element (a Cell) of a collection that is too large for its head row;
+///                                                  the suffix is a tag and a name, see ElementSuffix
+/// 0x12 space u16 | hash u64 | key                  a value (a Cell) that is too large for its head row
+/// 0x13 space u16 | partition u16                   Slice: key counts and digest
+/// 0x14 deadline u64 | partition u16 | key          the earliest deadline of a key and its elements; empty value
+/// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones (TombstoneSweeper); empty value
+/// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
 /// </code>
 /// Derived records stand beside those they are derived from: under tag 2 deadline u64 | suffix for an element with
 /// a deadline of its own, under tag 3 how many elements lie where (see CollectionRuns), under the tag of an index what
 /// the index calls the element.
-/// The length before the key keeps the records of one key in one range that no other key's can enter.
 /// </summary>
 internal static class StorageKeys
 {
     public const byte MetaSpace = 0;
-    public const byte RecordSpace = 1;
-    public const byte KeySpace = 2;
-    public const byte PartitionSpace = 3;
-    public const byte DeadlineSpace = 4;
-    public const byte TombstoneSpace = 5;
-    public const byte MaskingSpace = 6;
+    public const byte Heads = 0x10;
+    public const byte Elements = 0x11;
+    public const byte LargeValues = 0x12;
+    public const byte Slices = 0x13;
+    public const byte DeadlineSpace = 0x14;
+    public const byte TombstoneSpace = 0x15;
+    public const byte Counters = 0x16;
+
+    /// <summary>Bytes before the name of a head row or a large value, and before the suffix of an element row.</summary>
+    public const int PrefixBytes = 1 + sizeof(ushort) + sizeof(ulong);
 
     /// <summary>The tag of a collection's own record: clear vector and time-to-live register.</summary>
     public const byte RegisterTag = (byte)'m';
@@ -59,24 +56,45 @@ internal static class StorageKeys
 
     public static ReadOnlySpan<byte> State => [MetaSpace, (byte)'s', (byte)'t', (byte)'a', (byte)'t', (byte)'e'];
 
-    /// <summary>Where the records of a partition begin, and those of the one before end.</summary>
-    public static byte[] RecordsOf(int partition) => [RecordSpace, (byte)(partition >> 8), (byte)partition];
+    public static ReadOnlySpan<byte> LastObjectId => [Counters, (byte)'o'];
 
-    public static void WriteRecordPrefix(RecordWriter writer, ushort partition, ReadOnlySpan<byte> name) =>
-        WritePrefix(writer, RecordSpace, partition, name);
+    /// <summary>The tables whose rows begin with a space.</summary>
+    public static ReadOnlySpan<byte> TablesBySpace => [Heads, Elements, LargeValues, Slices];
 
-    public static void WriteRecord(
-        RecordWriter writer, ushort partition, ReadOnlySpan<byte> name, byte tag, ReadOnlySpan<byte> element)
-    {
-        WriteRecordPrefix(writer, partition, name);
-        writer.WriteByte(tag);
-        writer.WriteBytes(element);
-    }
+    /// <summary>Where a space begins in one of <see cref="TablesBySpace"/>, and the one before it ends.</summary>
+    public static byte[] StartOf(byte table, int space) =>
+        space < StoredName.Spaces ? [table, (byte)(space >> 8), (byte)space] : [(byte)(table + 1)];
+
+    /// <summary>The key of a head row; without a name, the lower bound of those with a hash.</summary>
+    public static byte[] Head(int space, ulong hash, ReadOnlySpan<byte> name = default) => Row(Heads, space, hash, name);
+
+    public static void WriteHead(RecordWriter writer, ulong hash, ReadOnlySpan<byte> name) =>
+        WriteRow(writer, Heads, StoredName.SpaceOf(name), hash, name);
+
+    public static byte[] LargeValue(ulong hash, ReadOnlySpan<byte> name) => Row(LargeValues, StoredName.SpaceOf(name), hash, name);
+
+    public static byte[] Element(int space, ulong objectId, ReadOnlySpan<byte> suffix) => Row(Elements, space, objectId, suffix);
+
+    public static void WriteElement(RecordWriter writer, int space, ulong objectId, ReadOnlySpan<byte> suffix) =>
+        WriteRow(writer, Elements, space, objectId, suffix);
+
+    /// <summary>The hash in the key of a head row.</summary>
+    public static ulong HashIn(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadUInt64BigEndian(row[3..]);
+
+    /// <summary>The stored name in the key of a head row.</summary>
+    public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> row) => row[PrefixBytes..];
+
+    /// <summary>The suffix in the key of an element row.</summary>
+    public static ReadOnlySpan<byte> SuffixIn(ReadOnlySpan<byte> row) => row[PrefixBytes..];
 
     public static void WriteTombstone(
         RecordWriter writer, ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix)
     {
-        WritePrefix(writer, TombstoneSpace, partition, name);
+        writer.Clear();
+        writer.WriteByte(TombstoneSpace);
+        BinaryPrimitives.WriteUInt16BigEndian(writer.Reserve(2), partition);
+        writer.WriteLength(name.Length);
+        writer.WriteBytes(name);
         writer.WriteBytes(suffix);
     }
 
@@ -88,42 +106,10 @@ internal static class StorageKeys
         return (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), name, row[(3 + reader.Position)..].ToArray());
     }
 
-    /// <summary>The name of the key that a record's row belongs to.</summary>
-    public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> row) => NameIn(row, out _);
+    public static byte[] Slice(int space, ushort partition) => [.. StartOf(Slices, space), (byte)(partition >> 8), (byte)partition];
 
-    /// <summary>The same, and which of its records it is.</summary>
-    public static ReadOnlySpan<byte> NameIn(ReadOnlySpan<byte> row, out ReadOnlySpan<byte> suffix)
-    {
-        var reader = new RecordReader(row[3..]);
-        ReadOnlySpan<byte> name = reader.ReadBytes(reader.ReadLength());
-        suffix = reader.ReadRest();
-        return name;
-    }
-
-    /// <summary>What lies before all records of the key that a row belongs to, and behind those of others.</summary>
-    public static byte[] BeforeKeyOf(ReadOnlySpan<byte> row)
-    {
-        NameIn(row, out ReadOnlySpan<byte> suffix);
-        return [.. row[..^suffix.Length]];
-    }
-
-    /// <summary>What lies behind them.</summary>
-    public static byte[] BehindKeyOf(ReadOnlySpan<byte> row) => [.. BeforeKeyOf(row), BehindAllTags];
-
-    public static void WriteKey(RecordWriter writer, ulong hash, ReadOnlySpan<byte> name)
-    {
-        writer.Clear();
-        writer.WriteByte(KeySpace);
-        BinaryPrimitives.WriteUInt64BigEndian(writer.Reserve(8), hash);
-        writer.WriteBytes(name);
-    }
-
-    public static byte[] Partition(ushort partition)
-    {
-        byte[] key = [PartitionSpace, 0, 0];
-        BinaryPrimitives.WriteUInt16BigEndian(key.AsSpan(1), partition);
-        return key;
-    }
+    public static (int Space, ushort Partition) ReadSlice(ReadOnlySpan<byte> row) =>
+        (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), BinaryPrimitives.ReadUInt16BigEndian(row[3..]));
 
     /// <summary>The suffix of the derived record of an element's own deadline.</summary>
     public static byte[] ElementDeadline(long deadline, ReadOnlySpan<byte> suffix)
@@ -150,12 +136,24 @@ internal static class StorageKeys
         writer.WriteBytes(name);
     }
 
-    private static void WritePrefix(RecordWriter writer, byte space, ushort partition, ReadOnlySpan<byte> name)
+    private static byte[] Row(byte table, int space, ulong number, ReadOnlySpan<byte> rest)
+    {
+        byte[] row = new byte[PrefixBytes + rest.Length];
+        Fill(row, table, space, number, rest);
+        return row;
+    }
+
+    private static void WriteRow(RecordWriter writer, byte table, int space, ulong number, ReadOnlySpan<byte> rest)
     {
         writer.Clear();
-        writer.WriteByte(space);
-        BinaryPrimitives.WriteUInt16BigEndian(writer.Reserve(2), partition);
-        writer.WriteLength(name.Length);
-        writer.WriteBytes(name);
+        Fill(writer.Reserve(PrefixBytes + rest.Length), table, space, number, rest);
+    }
+
+    private static void Fill(Span<byte> row, byte table, int space, ulong number, ReadOnlySpan<byte> rest)
+    {
+        row[0] = table;
+        BinaryPrimitives.WriteUInt16BigEndian(row[1..], (ushort)space);
+        BinaryPrimitives.WriteUInt64BigEndian(row[3..], number);
+        rest.CopyTo(row[PrefixBytes..]);
     }
 }

@@ -35,8 +35,7 @@ internal sealed class StorePurge
             return null;
         }
 
-        foreach (byte space in (ReadOnlySpan<byte>)[
-            StorageKeys.RecordSpace, StorageKeys.KeySpace, StorageKeys.PartitionSpace, StorageKeys.DeadlineSpace])
+        foreach (byte space in (ReadOnlySpan<byte>)[.. StorageKeys.TablesBySpace, StorageKeys.DeadlineSpace])
         {
             batch.DeleteRange([space], [(byte)(space + 1)]);
         }

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
 using Microsoft.Extensions.Logging;
@@ -77,12 +76,13 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
 
         try
         {
-            using IStoreScan scan = store.Scan([StorageKeys.KeySpace], [StorageKeys.KeySpace + 1]);
+            using IStoreScan scan = store.ScanOnce([StorageKeys.Heads], [StorageKeys.Heads + 1]);
             while (!_closing && scan.MoveNext())
             {
-                Shard shard = data.ShardOf(BinaryPrimitives.ReadUInt16BigEndian(scan.Value));
+                ulong hash = StorageKeys.HashIn(scan.Key);
+                Shard shard = data.ShardOf(KeyHash.PartitionOf(hash));
                 List<ulong> hashes = learnt[shard.Index];
-                hashes.Add(BinaryPrimitives.ReadUInt64BigEndian(scan.Key[1..]));
+                hashes.Add(hash);
                 if (hashes.Count == AtOnce)
                 {
                     Teach(shard, hashes, isLast: false);

@@ -20,6 +20,8 @@ public sealed class StoredDataTests
     [DataRow("format1/litedb", "litedb")]
     [DataRow("format1/memory", "memory")]
     [DataRow("format1/gossip", "rocksdb", DisplayName = "format1, a member of a cluster of two")]
+    [DataRow("format2/rocksdb", "rocksdb")]
+    [DataRow("format2/gossip", "memory", DisplayName = "format2, a member of a cluster of two, with conflicts and tombstones")]
     public async Task Directory_OfAnEarlierVersion_AnswersAsItDid(string fixture, string storage)
     {
         using var data = new TemporaryDirectory();
@@ -32,6 +34,19 @@ public sealed class StoredDataTests
         Assert.AreEqual(0, await node.StopAsync(), node.Log);
         await node.RestartAsync();
         AssertAnswers(node, fixture);
+    }
+
+    /// <summary>LiteDB is the slowest store, so the kill is most likely to fall into its migration.</summary>
+    [TestMethod]
+    public async Task Directory_WhoseMigrationWasKilled_AnswersAsItDid()
+    {
+        using var data = new TemporaryDirectory();
+        await ZipFile.ExtractToDirectoryAsync(Path.Combine(Fixtures, "format2/litedb.zip"), data.Path);
+        using NodeProcess node = NodeProcess.Begin(new NodeSettings { DataDirectory = data.Path, Storage = "litedb" });
+        await Eventually.HoldsAsync("the migration begins", () => node.Log.Contains("Migrating the store", StringComparison.Ordinal));
+        node.Kill();
+        await node.RestartAsync();
+        AssertAnswers(node, "format2/litedb");
     }
 
     private static void AssertAnswers(NodeProcess node, string fixture)

@@ -292,7 +292,7 @@ public sealed class BulkLoaderTests : IAsyncDisposable
     {
         await runner.Keyspace.CheckpointAsync();
         List<string> rows = [];
-        using IStoreScan scan = runner.Store.Scan([StorageKeys.RecordSpace], [StorageKeys.TombstoneSpace]);
+        using IStoreScan scan = runner.Store.Scan([StorageKeys.Heads], [StorageKeys.TombstoneSpace]);
         while (scan.MoveNext())
         {
             rows.Add($"{Convert.ToHexString(scan.Key)} {Convert.ToHexString(scan.Value)}");

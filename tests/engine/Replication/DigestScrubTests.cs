@@ -24,7 +24,7 @@ public sealed class DigestScrubTests
         runner.Run("SET k v");
         ushort partition = PartitionOf("k");
         ulong[] right = Digest(runner, partition);
-        runner.Keyspace.Data.Partitions.Toggle(partition, keyHash: 7, contribution: 42);
+        runner.Keyspace.Data.Partitions.Toggle(space: 0, partition, keyHash: 7, contribution: 42);
         await ScrubAsync(runner);
         Assert.AreEqual(1, runner.Keyspace.Statistics.DigestMismatches);
         CollectionAssert.AreEqual(right, Digest(runner, partition));
@@ -180,17 +180,16 @@ public sealed class DigestScrubTests
     private static void Spoil(IStore store, string key)
     {
         ushort partition = PartitionOf(key);
-        var prefix = new Abstractions.Crdt.RecordWriter();
-        StorageKeys.WriteRecordPrefix(prefix, partition, Encoding.Latin1.GetBytes(key));
+        byte[] from = key == "large" ? StorageKeys.Element(0, ObjectIds.FirstOf(partition), []) : StorageKeys.Head(0, KeyHash.FirstOf(partition));
         byte[] row;
         byte[] value;
-        using (IStoreScan scan = store.Scan(prefix.Written, [.. prefix.Written, byte.MaxValue]))
+        using (IStoreScan scan = store.Scan(from, []))
         {
             do
             {
                 Assert.IsTrue(scan.MoveNext());
             }
-            while (scan.Key[prefix.Length..] is [< (byte)'a', ..]);
+            while (scan.Key[StorageKeys.PrefixBytes..] is [< (byte)'a', ..]);
             (row, value) = (scan.Key.ToArray(), scan.Value.ToArray());
         }
 

@@ -168,7 +168,7 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         await FillAsync(["SET {p}# v", "SET {q}# v"]);
         ushort[] partitions = [.. new[] { Partition, KeyAddress.PartitionOf("q"u8) }.Order()];
         var damage = new WriteBatch();
-        using (IStoreScan rows = _store.Scan(StorageKeys.RecordsOf(partitions[0]), []))
+        using (IStoreScan rows = _store.Scan(StorageKeys.Head(space: 0, KeyHash.FirstOf(partitions[0])), []))
         {
             Assert.IsTrue(rows.MoveNext());
             damage.Put(rows.Key, rows.Value[..3]);
@@ -240,7 +240,7 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         Assert.IsFalse(sums.AsSpan().ContainsAnyExcept(0ul));
 
         await _runner.Keyspace.CheckpointAsync();
-        foreach (byte space in (byte[])[StorageKeys.RecordSpace, StorageKeys.KeySpace, StorageKeys.DeadlineSpace])
+        foreach (byte space in (byte[])[StorageKeys.Heads, StorageKeys.Elements, StorageKeys.LargeValues, StorageKeys.DeadlineSpace])
         {
             using IStoreScan rows = _store.Scan([space], [(byte)(space + 1)]);
             Assert.IsFalse(rows.MoveNext(), $"rows of space {space}");

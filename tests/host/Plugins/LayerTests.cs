@@ -11,7 +11,7 @@ public sealed class LayerTests
     /// <summary>From the lowest to the highest; the last is the project's own directory, which puts the rest together.
     /// </summary>
     private static readonly string[][] Engine =
-        [["Journal"], ["Resident", "Eviction"], ["Causality"], ["Execution"], ["Redo", "Replication"], ["Checkpoints"], ["Export"], [""]];
+        [["Journal"], ["Resident", "Eviction"], ["Causality"], ["Execution"], ["Redo", "Replication"], ["Checkpoints"], ["Export", "Migration"], [""]];
 
     private static readonly string[][] Gossip =
     [

@@ -1,0 +1,168 @@
+using System.IO.Compression;
+using System.Runtime.InteropServices;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Modules.Hashes;
+using Marekvs.Modules.Lists;
+using Marekvs.Modules.Sets;
+using Marekvs.Modules.Streams;
+using Marekvs.Modules.Strings;
+using Marekvs.Modules.Zsets;
+using Marekvs.Storage.Engine.Checkpoints;
+using Marekvs.Storage.Engine.Migration;
+using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Memory;
+using Marekvs.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>Migrates stores that earlier versions wrote. They also hold HyperLogLogs, whose module is not loaded here.</summary>
+[TestClass]
+public sealed class StoreMigrationTests : IAsyncDisposable
+{
+    private const string Format2 = "format2/gossip";
+
+    private readonly KeyspaceRunner _runner = new(
+        new StringsModule(), new HashesModule(), new ListsModule(), new SetsModule(), new ZsetsModule(), new StreamsModule());
+
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
+
+    [TestMethod]
+    [DataRow("format1/memory")]
+    [DataRow(Format2)]
+    public void Migration_KeepsCountsDigestsDeadlinesAndMarks(string fixture)
+    {
+        SortedStore old = Load(fixture);
+        SortedStore store = Migrate(old.Clone(), batchBytes: 50_000);
+        Assert.IsEmpty(Rows(store, LegacyLayout.Records, StorageKeys.Heads));
+        Assert.AreEqual(old.Watermark, store.Watermark);
+        Assert.AreEqual(Names(old, LegacyLayout.Deadlines), Names(store, StorageKeys.DeadlineSpace));
+        Assert.AreEqual(Names(old, LegacyLayout.Tombstones), Names(store, StorageKeys.TombstoneSpace));
+        ILookup<ushort, Slice> slices = Rows(store, StorageKeys.Slices)
+            .ToLookup(row => StorageKeys.ReadSlice(row.Key).Partition, row => Slice.Read(row.Value));
+        foreach ((byte[] key, byte[] row) in Rows(old, LegacyLayout.Partitions))
+        {
+            ulong[] sums = new ulong[2 + Limits.DigestBuckets];
+            foreach (Slice slice in slices[LegacyLayout.PartitionIn(key)])
+            {
+                (sums[0], sums[1]) = (sums[0] + (ulong)slice.Keys, sums[1] + (ulong)slice.KeysWithDeadline);
+                slice.Digest.AddTo(sums.AsSpan(2));
+            }
+
+            Assert.IsTrue(row.AsSpan().StartsWith(MemoryMarshal.AsBytes(sums.AsSpan())), Convert.ToHexString(key));
+        }
+    }
+
+    [TestMethod]
+    [DataRow(1)]
+    [DataRow(2)]
+    public void Migration_KilledAfterEveryBatch_GivesTheSameRows(int seed)
+    {
+        SortedStore store = Load(Format2);
+        Assert.IsNotEmpty(Rows(store, LegacyLayout.Tombstones));
+        string expected = Dump(Migrate(store.Clone(), int.MaxValue));
+        var random = new Random(seed);
+        List<SortedStore> crashes = [];
+        store.AfterCommit = () => crashes.Add(store.Clone());
+        Migrate(store, random.Next(4000, 12_000));
+
+        Assert.IsTrue(crashes.Exists(crash => MigrationCursor.Find(crash) is { Suspended.Length: > 0 }), "a batch ends within a collection");
+        foreach ((int batch, SortedStore crash) in crashes.Index())
+        {
+            Assert.AreEqual(6, crash.Get(StorageKeys.State)![0], "older versions refuse it");
+            Assert.AreEqual(expected, Dump(Migrate(crash, 1 << random.Next(10, 18))), $"after batch {batch}");
+        }
+    }
+
+    [TestMethod]
+    public void LargeCollections_AreMovedInBoundedSteps_WithProgress()
+    {
+        SortedStore store = Load("format1/memory");
+        List<long> sizes = [store.SizeBytes];
+        List<double> progress = [];
+        store.AfterCommit = () => sizes.Add(store.SizeBytes);
+        Migrate(store, batchBytes: 50_000, (done, total) => progress.Add((double)done / total));
+
+        Assert.IsLessThan(110_000, sizes.Zip(sizes.Skip(1), static (before, after) => after - before).Max());
+        Assert.IsLessThan(1.25 * sizes[0], sizes.Max());
+        CollectionAssert.AreEqual(progress.Order().ToList(), progress);
+        Assert.IsTrue(progress is [0, .., 1] && progress.Distinct().Count() > 3);
+    }
+
+    [TestMethod]
+    public void DamagedRecord_IsCopied_AndOtherKeysAreMigrated()
+    {
+        SortedStore store = Load(Format2);
+        int rows = Migrate(store.Clone(), int.MaxValue).Count;
+        Put(store, [.. PrefixOf("text"u8), LegacyLayout.StringTag], [0, 1, 2]);
+        Assert.AreEqual(rows, Migrate(store, int.MaxValue).Count);
+        Assert.AreEqual("000102", Convert.ToHexString(HeadOf(store, "text"u8).Value));
+    }
+
+    [TestMethod]
+    public void Bundle_BesideRowsThatItsWriterDidNotKnow_IsMergedWithThem()
+    {
+        SortedStore store = Load(Format2);
+        byte[] bundle = store.Get(PrefixOf("padded"u8))!;
+        byte[] suffix = LegacyBundle.Read(bundle)[0].Suffix;
+        Put(store, PrefixOf("bighash"u8), bundle);
+        Put(store, [.. PrefixOf("bighash"u8), .. suffix], store.Get([.. PrefixOf("text"u8), LegacyLayout.StringTag])!);
+
+        HeadRow head = HeadOf(Migrate(store, batchBytes: 4000), "bighash"u8);
+        Assert.Contains((suffix[0], 302L), CollectionRow.Read(head.Summary).Counts);
+        Assert.AreEqual(LegacyBundle.Read(bundle)[0].State.Dot, RecordState.Read(store.Get(StorageKeys.Element(0, head.ObjectId, suffix))).Dot);
+    }
+
+    private static byte[] PrefixOf(ReadOnlySpan<byte> name) =>
+        [.. LegacyLayout.StartOf(LegacyLayout.Records, KeyspaceData.PartitionOf(name)), (byte)name.Length, .. name];
+
+    private static void Put(SortedStore store, byte[] key, byte[] value)
+    {
+        var batch = new WriteBatch();
+        batch.Put(key, value);
+        store.Commit(batch);
+    }
+
+    private static SortedStore Load(string fixture)
+    {
+        using var directory = new TemporaryDirectory();
+        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Stored", fixture + ".zip"), directory.Path);
+        using IStore files = new MemoryProvider().Open(new StorageContext(
+            Path.Combine(directory.Path, "store-memory"), new ProviderSettings([], new Dictionary<string, string>()), NullLogger.Instance));
+        var batch = new WriteBatch { Watermark = files.Watermark };
+        Rows(files, 0, byte.MaxValue).ForEach(row => batch.Put(row.Key, row.Value));
+        var store = new SortedStore();
+        store.Commit(batch);
+        return store;
+    }
+
+    private static List<(byte[] Key, byte[] Value)> Rows(IStore store, byte table, byte? end = null)
+    {
+        List<(byte[] Key, byte[] Value)> rows = [];
+        using IStoreScan scan = store.Scan([table], [end ?? (byte)(table + 1)]);
+        while (scan.MoveNext())
+        {
+            rows.Add((scan.Key.ToArray(), scan.Value.ToArray()));
+        }
+
+        return rows;
+    }
+
+    private static string Names(SortedStore store, byte table) => string.Join('\n', Rows(store, table).Select(row => Convert.ToHexString(row.Key[1..])));
+
+    private static string Dump(SortedStore store) =>
+        string.Join('\n', Rows(store, 0, byte.MaxValue).Select(row => $"{Convert.ToHexString(row.Key)} {Convert.ToHexString(row.Value)}"));
+
+    private HeadRow HeadOf(SortedStore store, ReadOnlySpan<byte> name) =>
+        HeadRow.Read(store.Get(StorageKeys.Head(0, _runner.Keyspace.Data.HashOf(name), name)));
+
+    private SortedStore Migrate(SortedStore store, int batchBytes, Action<long, long>? advance = null)
+    {
+        KeyspaceData data = _runner.Keyspace.Data;
+        data.Objects.Load(store);
+        new StoreMigration(data, store, batchBytes, (done, total) => advance?.Invoke(done, total), _runner.Time, NullLogger.Instance)
+            .Run(CheckpointState.Read(store.Get(StorageKeys.State)));
+        return store;
+    }
+}
