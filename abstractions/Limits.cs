@@ -36,6 +36,10 @@ public static class Limits
     /// <summary>A reusable buffer that grew beyond this is given back after use.</summary>
     public const int ScratchBytesKept = 256 * 1024;
 
+    /// <summary>The memory that one command may hold besides its request and its reply.</summary>
+    /// <param name="memoryMax">The memory for data.</param>
+    public static long WorkingBytes(long memoryMax) => Math.Clamp(memoryMax / 8, 256 * 1024, 128 * 1024 * 1024);
+
     /// <summary>A batch on its way to the store is committed at about this size.</summary>
     public const int BatchBytes = 512 * 1024;
 

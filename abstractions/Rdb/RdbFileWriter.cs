@@ -20,7 +20,7 @@ public sealed class RdbFileWriter
     public RdbFileWriter(Stream file, bool isForValkey)
     {
         _file = file;
-        _writer = new RdbWriter { Sink = Take, IsForValkey = isForValkey };
+        _writer = new RdbWriter { IsStreamed = true, Sink = Take, IsForValkey = isForValkey };
         _writer.WriteBytes(isForValkey ? "VALKEY080"u8 : "REDIS0010"u8);
     }
 

@@ -27,13 +27,13 @@ public sealed class RdbWriter
 
     /// <summary>Whether the value goes into a file as it is written: it may be larger than memory, and a key whose value
     /// is not begun is left out.</summary>
-    public bool IsStreamed => Sink is not null;
+    public bool IsStreamed { get; internal init; }
 
     /// <summary>Whether Valkey from 9.0 on reads it, which has its own encodings for what came after Redis 7.2.</summary>
     public bool IsForValkey { get; internal init; }
 
-    /// <summary>Takes the parts of a file.</summary>
-    internal Action<ReadOnlySpan<byte>>? Sink { get; init; }
+    /// <summary>Takes the output part by part; <see cref="Written"/> is only the rest then.</summary>
+    public Action<ReadOnlySpan<byte>>? Sink { get; init; }
 
     /// <summary>The next key of a file: its deadline stands before the type of its value, and its name behind.</summary>
     internal (byte[] Name, long Deadline)? NextKey { get; set; }
@@ -132,7 +132,7 @@ public sealed class RdbWriter
 
     private void DrainPart()
     {
-        if (_bytes.Length >= PartBytes && IsStreamed)
+        if (_bytes.Length >= PartBytes && Sink is not null)
         {
             Drain();
         }

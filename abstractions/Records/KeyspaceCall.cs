@@ -142,6 +142,10 @@ public abstract class KeyspaceCall
     /// sliced run itself.</returns>
     public virtual bool TryRunInSlices() => false;
 
+    /// <summary>Whether <see cref="Key.Discard"/> should run in slices: in a cluster, it resets each counter of a collection by name.</summary>
+    /// <param name="key">The key.</param>
+    public virtual bool IsCostlyToDiscard(Key key) => false;
+
     /// <summary>See <see cref="Key.IsLarge"/>.</summary>
     /// <param name="key">The key.</param>
     public virtual bool IsLarge(Key key) => false;
@@ -156,6 +160,18 @@ public abstract class KeyspaceCall
     /// keyspace.</summary>
     /// <param name="name">The key's name.</param>
     public abstract Key Open(ReadOnlySpan<byte> name);
+
+    /// <summary>Opens a key that need not stay in memory, for a write command with many sources. The result must not be written to,
+    /// and may not show later writes.</summary>
+    /// <param name="name">The key's name.</param>
+    public virtual Key OpenToRead(ReadOnlySpan<byte> name) => Open(name);
+
+    /// <summary>The memory that a handler may hold besides its request and its reply.</summary>
+    public virtual long WorkingBytes => long.MaxValue;
+
+    /// <summary>Creates a seekable file for intermediate results beyond <see cref="WorkingBytes"/>. Disposing it deletes it.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public virtual Stream CreateScratchFile() => new MemoryStream();
 
     /// <summary>See <see cref="Key.Type"/>.</summary>
     /// <param name="key">The key.</param>

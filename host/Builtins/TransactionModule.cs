@@ -86,14 +86,14 @@ internal sealed class TransactionModule : IModule
 
         for (int i = 1; i < call.Args.Count; i++)
         {
-            call.Open(call.Args[i]);
+            call.Keyspace.OpenToRead(call.Args[i]);
         }
 
         Transaction transaction = session.Transaction.Commands;
         var watches = new List<KeyWatch>();
         for (int i = 1; i < call.Args.Count; i++)
         {
-            Key key = call.Open(call.Args[i]);
+            Key key = call.Keyspace.OpenToRead(call.Args[i]);
             byte[] name = call.Keyspace.StoredNameOf(key);
             bool isWatched = transaction.Watches.Concat(watches).Any(watch => watch.Name.AsSpan().SequenceEqual(name));
             if (!isWatched && call.Keyspace.Watch(key) is { } watch)

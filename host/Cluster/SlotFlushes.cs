@@ -1,13 +1,15 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
+using Marekvs.Host.Connections;
 
 namespace Marekvs.Host.Cluster;
 
 /// <summary>SFLUSH and CLUSTER FLUSHSLOT. Each is one DEL of the keys that this node has in the slots: they go on all
-/// nodes, and what others write meanwhile stays.</summary>
+/// nodes, and what others write meanwhile stays. Too many keys for one call are left to a <see cref="SlotSweep"/>.</summary>
 internal sealed class SlotFlushes(ServerContext server)
 {
     /// <summary>Empties those of some slots that this node is the first owner of, in the selected database.</summary>
@@ -31,17 +33,17 @@ internal sealed class SlotFlushes(ServerContext server)
 
         var own = new SlotSet(
             SlotRanges.OfSelf(server.Cluster.View).Where(slot => asked.Contains(slot) && server.Cluster.Holds(slot)));
-        Delete(call, own);
+        var reply = new RespWriter();
         List<(int First, int Last)> ranges = own.Ranges();
-        call.Writer.Array(ranges.Count);
+        reply.Array(ranges.Count);
         foreach ((int first, int last) in ranges)
         {
-            call.Writer.Array(2);
-            call.Writer.Integer(first);
-            call.Writer.Integer(last);
+            reply.Array(2);
+            reply.Integer(first);
+            reply.Integer(last);
         }
 
-        return Reply.Written;
+        return Delete(call, own, [call.Database], reply.Written.ToArray());
     }
 
     /// <summary>Empties a slot in all databases.</summary>
@@ -67,19 +69,9 @@ internal sealed class SlotFlushes(ServerContext server)
             return server.ViewFor(call.Session).Redirect(slot);
         }
 
-        int selected = call.Database;
-        var slots = new SlotSet(slot);
-        for (int database = 0; database < call.Keyspace.Databases; database++)
-        {
-            if (call.Keyspace.CountKeys(database) > 0)
-            {
-                call.Keyspace.Database = database;
-                Delete(call, slots);
-            }
-        }
-
-        call.Keyspace.Database = selected;
-        return Reply.Ok;
+        KeyspaceCall keyspace = call.Keyspace;
+        int[] databases = [.. Enumerable.Range(0, keyspace.Databases).Where(database => keyspace.CountKeys(database) > 0)];
+        return Delete(call, new SlotSet(slot), databases, [.. "+OK\r\n"u8]);
     }
 
     private static string? AddRange(SlotSet slots, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
@@ -103,16 +95,41 @@ internal sealed class SlotFlushes(ServerContext server)
     private static bool IsMode(ReadOnlySpan<byte> word) =>
         Ascii.EqualsIgnoreCase(word, "SYNC"u8) || Ascii.EqualsIgnoreCase(word, "ASYNC"u8);
 
-    private static void Delete(in CommandCall call, SlotSet slots)
+    private Reply Delete(in CommandCall call, SlotSet slots, int[] databases, byte[] reply)
     {
-        List<byte[]> names = [];
-        SlotKeys.Visit(call.Keyspace, slots, names.Add);
-        foreach (byte[] name in names)
+        KeyspaceCall keyspace = call.Keyspace;
+        Session? waiting = call.IsNested ? null : call.Session as Session;
+        long room = waiting is null ? long.MaxValue : keyspace.WorkingBytes;
+        int selected = call.Database;
+        List<(int Database, byte[] Name)> keys = [];
+        foreach (int database in databases)
         {
-            if (call.Open(name).Delete())
+            keyspace.Database = database;
+            SlotKeys.Visit(keyspace, slots, name =>
             {
-                call.Keyspace.Notify(KeyspaceEvents.Generic, "del", name);
-            }
+                room -= SlotSweep.BytesPerKey + name.Length;
+                if (room >= 0)
+                {
+                    keys.Add((database, name));
+                }
+            });
         }
+
+        if (room < 0)
+        {
+            var sweep = new SlotSweep(server.Keyspace, slots, waiting!.Ticket);
+            keyspace.AfterCommit(() => waiting.ReplyLater(server.Jobs.Run(async stop => await sweep.RunAsync(databases, stop) ?? reply)));
+            return Reply.None;
+        }
+
+        foreach ((int database, byte[] name) in keys)
+        {
+            keyspace.Database = database;
+            SlotSweep.Delete(keyspace, name);
+        }
+
+        keyspace.Database = selected;
+        call.Writer.Raw(reply);
+        return Reply.Written;
     }
 }

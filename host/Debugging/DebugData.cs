@@ -23,12 +23,13 @@ internal sealed class DebugData(ServerContext server)
             return Reply.Error("ERR no such key"u8);
         }
 
-        var writer = new RdbWriter();
+        long length = 0;
+        var writer = new RdbWriter { Sink = part => length += part.Length };
         type.Rdb?.Write(key, writer);
         long idle = call.Keyspace.IdleMilliseconds(key) / 1000;
         string line = string.Create(
             CultureInfo.InvariantCulture,
-            $"Value at:0x0 refcount:1 encoding:{type.Encoding(key)} serializedlength:{Math.Max(0, writer.Written.Length - 1)} ");
+            $"Value at:0x0 refcount:1 encoding:{type.Encoding(key)} serializedlength:{Math.Max(0, length + writer.Written.Length - 1)} ");
         return Reply.Simple(Encoding.ASCII.GetBytes(line + string.Create(
             CultureInfo.InvariantCulture,
             $"lru:{(call.Now / 1000) - idle} lru_seconds_idle:{idle}")));
@@ -41,7 +42,7 @@ internal sealed class DebugData(ServerContext server)
         for (int i = 2; i < call.Args.Count; i++)
         {
             digest.Clear();
-            if (!KeyDigest.TryAdd(call.Open(call.Args[i]), withName: false, digest))
+            if (!KeyDigest.TryAdd(call.Keyspace.OpenToRead(call.Args[i]), withName: false, digest))
             {
                 return Reply.Error(NotDumped);
             }

@@ -31,11 +31,11 @@ internal static class KeyDigest
             return false;
         }
 
-        var writer = new RdbWriter();
-        type.Rdb.Write(key, writer);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData(Encoding.UTF8.GetBytes(type.Name));
         hash.AppendData([key.Deadline == Abstractions.Crdt.Cell.NoDeadline ? (byte)0 : (byte)1]);
+        var writer = new RdbWriter { Sink = hash.AppendData };
+        type.Rdb.Write(key, writer);
         hash.AppendData(writer.Written);
         if (withName)
         {

@@ -15,7 +15,7 @@ namespace Marekvs.Host.Migration;
 /// </summary>
 internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, MigrationTarget target)
 {
-    /// <summary>Keys whose dumps are in memory at once; their replies fit the buffer of any socket.</summary>
+    /// <summary>The most keys in one batch; their replies fit the buffer of any socket.</summary>
     private const int KeysAtOnce = 64;
 
     /// <summary>How often a key is sent before it is left to those who keep writing it.</summary>
@@ -28,16 +28,17 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
     private List<Transfer> _transfers = [];
     private string? _error;
     private bool _hasSent;
+    private int _started;
 
     /// <returns>False when there was none of the keys.</returns>
     /// <exception cref="MigrationException">Some key was not moved, and is still here.</exception>
     public async Task<bool> RunAsync()
     {
-        foreach (byte[][] names in options.Keys.Chunk(KeysAtOnce))
+        while (_started < options.Keys.Length)
         {
             try
             {
-                _transfers = [.. names.Select(name => new Transfer(name, Watch: null, Command: []))];
+                _transfers = [.. options.Keys.Skip(_started).Take(KeysAtOnce).Select(name => new Transfer(name, Watch: null, Command: []))];
                 await MoveAsync();
             }
             finally
@@ -93,8 +94,20 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
     private Reply Settle(in CommandCall call)
     {
         List<Transfer> next = [];
+        int started = _started;
         foreach (Transfer transfer in _transfers)
         {
+            if (transfer.Command is [])
+            {
+                if (next.Sum(static one => one.Command.Sum(static argument => argument.LongLength)) >= call.Keyspace.WorkingBytes / 2)
+                {
+                    // The other keys go into the next batch.
+                    break;
+                }
+
+                started++;
+            }
+
             Key key = call.Open(transfer.Name);
             bool wasSent = transfer.Watch is not null;
             if (key.Type is not { } type)
@@ -117,7 +130,7 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
             }
         }
 
-        call.Keyspace.AfterCommit(() => _transfers = next);
+        call.Keyspace.AfterCommit(() => (_transfers, _started) = (next, started));
         return Reply.Ok;
     }
 

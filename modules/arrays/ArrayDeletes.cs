@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Arrays;
 
@@ -23,7 +24,7 @@ internal static class ArrayDeletes
             array.Remove(ArrayIndex.Parse(call.Args[i]));
         }
 
-        return Finish(call, array, before - array.Count, "ardel");
+        return Finish(call, array, before, before - array.Count, "ardel");
     }
 
     internal static Reply DeleteRanges(in CommandCall call)
@@ -44,34 +45,62 @@ internal static class ArrayDeletes
         }
 
         long before = array.Count;
-        for (int i = 2; i < call.Args.Count && array.Count > 0; i += 2)
+        List<SlotRange> ranges = ParseDisjoint(call.Args);
+        if (before > 0 && ranges[0].Low == 0 && ranges[0].Length >= array.Length)
         {
-            var range = new SlotRange(ArrayIndex.Parse(call.Args[i]), ArrayIndex.Parse(call.Args[i + 1]));
-            if (range.Low == 0 && range.Length >= array.Length)
+            // One step, however many they are.
+            array.Key.Delete();
+            return Finish(call, array, before, before, "ardelrange");
+        }
+
+        var meter = new WriteMeter(call.Keyspace);
+        long removed = 0;
+        foreach (SlotRange range in ranges)
+        {
+            removed += array.Remove(range, ref meter);
+        }
+
+        return meter.IsDeferred ? Reply.None : Finish(call, array, before, removed, "ardelrange");
+    }
+
+    /// <summary>Merges ranges that overlap: a sliced run does not see its own removals, and would count them twice.</summary>
+    private static List<SlotRange> ParseDisjoint(CommandArgs args)
+    {
+        List<SlotRange> ranges = [];
+        for (int i = 2; i < args.Count; i += 2)
+        {
+            ranges.Add(new SlotRange(ArrayIndex.Parse(args[i]), ArrayIndex.Parse(args[i + 1])));
+        }
+
+        ranges.Sort(static (left, right) => left.Low.CompareTo(right.Low));
+        int last = 0;
+        for (int i = 1; i < ranges.Count; i++)
+        {
+            if (ranges[i].Low <= ranges[last].High)
             {
-                // One step, however many they are.
-                array.Key.Delete();
+                ranges[last] = new SlotRange(ranges[last].Low, Math.Max(ranges[last].High, ranges[i].High));
             }
             else
             {
-                array.Remove(range);
+                ranges[++last] = ranges[i];
             }
         }
 
-        return Finish(call, array, before - array.Count, "ardelrange");
+        ranges.RemoveRange(last + 1, ranges.Count - last - 1);
+        return ranges;
     }
 
-    private static Reply Finish(in CommandCall call, SparseArray array, long removed, string eventName)
+    private static Reply Finish(in CommandCall call, SparseArray array, long before, long removed, string eventName)
     {
         if (removed > 0)
         {
-            if (array.Count == 0)
+            if (removed == before)
             {
                 // The record of the cursor would keep the key.
                 array.Seek(0);
             }
 
-            array.Notify(call, eventName);
+            array.Notify(call, eventName, isEmptied: removed == before);
         }
 
         return Reply.Integer(removed);

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Modules.Arrays;
 
@@ -22,7 +23,11 @@ internal static class ArrayRings
             return Reply.WrongType;
         }
 
-        ulong cursor = Resize(array, (ulong)size);
+        if (Resize(call.Keyspace, array, (ulong)size) is not ulong cursor)
+        {
+            return Reply.None;
+        }
+
         for (int i = 3; i < call.Args.Count; i++)
         {
             cursor %= (ulong)size;
@@ -86,8 +91,8 @@ internal static class ArrayRings
         : [new(cursor - 1, 0), new(length - 1, length - (count - cursor))];
 
     /// <summary>Lays a ring out anew, oldest value first, if it shrinks, or grows after it has gone round.</summary>
-    /// <returns>Where to go on.</returns>
-    private static ulong Resize(SparseArray array, ulong size)
+    /// <returns>Where to go on, or null if the command has to run in slices.</returns>
+    private static ulong? Resize(KeyspaceCall keyspace, SparseArray array, ulong size)
     {
         (ulong cursor, ulong length) = (array.Cursor, array.Length);
         bool hasGoneRound = cursor > 0 && cursor < length;
@@ -96,35 +101,53 @@ internal static class ArrayRings
             return cursor;
         }
 
-        ulong kept = 0;
-        foreach (byte[] value in ReadUpToGap(array, Before(cursor % length, length, Math.Min(size, length))))
+        var meter = new WriteMeter(keyspace);
+        ulong kept = CountUpToGap(array, Before(cursor % length, length, Math.Min(size, length)), ref meter);
+        if (kept > 0 && !meter.IsDeferred)
         {
-            array.Set(kept++, value);
-        }
-
-        // Where nothing is kept there is a cursor, by which the key and its time to live stay.
-        array.Remove(new SlotRange(kept, ArrayIndex.Max));
-        return kept;
-    }
-
-    /// <summary>The values of the slots before the first empty one.</summary>
-    private static Stack<byte[]> ReadUpToGap(SparseArray array, SlotRange[] ranges)
-    {
-        var values = new Stack<byte[]>();
-        foreach (SlotRange range in ranges)
-        {
-            ElementWalk walk = array.Walk(range);
-            for (ulong step = 0; step < range.Length; step++)
+            // Only a sliced run can overwrite what it has yet to read.
+            IEnumerable<byte[]> values = [];
+            foreach (SlotRange range in Before(cursor % length, length, kept))
             {
-                if (!walk.MoveNext() || walk.Index != range.At(step))
-                {
-                    return values;
-                }
+                values = ValuesOf(array.Walk(range.Reversed)).Concat(values);
+            }
 
-                values.Push(walk.Value.ToArray());
+            ulong index = 0;
+            foreach (byte[] value in keyspace.IsSliced ? values : [.. values])
+            {
+                array.Set(index++, value);
             }
         }
 
-        return values;
+        // Where nothing is kept there is a cursor, by which the key and its time to live stay.
+        array.Remove(new SlotRange(kept, ArrayIndex.Max), ref meter);
+        return meter.IsDeferred ? null : kept;
+    }
+
+    /// <summary>Counts the slots before the first empty one.</summary>
+    private static ulong CountUpToGap(SparseArray array, SlotRange[] ranges, ref WriteMeter meter)
+    {
+        ulong count = 0;
+        foreach (SlotRange range in ranges)
+        {
+            ElementWalk walk = array.Walk(range);
+            for (ulong step = 0; step < range.Length; step++, count++)
+            {
+                if (!walk.MoveNext() || walk.Index != range.At(step) || !meter.TryAdd(walk.Value.Length))
+                {
+                    return count;
+                }
+            }
+        }
+
+        return count;
+    }
+
+    private static IEnumerable<byte[]> ValuesOf(ElementWalk walk)
+    {
+        while (walk.MoveNext())
+        {
+            yield return walk.Value.ToArray();
+        }
     }
 }

@@ -54,13 +54,16 @@ internal readonly ref struct SparseArray(Key key)
     internal bool Remove(ulong index) =>
         _key.Remove(ArrayRecords.Element, ArrayIndex.Encode(index, stackalloc byte[ArrayIndex.Bytes]));
 
-    internal void Remove(SlotRange range)
+    /// <returns>The number of elements removed.</returns>
+    internal long Remove(SlotRange range, ref WriteMeter meter)
     {
-        ElementWalk walk = Walk(range);
-        while (Count > 0 && walk.MoveNext())
+        (long removed, long count) = (0, Count);
+        for (ElementWalk walk = Walk(range); removed < count && walk.MoveNext() && meter.TryAdd(walk.Value.Length); removed++)
         {
             _key.RemoveAt(ArrayRecords.Element, walk.Elements);
         }
+
+        return removed;
     }
 
     internal ElementWalk Walk(SlotRange range)
@@ -107,10 +110,10 @@ internal readonly ref struct SparseArray(Key key)
     }
 
     /// <summary>Tells of a change, and that the key is gone if it is.</summary>
-    internal void Notify(in CommandCall call, string eventName)
+    internal void Notify(in CommandCall call, string eventName, bool isEmptied = false)
     {
         call.Keyspace.Notify(KeyspaceEvents.Array, eventName, _key.Name);
-        if (!_key.Exists)
+        if (isEmptied || !_key.Exists)
         {
             call.Keyspace.Notify(KeyspaceEvents.Generic, "del", _key.Name);
         }

@@ -101,7 +101,7 @@ internal static class SketchCommands
         error = default;
         for (int i = 1; i < call.Args.Count; i++)
         {
-            if (!SketchKey.TryOpen(call, call.Args[i], out SketchKey key, out error))
+            if (!SketchKey.TryOpen(call, call.Args[i], out SketchKey key, out error, isSource: true))
             {
                 return false;
             }

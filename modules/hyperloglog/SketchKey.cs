@@ -36,8 +36,9 @@ internal readonly ref struct SketchKey
     /// <param name="name">The key.</param>
     /// <param name="opened">The key with its sketch.</param>
     /// <param name="error">What to answer when it holds something else.</param>
+    /// <param name="isSource">Whether the key is only read.</param>
     internal static bool TryOpen(
-        scoped in CommandCall call, ReadOnlySpan<byte> name, out SketchKey opened, out Reply error)
+        scoped in CommandCall call, ReadOnlySpan<byte> name, out SketchKey opened, out Reply error, bool isSource = false)
     {
         opened = default;
         error = default;
@@ -47,7 +48,8 @@ internal readonly ref struct SketchKey
             return false;
         }
 
-        if (!call.TryOpen(name, strings, out Key key))
+        Key key = isSource ? call.Keyspace.OpenToRead(name) : call.Open(name);
+        if (key.Type is { } type && type != strings)
         {
             error = Reply.WrongType;
             return false;

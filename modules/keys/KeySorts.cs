@@ -7,6 +7,9 @@ namespace Marekvs.Modules.Keys;
 /// <summary>SORT and SORT_RO.</summary>
 internal static class KeySorts
 {
+    /// <summary>The number of bytes that a sliced run appends at once.</summary>
+    private const int AppendedBytes = 64 * 1024;
+
     internal static Reply Sort(in CommandCall call) => Sort(call, mayStore: true);
 
     internal static Reply SortReadOnly(in CommandCall call) => Sort(call, mayStore: false);
@@ -24,32 +27,57 @@ internal static class KeySorts
             return Reply.WrongType;
         }
 
+        try
+        {
+            return Sort(call, options, key);
+        }
+        catch (IOException)
+        {
+            return Reply.Error("ERR SORT cannot use a temporary file; the disk may be full"u8);
+        }
+    }
+
+    private static Reply Sort(in CommandCall call, SortOptions options, Key key)
+    {
         // Of a set without an order there is none to keep; what is stored, or what a script gets, should not depend on
         // where it is.
         bool isStored = options.StoreAt > 0;
         bool isForced = options.KeepsOrder && (isStored || call.IsNested) && key.Type is { Sort.IsOrdered: false };
         long length = key.Type is { } type ? key.Count(type) : 0;
         (long first, long last) = RangeOf(options, length);
-        List<SortEntry> chosen;
+        long count = last - first + 1;
+        if (isStored && !new WriteMeter(call.Keyspace).TryAdd(bytes: 0, records: count))
+        {
+            return Reply.None;
+        }
+
         if (options.KeepsOrder && !isForced)
         {
-            chosen = Take(key, options.IsDescending, first, last - first + 1);
+            return Deliver(call, options, Take(key, options.IsDescending, first, count));
         }
-        else
+
+        // A reply that has most of the wanted entries takes as much memory as sorting them does.
+        bool isAlphabetic = options.IsAlphabetic || isForced;
+        SortPattern? by = isForced ? null : options.By;
+        bool isReturned = !isStored && first <= count && options.Get.Count == 0 && !(isAlphabetic && by is not null);
+        using var sorted = new SortBuffer(
+            call.Keyspace, (a, b) => SortEntry.Compare(a, b, isAlphabetic, options.IsDescending), wanted: count > 0 ? last + 1 : 0,
+            isReturned ? long.MaxValue : call.Keyspace.WorkingBytes);
+        foreach (SortEntry entry in Take(key, isDescending: false, 0, length))
         {
-            SortEntry[] entries = [.. Take(key, isDescending: false, 0, length)];
-            bool isAlphabetic = options.IsAlphabetic || isForced;
-            if (!TryWeigh(call, entries, isForced ? null : options.By, isAlphabetic))
+            if (!entry.TryWeigh(by is null ? entry.Element : by.Read(call, entry.Element), isAlphabetic))
             {
                 return Reply.Error("ERR One or more scores can't be converted into double"u8);
             }
 
-            Array.Sort(entries, (a, b) => SortEntry.Compare(a, b, isAlphabetic, options.IsDescending));
-            chosen = [.. entries.Skip((int)first).Take((int)(last - first + 1))];
+            sorted.Add(entry);
         }
 
-        return isStored ? Store(call, options, chosen) : Answer(call, options, chosen);
+        return Deliver(call, options, sorted.Complete().Skip((int)first));
     }
+
+    private static Reply Deliver(in CommandCall call, SortOptions options, IEnumerable<SortEntry> entries) =>
+        options.StoreAt > 0 ? Store(call, options, entries) : Answer(call, options, entries);
 
     /// <summary>The first and the last element that LIMIT lets through; the last lies before the first when there is none.
     /// </summary>
@@ -62,23 +90,16 @@ internal static class KeySorts
     }
 
     /// <summary>Elements in their own order, or against it where it means something.</summary>
-    private static List<SortEntry> Take(Key key, bool isDescending, long first, long count)
+    private static IEnumerable<SortEntry> Take(Key key, bool isDescending, long first, long count) => key.Type?.Sort is { } form
+        ? Take(isDescending && form.IsOrdered ? ReverseFrom(key, form, first) : key.ScanAt(form.Kind, first), form, count)
+        : [];
+
+    private static IEnumerable<SortEntry> Take(ElementCursor walk, SortForm form, long count)
     {
-        var taken = new List<SortEntry>();
-        if (key.Type?.Sort is not { } form)
+        for (long index = 0; index < count && walk.MoveNext(); index++)
         {
-            return taken;
+            yield return new SortEntry(form.ValueOf(walk).ToArray(), index);
         }
-
-        ElementCursor walk = isDescending && form.IsOrdered
-            ? ReverseFrom(key, form, first)
-            : key.ScanAt(form.Kind, first);
-        while (taken.Count < count && walk.MoveNext())
-        {
-            taken.Add(new SortEntry(form.ValueOf(walk).ToArray(), taken.Count));
-        }
-
-        return taken;
     }
 
     private static ElementCursor ReverseFrom(Key key, SortForm form, long index)
@@ -92,24 +113,14 @@ internal static class KeySorts
         return walk;
     }
 
-    private static bool TryWeigh(in CommandCall call, SortEntry[] entries, SortPattern? by, bool isAlphabetic)
-    {
-        bool areFit = true;
-        foreach (SortEntry entry in entries)
-        {
-            byte[]? weight = by is null ? entry.Element : by.Read(call, entry.Element);
-            areFit &= entry.TryWeigh(weight, isAlphabetic);
-        }
-
-        return areFit;
-    }
-
-    private static Reply Answer(in CommandCall call, SortOptions options, List<SortEntry> entries)
+    private static Reply Answer(in CommandCall call, SortOptions options, IEnumerable<SortEntry> entries)
     {
         RespWriter writer = call.Writer;
-        writer.Array((long)entries.Count * Math.Max(1, options.Get.Count));
+        int mark = writer.Length;
+        long count = 0;
         foreach (SortEntry entry in entries)
         {
+            count += Math.Max(1, options.Get.Count);
             if (options.Get.Count == 0)
             {
                 writer.Bulk(entry.Element);
@@ -128,45 +139,65 @@ internal static class KeySorts
             }
         }
 
+        writer.ArraySince(mark, count);
         return Reply.Written;
     }
 
     /// <summary>Stores the result in place of what the destination held; an empty one leaves no key.</summary>
-    private static Reply Store(in CommandCall call, SortOptions options, List<SortEntry> entries)
+    private static Reply Store(in CommandCall call, SortOptions options, IEnumerable<SortEntry> entries)
     {
-        if (call.Keyspace.Types.FirstOrDefault(type => type.Sort?.Append is not null)?.Sort?.Append is not { } append)
+        if (call.Keyspace.Types.FirstOrDefault(type => type.Sort?.Append is not null) is not { Sort.Append: { } append } list)
         {
             return Reply.Error("ERR no module that has lists is loaded"u8);
         }
 
-        var values = new List<byte[]>();
-        foreach (SortEntry entry in entries)
-        {
-            if (options.Get.Count == 0)
-            {
-                values.Add(entry.Element);
-            }
-
-            foreach (SortPattern pattern in options.Get)
-            {
-                values.Add(pattern.Read(call, entry.Element) ?? []);
-            }
-        }
-
         Key destination = call.Open(call.Args[options.StoreAt]);
         KeyType? before = destination.Type;
-        bool existed = destination.Delete();
-        if (values.Count > 0)
+        bool isSliced = call.Keyspace.IsSliced;
+        if (isSliced)
+        {
+            destination.Delete();
+        }
+
+        var meter = new WriteMeter(call.Keyspace);
+        var values = new List<byte[]>();
+        (long count, long bytes) = (0, 0);
+        foreach (SortEntry entry in entries)
+        {
+            for (int i = 0; i < Math.Max(1, options.Get.Count); i++, count++)
+            {
+                values.Add(options.Get.Count == 0 ? entry.Element : options.Get[i].Read(call, entry.Element) ?? []);
+                bytes += values[^1].Length + sizeof(long);
+                if (!meter.TryAdd(values[^1].Length))
+                {
+                    return Reply.None;
+                }
+            }
+
+            if (isSliced && bytes >= AppendedBytes)
+            {
+                append(destination, values);
+                destination.RenewDot();
+                (values, bytes) = ([], 0);
+            }
+        }
+
+        if (!isSliced)
+        {
+            destination.Delete();
+        }
+
+        if (count > 0)
         {
             append(destination, values);
-            call.Keyspace.NotifyReplaced(destination.Name, before, destination.Type);
+            call.Keyspace.NotifyReplaced(destination.Name, before, list);
             call.Keyspace.Notify(KeyspaceEvents.List, "sortstore", destination.Name);
         }
-        else if (existed)
+        else if (before is not null)
         {
             call.Keyspace.Notify(KeyspaceEvents.Generic, "del", destination.Name);
         }
 
-        return Reply.Integer(values.Count);
+        return Reply.Integer(count);
     }
 }

@@ -5,13 +5,42 @@ namespace Marekvs.Modules.Keys;
 /// <summary>An element on its way through SORT.</summary>
 /// <param name="Element">Its value.</param>
 /// <param name="Index">Its place before sorting.</param>
-internal sealed record SortEntry(byte[] Element, int Index)
+internal sealed record SortEntry(byte[] Element, long Index)
 {
+    private const int ObjectBytes = 96;
+
+    // In a scratch file, these stand in place of the length of the text.
+    private const int NoText = -1;
+    private const int TextIsElement = -2;
+
     /// <summary>What it is sorted by as a number; an element without a weight has 0.</summary>
     internal double Number { get; private set; }
 
     /// <summary>What it is sorted by as bytes, null without a weight.</summary>
     internal byte[]? Text { get; private set; }
+
+    /// <summary>About the memory that it takes.</summary>
+    internal long Bytes => ObjectBytes + Element.Length + (Text is null || Text == Element ? 0L : Text.Length);
+
+    internal static SortEntry Read(BinaryReader file)
+    {
+        byte[] element = file.ReadBytes(file.ReadInt32());
+        return new SortEntry(element, file.ReadInt64())
+        {
+            Number = file.ReadDouble(),
+            Text = file.ReadInt32() switch { NoText => null, TextIsElement => element, int length => file.ReadBytes(length) },
+        };
+    }
+
+    internal void Write(BinaryWriter file)
+    {
+        file.Write(Element.Length);
+        file.Write(Element);
+        file.Write(Index);
+        file.Write(Number);
+        file.Write(Text is null ? NoText : Text == Element ? TextIsElement : Text.Length);
+        file.Write(Text == Element ? [] : Text.AsSpan());
+    }
 
     /// <summary>Sets what the element is sorted by.</summary>
     /// <param name="weight">The value, or null when there is none.</param>
@@ -19,7 +48,7 @@ internal sealed record SortEntry(byte[] Element, int Index)
     /// <returns>False when it is no number and should be one.</returns>
     internal bool TryWeigh(byte[]? weight, bool isAlphabetic)
     {
-        Text = weight;
+        Text = isAlphabetic ? weight : null;
         if (isAlphabetic || weight is null)
         {
             return true;

@@ -48,7 +48,7 @@ internal sealed class SortPattern
         }
 
         byte[] name = [.. _prefix, .. element, .. _suffix];
-        Key key = call.Open(name);
+        Key key = call.Keyspace.OpenToRead(name);
         if (key.Type is not { } type)
         {
             return null;

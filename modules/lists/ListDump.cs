@@ -46,15 +46,16 @@ internal static class ListDump
             return;
         }
 
-        var nodes = new NodeWriter();
-        ElementCursor walk = ListRecord.WalkFrom(key, ListEnd.Left);
-        while (walk.MoveNext())
-        {
-            nodes.Add(ListRecord.ValueAt(walk));
-        }
-
+        // The number of nodes comes first. For a sink, a second walk spares holding them.
+        IEnumerable<(ulong Form, byte[] Node)> nodes = NodesOf(ListRecord.WalkFrom(key, ListEnd.Left));
+        List<(ulong, byte[])>? held = writer.Sink is null ? [.. nodes] : null;
         writer.BeginValue(RdbValueType.ListQuicklist2);
-        nodes.WriteTo(writer);
+        writer.WriteLength((ulong)(held?.Count ?? NodesOf(ListRecord.WalkFrom(key, ListEnd.Left)).LongCount()));
+        foreach ((ulong form, byte[] node) in held ?? nodes)
+        {
+            writer.WriteLength(form);
+            writer.WriteString(node);
+        }
     }
 
     internal static void Read(byte valueType, ref RdbReader reader, Key key)
@@ -125,48 +126,32 @@ internal static class ListDump
         }
     }
 
-    /// <summary>Gathers the nodes of a quicklist, whose number stands first.</summary>
-    private sealed class NodeWriter
+    /// <summary>The nodes of a quicklist.</summary>
+    private static IEnumerable<(ulong Form, byte[] Node)> NodesOf(ElementCursor walk)
     {
-        private readonly List<(ulong Form, byte[] Node)> _nodes = [];
-        private ListpackWriter? _open;
-
-        internal void Add(ReadOnlySpan<byte> value)
+        ListpackWriter? open = null;
+        while (walk.MoveNext())
         {
-            if (value.Length > NodeBytesMax)
+            int length = ListRecord.ValueAt(walk).Length;
+            if (open?.Length + length + EntryBytesReckoned > NodeBytesMax)
             {
-                Close();
-                _nodes.Add((PlainNode, value.ToArray()));
-                return;
+                yield return (PackedNode, open!.Complete().ToArray());
+                open = null;
             }
 
-            if (_open?.Length + value.Length + EntryBytesReckoned > NodeBytesMax)
+            if (length > NodeBytesMax)
             {
-                Close();
+                yield return (PlainNode, ListRecord.ValueAt(walk).ToArray());
             }
-
-            _open ??= new ListpackWriter();
-            _open.Add(value);
-        }
-
-        internal void WriteTo(RdbWriter writer)
-        {
-            Close();
-            writer.WriteLength((ulong)_nodes.Count);
-            foreach ((ulong form, byte[] node) in _nodes)
+            else
             {
-                writer.WriteLength(form);
-                writer.WriteString(node);
+                (open ??= new ListpackWriter()).Add(ListRecord.ValueAt(walk));
             }
         }
 
-        private void Close()
+        if (open is not null)
         {
-            if (_open is not null)
-            {
-                _nodes.Add((PackedNode, _open.Complete().ToArray()));
-                _open = null;
-            }
+            yield return (PackedNode, open.Complete().ToArray());
         }
     }
 }

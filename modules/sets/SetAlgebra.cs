@@ -100,26 +100,61 @@ internal static class SetAlgebra
             return Reply.WrongType;
         }
 
-        MemberBuffer result = Gather(combine(sets));
         Key destination = call.Open(call.Args[1]);
         KeyType? before = destination.Type;
-        bool existed = destination.Delete();
-        if (result.Count > 0)
+        if ((call.Keyspace.IsSliced ? WriteSliced(destination, combine, sets) : Write(call, destination, combine(sets))) is not long count)
         {
-            foreach (ReadOnlySpan<byte> member in result)
-            {
-                destination.Put(SetRecord.Kind, member, default);
-            }
+            return Reply.None;
+        }
 
-            call.Keyspace.NotifyReplaced(destination.Name, before, destination.Type);
+        if (count > 0)
+        {
+            call.Keyspace.NotifyReplaced(destination.Name, before, SetRecord.Type);
             call.Keyspace.Notify(KeyspaceEvents.Set, eventName, destination.Name);
         }
-        else if (existed)
+        else if (before is not null)
         {
             call.Keyspace.Notify(KeyspaceEvents.Generic, "del", destination.Name);
         }
 
-        return Reply.Integer(result.Count);
+        return Reply.Integer(count);
+    }
+
+    /// <summary>Gathers the result first, because the destination may be a source.</summary>
+    /// <returns>The number of members, or null if the command has to run in slices.</returns>
+    private static long? Write(in CommandCall call, Key destination, MemberWalk walk)
+    {
+        var meter = new WriteMeter(call.Keyspace);
+        var result = new MemberBuffer();
+        while (walk.MoveNext())
+        {
+            ReadOnlySpan<byte> member = walk.Current.Element;
+            result.Add(member);
+            if (!meter.TryAdd(member.Length))
+            {
+                return null;
+            }
+        }
+
+        destination.Delete();
+        foreach (ReadOnlySpan<byte> member in result)
+        {
+            destination.Put(SetRecord.Kind, member, default);
+        }
+
+        return result.Count;
+    }
+
+    private static long WriteSliced(Key destination, Combination combine, SetOperand[] sets)
+    {
+        destination.Delete();
+        long count = 0;
+        for (MemberWalk walk = combine(sets); walk.MoveNext(); count++)
+        {
+            destination.Put(SetRecord.Kind, walk.Current.Element, default);
+        }
+
+        return count;
     }
 
     private static MemberBuffer Gather(MemberWalk walk)

@@ -79,6 +79,11 @@ internal static class GroupCommands
             return Reply.Integer(0);
         }
 
+        if (!new WriteMeter(call.Keyspace).TryAdd(bytes: 0, group.PendingCount(stream.Key) + group.ConsumerCount(stream.Key)))
+        {
+            return Reply.None;
+        }
+
         group.Destroy(stream.Key);
         return Done(call, stream, "xgroup-destroy", Reply.Integer(1));
     }
@@ -106,9 +111,9 @@ internal static class GroupCommands
             return error;
         }
 
-        return StreamConsumer.Find(stream.Key, group!, call.Args[4]) is { } consumer
-            ? Done(call, stream, "xgroup-delconsumer", Reply.Integer(consumer.Delete(stream.Key, group!)))
-            : Reply.Integer(0);
+        return StreamConsumer.Find(stream.Key, group!, call.Args[4]) is not { } consumer ? Reply.Integer(0)
+            : !new WriteMeter(call.Keyspace).TryAdd(bytes: 0, consumer.PendingCount(stream.Key)) ? Reply.None
+            : Done(call, stream, "xgroup-delconsumer", Reply.Integer(consumer.Delete(stream.Key, call.Keyspace.IsSliced)));
     }
 
     private static Reply Done(in CommandCall call, StreamKey stream, string eventName, Reply reply)

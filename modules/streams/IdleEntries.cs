@@ -7,10 +7,13 @@ namespace Marekvs.Modules.Streams;
 /// <remarks>Pending entries lie by id and by consumer, not by time, so all of the group are looked at.</remarks>
 internal static class IdleEntries
 {
+    /// <summary>The candidates that are held beyond twice the number that the reply has room for.</summary>
+    private const int SpareCandidates = 1024;
+
     internal static void Claim(
         in CommandCall call, StreamKey stream, StreamGroup group, StreamConsumer consumer, long minIdle, StreamAnswers answer)
     {
-        PriorityQueue<Candidate, Candidate> idle = Find(call, stream.Key, group, minIdle);
+        PriorityQueue<Candidate, Candidate> idle = Find(call, stream, group, minIdle, answer.Room);
         while (answer.Room > 0 && idle.TryDequeue(out Candidate next, out _))
         {
             if (stream.TryGet(next.Origin, next.Id, out ElementValue entry) &&
@@ -28,11 +31,11 @@ internal static class IdleEntries
     }
 
     /// <summary>Finds what is idle for long enough. Should the call wait, it runs again when the next entry is.</summary>
-    private static PriorityQueue<Candidate, Candidate> Find(in CommandCall call, Key key, StreamGroup group, long minIdle)
+    private static PriorityQueue<Candidate, Candidate> Find(in CommandCall call, StreamKey stream, StreamGroup group, long minIdle, long wanted)
     {
         var idle = new PriorityQueue<Candidate, Candidate>();
         long now = call.Now;
-        ElementCursor walk = group.ScanPending(key, StreamId.Zero);
+        ElementCursor walk = group.ScanPending(stream.Key, StreamId.Zero);
         while (walk.MoveNext() && group.IsPending(walk))
         {
             ElementValue value = walk.Value;
@@ -46,9 +49,29 @@ internal static class IdleEntries
             var candidate = new Candidate(
                 pending, value.Dot.Stamp.Value, StreamRecords.PendingId(walk.Element), StreamRecords.PendingOrigin(walk.Element));
             idle.Enqueue(candidate, candidate);
+            if ((idle.Count - SpareCandidates) / 2 > wanted)
+            {
+                Trim(idle, stream, wanted);
+            }
         }
 
         return idle;
+    }
+
+    /// <summary>Keeps the first candidates whose entries still exist.</summary>
+    private static void Trim(PriorityQueue<Candidate, Candidate> idle, StreamKey stream, long wanted)
+    {
+        List<(Candidate, Candidate)> kept = [];
+        while (kept.Count < wanted && idle.TryDequeue(out Candidate next, out _))
+        {
+            if (stream.TryGet(next.Origin, next.Id, out _))
+            {
+                kept.Add((next, next));
+            }
+        }
+
+        idle.Clear();
+        idle.EnqueueRange(kept);
     }
 
     private readonly record struct Candidate(PendingEntry Pending, ulong Stamp, StreamId Id, uint Origin) : IComparable<Candidate>

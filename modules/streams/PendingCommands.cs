@@ -116,13 +116,18 @@ internal static class PendingCommands
 
         int mark = call.Writer.Length;
         long count = 0;
-        foreach ((StreamId id, uint origin) in
-            consumer.Pending(stream.Key, options.Range.Start, options.Range.End, int.MaxValue))
+        ElementCursor walk = consumer.ScanPending(stream.Key, options.Range.Start);
+        for (long unread = 0; count + unread < options.Count && consumer.TryNextPending(stream.Key, walk, options.Range.End, out var next);)
         {
-            byte[] name = StreamRecords.PendingName(group.Prefix, id, origin);
-            if (count < options.Count && stream.Key.TryGet(StreamRecords.Pending, name, out ElementValue value))
+            byte[] name = StreamRecords.PendingName(group.Prefix, next.Id, next.Origin);
+            if (stream.Key.TryGet(StreamRecords.Pending, name, out ElementValue value))
             {
                 count += TryAnswer(call.Writer, call.Now, name, value.Payload, options.MinIdle) ? 1 : 0;
+            }
+            else if (options.MinIdle <= 0)
+            {
+                // It is still on disk, and will be part of the reply when the call runs again.
+                unread++;
             }
         }
 

@@ -80,9 +80,21 @@ internal sealed class StreamConsumer
         key.Put(StreamRecords.Consumer, _recordName, payload.Written, new PutOptions(ifChanged: true));
     }
 
-    internal long PendingCount(Key key) => Name.Length == 0
-        ? Pending(key, StreamId.Zero, StreamId.Max, int.MaxValue).Count
-        : StreamRecords.CountWith(key, StreamRecords.PendingByConsumer.Kind, _indexPrefix);
+    internal long PendingCount(Key key)
+    {
+        if (Name.Length > 0)
+        {
+            return StreamRecords.CountWith(key, StreamRecords.PendingByConsumer.Kind, _indexPrefix);
+        }
+
+        long count = 0;
+        for (ElementCursor walk = ScanPending(key, StreamId.Zero); TryNextPending(key, walk, StreamId.Max, out _);)
+        {
+            count++;
+        }
+
+        return count;
+    }
 
     /// <summary>The ids and origins of what is pending with the consumer, in order.</summary>
     /// <param name="key">The stream.</param>
@@ -92,37 +104,62 @@ internal sealed class StreamConsumer
     internal List<(StreamId Id, uint Origin)> Pending(Key key, StreamId from, StreamId to, long atMost)
     {
         List<(StreamId, uint)> pending = [];
-        ElementCursor walk = key.Scan(
-            StreamRecords.PendingByConsumer.Kind, StreamRecords.PendingName(_indexPrefix, from, 0));
-        while (pending.Count < atMost && walk.MoveNext() && walk.Element.StartsWith(_indexPrefix))
+        ElementCursor walk = ScanPending(key, from);
+        while (pending.Count < atMost && TryNextPending(key, walk, to, out (StreamId, uint) next))
         {
-            StreamId id = StreamRecords.PendingId(walk.Element);
-            if (id > to)
-            {
-                break;
-            }
-
-            // In the index, released entries lie with the consumer whose name is empty.
-            if (Name.Length > 0 || PendingEntry.FindIndexed(key, _groupPrefix, walk.Element) is { IsReleased: false })
-            {
-                pending.Add((id, StreamRecords.PendingOrigin(walk.Element)));
-            }
+            pending.Add(next);
         }
 
         return pending;
     }
 
+    /// <summary>Starts a walk for <see cref="TryNextPending"/>.</summary>
+    internal ElementCursor ScanPending(Key key, StreamId from) =>
+        key.Scan(StreamRecords.PendingByConsumer.Kind, StreamRecords.PendingName(_indexPrefix, from, 0));
+
+    /// <summary>Moves to the next entry that is pending with the consumer, up to an id.</summary>
+    internal bool TryNextPending(Key key, ElementCursor walk, StreamId to, out (StreamId Id, uint Origin) next)
+    {
+        while (walk.MoveNext() && walk.Element.StartsWith(_indexPrefix) && StreamRecords.PendingId(walk.Element) is var id && id <= to)
+        {
+            // In the index, released entries lie with the consumer whose name is empty.
+            if (Name.Length > 0 || PendingEntry.FindIndexed(key, _groupPrefix, walk.Element) is { IsReleased: false })
+            {
+                next = (id, StreamRecords.PendingOrigin(walk.Element));
+                return true;
+            }
+        }
+
+        next = default;
+        return false;
+    }
+
     /// <summary>Removes the consumer and what is pending with it.</summary>
     /// <returns>How many entries were pending.</returns>
-    internal long Delete(Key key, StreamGroup group)
+    internal long Delete(Key key, bool isSliced)
     {
-        List<(StreamId Id, uint Origin)> pending = Pending(key, StreamId.Zero, StreamId.Max, int.MaxValue);
-        foreach ((StreamId id, uint origin) in pending)
+        // Only a sliced run may write while it walks.
+        List<byte[]> names = [];
+        long count = 0;
+        for (ElementCursor walk = ScanPending(key, StreamId.Zero); TryNextPending(key, walk, StreamId.Max, out var next); count++)
         {
-            key.Remove(StreamRecords.Pending, StreamRecords.PendingName(group.Prefix, id, origin));
+            byte[] name = StreamRecords.PendingName(_groupPrefix, next.Id, next.Origin);
+            if (isSliced)
+            {
+                key.Remove(StreamRecords.Pending, name);
+            }
+            else
+            {
+                names.Add(name);
+            }
+        }
+
+        foreach (byte[] name in names)
+        {
+            key.Remove(StreamRecords.Pending, name);
         }
 
         key.Remove(StreamRecords.Consumer, _recordName);
-        return pending.Count;
+        return count;
     }
 }

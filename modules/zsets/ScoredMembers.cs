@@ -6,7 +6,7 @@ namespace Marekvs.Modules.Zsets;
 
 /// <summary>Members with scores, gathered before they are answered, stored or removed: their number stands first in an
 /// answer, and a sorted set must not be written while it is walked.</summary>
-internal sealed class ScoredMembers
+internal sealed class ScoredMembers : IMemberSink
 {
     private readonly RecordWriter _names = new() { Room = HeapRoom.OfProcess };
     private readonly List<(int Offset, int Length, double Score)> _members = [];
@@ -17,6 +17,12 @@ internal sealed class ScoredMembers
     {
         _members.Add((_names.Length, member.Length, score));
         _names.WriteBytes(member);
+    }
+
+    public bool TryAdd(ReadOnlySpan<byte> member, double score)
+    {
+        Add(member, score);
+        return true;
     }
 
     /// <summary>Gathers what a walk goes through.</summary>

@@ -6,7 +6,7 @@ namespace Marekvs.Modules.Zsets;
 /// <summary>ZUNION, ZINTER and ZDIFF, their forms that store, and ZINTERCARD.</summary>
 internal static class ZsetAlgebra
 {
-    private delegate ScoredMembers Combination(AlgebraQuery query);
+    private delegate void Combination(AlgebraQuery query, IMemberSink result);
 
     internal static Reply Unite(in CommandCall call) => Answer(call, AlgebraForm.Combines, Union);
 
@@ -33,10 +33,10 @@ internal static class ZsetAlgebra
         ZsetOperand[] operands = BySize(query);
         long most = query.Limit == 0 ? long.MaxValue : query.Limit;
         long count = 0;
-        ElementCursor walk = operands[0].Walk();
+        ElementCursor walk = WalkFirst(operands);
         while (count < most && walk.MoveNext())
         {
-            count += IsInAll(operands, walk.Element) ? 1 : 0;
+            count += IsInAll(operands, walk) ? 1 : 0;
         }
 
         return Reply.Integer(count);
@@ -49,41 +49,45 @@ internal static class ZsetAlgebra
             return error;
         }
 
-        ScoredMembers result = combine(query);
+        var result = new ScoredMembers();
+        combine(query, result);
         result.Sort();
         result.WriteTo(call.Writer, query.WithScores);
         return Reply.Written;
     }
 
-    private static Reply Store(in CommandCall call, AlgebraForm form, Combination combine, string eventName) =>
-        AlgebraQuery.TryParse(call, form | AlgebraForm.Stores, out AlgebraQuery query, out Reply error)
-            ? ZsetStore.Replace(call, call.Args[1], combine(query), eventName)
-            : error;
-
-    private static ScoredMembers Union(AlgebraQuery query) =>
-        new ZsetUnion(BySize(query), query.Aggregate).Gather();
-
-    private static ScoredMembers Intersection(AlgebraQuery query)
+    private static Reply Store(in CommandCall call, AlgebraForm form, Combination combine, string eventName)
     {
-        var result = new ScoredMembers();
+        if (!AlgebraQuery.TryParse(call, form | AlgebraForm.Stores, out AlgebraQuery query, out Reply error))
+        {
+            return error;
+        }
+
+        var store = new ZsetStore(call, call.Args[1]);
+        combine(query, store);
+        return store.Complete(eventName);
+    }
+
+    private static void Union(AlgebraQuery query, IMemberSink result) => new ZsetUnion(BySize(query), query.Aggregate).WriteTo(result);
+
+    private static void Intersection(AlgebraQuery query, IMemberSink result)
+    {
         ZsetOperand[] operands = BySize(query);
-        ElementCursor walk = operands[0].Walk();
+        ElementCursor walk = WalkFirst(operands);
         while (walk.MoveNext())
         {
             double score = operands[0].Weigh(operands[0].ScoreOf(walk.Value));
-            if (TryCombine(operands, walk.Element, query.Aggregate, ref score))
+            if (TryCombine(operands, walk, query.Aggregate, ref score) && !result.TryAdd(walk.Element, score))
             {
-                result.Add(walk.Element, score);
+                return;
             }
         }
-
-        return result;
     }
 
     /// <summary>Combines with the scores that a member of the first has in the others.</summary>
     /// <returns>False when one has not got it.</returns>
     private static bool TryCombine(
-        ZsetOperand[] operands, ReadOnlySpan<byte> member, Aggregate aggregate, ref double score)
+        ZsetOperand[] operands, ElementCursor member, Aggregate aggregate, ref double score)
     {
         for (int i = 1; i < operands.Length; i++)
         {
@@ -100,28 +104,36 @@ internal static class ZsetAlgebra
     }
 
     /// <summary>The members only the first has.</summary>
-    private static ScoredMembers Difference(AlgebraQuery query)
+    private static void Difference(AlgebraQuery query, IMemberSink result)
     {
-        var result = new ScoredMembers();
         ZsetOperand first = query.Operands[0];
         ZsetOperand[] others = [.. query.Operands.Skip(1).OrderByDescending(operand => operand.Count)];
-        ElementCursor walk = first.Walk();
+        ElementCursor walk = WalkFirst(query.Operands);
         while (walk.MoveNext())
         {
-            if (!IsInAny(others, walk.Element))
+            if (!IsInAny(others, walk) && !result.TryAdd(walk.Element, first.ScoreOf(walk.Value)))
             {
-                result.Add(walk.Element, first.ScoreOf(walk.Value));
+                return;
             }
         }
-
-        return result;
     }
 
     /// <summary>The operands from the smallest on: it is walked, and scores are added in this order, as in Redis.
     /// </summary>
     private static ZsetOperand[] BySize(AlgebraQuery query) => [.. query.Operands.OrderBy(operand => operand.Count)];
 
-    private static bool IsInAll(ZsetOperand[] operands, ReadOnlySpan<byte> member)
+    /// <summary>Walks the first operand, whose members will be looked up in the others.</summary>
+    private static ElementCursor WalkFirst(ZsetOperand[] operands)
+    {
+        foreach (ZsetOperand other in operands.AsSpan(1))
+        {
+            other.ExpectLookups(operands[0].Count);
+        }
+
+        return operands[0].Walk();
+    }
+
+    private static bool IsInAll(ZsetOperand[] operands, ElementCursor member)
     {
         foreach (ZsetOperand operand in operands.AsSpan(1))
         {
@@ -134,7 +146,7 @@ internal static class ZsetAlgebra
         return true;
     }
 
-    private static bool IsInAny(ZsetOperand[] operands, ReadOnlySpan<byte> member)
+    private static bool IsInAny(ZsetOperand[] operands, ElementCursor member)
     {
         foreach (ZsetOperand operand in operands)
         {

@@ -10,10 +10,15 @@ internal sealed class ZsetOperand
 {
     private const string SetTypeName = "set";
 
+    /// <summary>Steps of a walk that cost about as much as one lookup in a large key.</summary>
+    private const long StepsPerLookup = 8;
+
     private readonly KeyspaceCall _keyspace;
     private readonly KeyHandle _handle;
     private readonly byte[] _name;
     private readonly KeyType _type;
+    private ElementCursor? _probe;
+    private bool _isOnMember;
 
     private ZsetOperand(KeyspaceCall keyspace, Key key, KeyType type)
     {
@@ -39,11 +44,34 @@ internal sealed class ZsetOperand
     /// <summary>The score of the member at which a walk stands.</summary>
     internal double ScoreOf(in ElementValue member) => IsZset && !IsCounted ? Score.Of(member) : 1;
 
-    internal bool TryGetScore(ReadOnlySpan<byte> member, out double score)
+    /// <summary>Announces calls of <see cref="TryGetScore"/>. For many of them, a large key is walked instead of searched.</summary>
+    internal void ExpectLookups(long lookups)
     {
-        bool isThere = Key().TryGet(_type.Kind, member, out ElementValue value);
-        score = isThere ? ScoreOf(value) : 0;
-        return isThere;
+        if (Count / StepsPerLookup < lookups && Key().IsLarge)
+        {
+            _probe = Walk();
+            _isOnMember = _probe.MoveNext();
+        }
+    }
+
+    /// <summary>Looks up the member at which the walk of another operand stands.</summary>
+    internal bool TryGetScore(ElementCursor member, out double score)
+    {
+        if (_probe is null)
+        {
+            bool isThere = Key().TryGet(_type.Kind, member.Element, out ElementValue value);
+            score = isThere ? ScoreOf(value) : 0;
+            return isThere;
+        }
+
+        int order = -1;
+        while (_isOnMember && (order = ZsetUnion.Compare(_probe, member.Position, member.Element)) < 0)
+        {
+            _isOnMember = _probe.MoveNext();
+        }
+
+        score = order == 0 ? ScoreOf(_probe.Value) : 0;
+        return order == 0;
     }
 
     /// <summary>Multiplies a score; infinity times zero is zero.</summary>

@@ -40,9 +40,18 @@ internal static class ZsetRanges
             return error;
         }
 
-        return Zset.TryOpen(call, call.Args[2], out Zset zset)
-            ? ZsetStore.Replace(call, call.Args[1], ScoredMembers.From(query.WalkIn(zset)), "zrangestore")
-            : Reply.WrongType;
+        if (!Zset.TryOpen(call, call.Args[2], out Zset zset))
+        {
+            return Reply.WrongType;
+        }
+
+        var store = new ZsetStore(call, call.Args[1]);
+        RangeWalk walk = query.WalkIn(zset);
+        while (walk.MoveNext() && store.TryAdd(walk.Member, walk.Score))
+        {
+        }
+
+        return store.Complete("zrangestore");
     }
 
     private static Reply Answer(in CommandCall call, RangeKind kind, bool? reverse)

@@ -19,16 +19,16 @@ internal sealed class ZsetUnion
         _walks = [.. operands.Select(operand => Next(operand.Walk()))];
     }
 
-    internal ScoredMembers Gather()
+    internal void WriteTo(IMemberSink result)
     {
-        var result = new ScoredMembers();
         while (Least() is { } least)
         {
             byte[] member = least.Element.ToArray();
-            result.Add(member, TakeScores(least.Position, member));
+            if (!result.TryAdd(member, TakeScores(least.Position, member)))
+            {
+                return;
+            }
         }
-
-        return result;
     }
 
     private ElementCursor? Least()
@@ -61,7 +61,7 @@ internal sealed class ZsetUnion
 
     private static ElementCursor? Next(ElementCursor walk) => walk.MoveNext() ? walk : null;
 
-    private static int Compare(ElementCursor walk, ulong position, ReadOnlySpan<byte> member)
+    internal static int Compare(ElementCursor walk, ulong position, ReadOnlySpan<byte> member)
     {
         int order = walk.Position.CompareTo(position);
         return order != 0 ? order : walk.Element.SequenceCompareTo(member);

@@ -90,6 +90,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data = new KeyspaceData(
             types, clock, times, options.Shards, hashSeed, options.MemoryMax, options.ResidentElementsMax)
         {
+            Scratch = new ScratchFiles(options.JournalDirectory),
             Databases = new Databases(options.Databases),
             Room = options.Room,
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords),

@@ -36,7 +36,7 @@ internal static class BitCombinations
         int length = 0;
         for (int i = SourcesAt; i < call.Args.Count; i++)
         {
-            length = Math.Max(length, StringRecord.Read(call.Open(call.Args[i]), scratch, out bool isOther).Length);
+            length = Math.Max(length, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[i]), scratch, out bool isOther).Length);
             if (isOther)
             {
                 return Reply.WrongType;
@@ -72,7 +72,7 @@ internal static class BitCombinations
         where T : IBitwiseOperator
     {
         byte[] others = Join<Or>(call, SourcesAt + 1, length, scratch);
-        Bitwise.Join<T>(others, StringRecord.Read(call.Open(call.Args[SourcesAt]), scratch, out _));
+        Bitwise.Join<T>(others, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[SourcesAt]), scratch, out _));
         return others;
     }
 
@@ -86,7 +86,7 @@ internal static class BitCombinations
             byte[] both = Take(call, i, length, scratch);
             Bitwise.Join<And>(both, any);
             Bitwise.Join<Or>(several, both);
-            Bitwise.Join<Or>(any, StringRecord.Read(call.Open(call.Args[i]), scratch, out _));
+            Bitwise.Join<Or>(any, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[i]), scratch, out _));
         }
 
         Bitwise.Join<AndNot>(any, several);
@@ -100,7 +100,7 @@ internal static class BitCombinations
         byte[] joined = Take(call, first, length, scratch);
         for (int i = first + 1; i < call.Args.Count; i++)
         {
-            Bitwise.Join<T>(joined, StringRecord.Read(call.Open(call.Args[i]), scratch, out _));
+            Bitwise.Join<T>(joined, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[i]), scratch, out _));
         }
 
         return joined;
@@ -109,7 +109,7 @@ internal static class BitCombinations
     private static byte[] Take(in CommandCall call, int source, int length, Span<byte> scratch)
     {
         byte[] copy = Room(length);
-        StringRecord.Read(call.Open(call.Args[source]), scratch, out _).CopyTo(copy);
+        StringRecord.Read(call.Keyspace.OpenToRead(call.Args[source]), scratch, out _).CopyTo(copy);
         return copy;
     }
 

@@ -6,6 +6,8 @@ namespace Marekvs.Modules.Zsets.Geo;
 /// <summary>GEOSEARCH and GEORADIUS with their relatives.</summary>
 internal static class GeoSearches
 {
+    private const int SortedAtLeast = 16;
+
     private static readonly GeoForm PointForm = new(KeyAt: 1, OptionsAt: 6, IsSearch: false, MayStore: true);
     private static readonly GeoForm MemberForm = new(KeyAt: 1, OptionsAt: 5, IsSearch: false, MayStore: true);
     private static readonly GeoForm SearchForm = new(KeyAt: 1, OptionsAt: 2, IsSearch: true, MayStore: false);
@@ -35,35 +37,61 @@ internal static class GeoSearches
             return error;
         }
 
-        List<Found> found = zset.Exists && query.Shape is { } shape
-            ? Find(zset, shape, query.TakesAny ? query.Count : long.MaxValue)
-            : [];
-        IEnumerable<Found> sorted = query.Order switch
-        {
-            > 0 => found.OrderBy(place => place.Distance),
-            < 0 => found.OrderByDescending(place => place.Distance),
-            _ => found,
-        };
-        List<Found> chosen = [.. query.Count > 0 ? sorted.Take((int)Math.Min(query.Count, int.MaxValue)) : sorted];
         if (query.StoreAt == 0)
         {
-            Write(call.Writer, query, chosen);
+            Write(call.Writer, query, Choose(zset, query));
             return Reply.Written;
         }
 
-        var members = new ScoredMembers();
-        foreach (Found place in chosen)
+        var store = new ZsetStore(call, call.Args[query.StoreAt]);
+        bool TryStore(Found place) => store.TryAdd(place.Member, query.StoresDistance ? place.Distance / query.Unit : place.Score);
+        if (query.Count > 0 && query.Count < zset.Count && !query.TakesAny)
         {
-            members.Add(place.Member, query.StoresDistance ? place.Distance / query.Unit : place.Score);
+            _ = Choose(zset, query).TrueForAll(TryStore);
+        }
+        else
+        {
+            // All that is found is stored, so its order does not matter.
+            Find(zset, query, TryStore);
         }
 
-        string name = form.IsSearch ? "geosearchstore" : "georadiusstore";
-        return ZsetStore.Replace(call, call.Args[query.StoreAt], members, name);
+        return store.Complete(form.IsSearch ? "geosearchstore" : "georadiusstore");
     }
 
-    private static List<Found> Find(Zset zset, GeoShape shape, long most)
+    /// <summary>The result in its order. With COUNT, it holds about twice that many places.</summary>
+    private static List<Found> Choose(Zset zset, GeoQuery query)
     {
-        var found = new List<Found>();
+        int wanted = query.Count is > 0 and < int.MaxValue ? (int)query.Count : int.MaxValue;
+        List<Found> found = [];
+        double cutoff = double.PositiveInfinity;
+        List<Found> Best() => query.Order == 0 ? found : [.. found.OrderBy(place => query.Order * place.Distance).Take(wanted)];
+        Find(zset, query, place =>
+        {
+            if (query.Order * place.Distance < cutoff)
+            {
+                found.Add(place);
+            }
+
+            if (found.Count >= (2L * wanted) + SortedAtLeast)
+            {
+                found = Best();
+                cutoff = query.Order * found[^1].Distance;
+            }
+
+            return true;
+        });
+        return Best();
+    }
+
+    /// <summary>Visits the places in the query's shape until the visitor returns false.</summary>
+    private static void Find(Zset zset, GeoQuery query, Predicate<Found> visit)
+    {
+        if (!zset.Exists || query.Shape is not { } shape)
+        {
+            return;
+        }
+
+        long left = query.TakesAny ? query.Count : long.MaxValue;
         var window = GeoWindow.Around(shape);
         foreach (GeoCell covering in GeoCover.Of(shape))
         {
@@ -76,17 +104,15 @@ internal static class GeoSearches
             var range = new IndexRange(
                 IndexRange.Point(Score.OrderOf(part.First)), IndexRange.Point(Score.OrderOf(part.Last + 1)));
             var walk = new RangeWalk(zset.Walk(range.Low), long.MaxValue, range);
-            while (found.Count < most && walk.MoveNext())
+            while (left > 0 && walk.MoveNext())
             {
                 var cell = GeoCell.Of(walk.Score);
                 if (window.Has(cell.Number) && shape.Has(cell.Center, out double distance))
                 {
-                    found.Add(new Found(walk.Member.ToArray(), walk.Score, cell, distance));
+                    left = visit(new Found(walk.Member.ToArray(), walk.Score, cell, distance)) ? left - 1 : 0;
                 }
             }
         }
-
-        return found;
     }
 
     private static void Write(RespWriter writer, GeoQuery query, List<Found> places)

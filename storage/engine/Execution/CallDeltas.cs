@@ -280,8 +280,9 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     /// </summary>
     /// <param name="entry">The key.</param>
     /// <param name="beyond">What is deleted beyond that.</param>
+    /// <param name="withCounters">See <see cref="JournalEntry.WithCounters"/>.</param>
     /// <returns>The vector.</returns>
-    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null)
+    public VersionVector Clear(KeyEntry entry, VersionVector? beyond = null, bool withCounters = false)
     {
         VersionVector clear = context.AppliedWith(entry.Partition, Dot);
         if (beyond is not null)
@@ -289,7 +290,7 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
             clear.Join(beyond);
         }
 
-        int token = BeginRecord(entry, JournalEntry.ClearTag, default);
+        int token = BeginRecord(entry, JournalEntry.ClearTag, withCounters ? JournalEntry.WithCounters : default);
         clear.Write(effects.Body.Reserve(clear.EncodedLength));
         EndRecord(token);
         _hasRemoved = true;

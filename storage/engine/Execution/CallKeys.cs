@@ -16,6 +16,8 @@ internal sealed class CallKeys(
     /// background, or the next call, gets to it.</summary>
     private const int ReapedPerCallMax = 10_000;
 
+    private const int AbsentKeysKept = 1024;
+
     private readonly List<AbsentKey> _absent = [];
     private readonly KeyEntry _glanced = new([], 0, 0);
     private byte[]? _glancedValue;
@@ -42,7 +44,7 @@ internal sealed class CallKeys(
 
     /// <summary>Finds a key wherever it is in memory, or notes from where it has to be brought.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space)
+    public Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space, bool isReadOnly = false)
     {
         (ushort partition, ulong hash) = (key.Partition, key.Hash);
         Shard shard = data.ShardOf(partition);
@@ -67,6 +69,11 @@ internal sealed class CallKeys(
             entry = shard.Resting.Find(hash, key.Name) is not 0 and uint block
                 ? OpenResting(shard, hash, block)
                 : shard.WakeRemoved(hash, key.Name);
+        }
+
+        if (entry is null && call.Direct.IsActive && shard.IsCold(hash, key.Name))
+        {
+            entry = call.Direct.ReadKey(key, isReadOnly || call.IsReading);
         }
 
         if (entry is null)
@@ -275,12 +282,12 @@ internal sealed class CallKeys(
 
     private AbsentKey TakeAbsent(ulong hash, ushort partition, int space)
     {
-        if (_absentUsed == _absent.Count)
+        if (_absentUsed == _absent.Count && _absentUsed < AbsentKeysKept)
         {
             _absent.Add(new AbsentKey());
         }
 
-        AbsentKey absent = _absent[_absentUsed++];
+        AbsentKey absent = _absentUsed < AbsentKeysKept ? _absent[_absentUsed++] : new AbsentKey();
         absent.Hash = hash;
         absent.Partition = partition;
         absent.Space = space;

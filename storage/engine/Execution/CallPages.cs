@@ -3,7 +3,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>The parts of paged collections that were read for one call, and those that it still needs.</summary>
-internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds needs, CallEffects effects)
+internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds needs, CallEffects effects, DirectReads direct)
 {
     /// <summary>A call that was put aside so often, and may want other data in each run, reads the store itself.</summary>
     public const int MissesMax = 8;
@@ -22,20 +22,26 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     /// <summary>The part of a paged collection that tells what the store has next from a bound on, or before it in
     /// reverse; noted as missing when the call does not have it.</summary>
     public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse) => Find(
-        entry, tag, bound, reverse, Supplies.ElementPages.BytesFor(entry.Elements!));
+        entry, tag, bound, reverse,
+        direct.IsActive ? ElementPageCache.BytesAtLeast : (int)Math.Min(direct.Allowance, Supplies.ElementPages.BytesFor(entry.Elements!)));
 
     /// <summary>As the other; what is missing is asked for up to a size.</summary>
     public ElementPage? Find(KeyEntry entry, byte tag, byte[] bound, bool reverse, int bytes)
     {
         Collection elements = entry.Elements!;
-        ElementPage? page = Supplies.ElementPages.Find(elements, bound, reverse);
+        ElementPage? page = direct.IsActive ? null : Supplies.ElementPages.Find(elements, bound, reverse);
         if (page is not null)
         {
             return page;
         }
 
         var request = new ElementPageRequest(entry, elements, elements.Generation, elements.TrimVersion, tag, bound, reverse, bytes);
-        if (ReadsAtOnce || (MissesInVain && _runsCommands && effects.Records > 0))
+        if (direct.IsActive)
+        {
+            return direct.ReadPage(request);
+        }
+
+        if (ReadsAtOnce || (MissesInVain && _runsCommands && effects.Records > 0 && !Supplies.IsExhausted))
         {
             return reader.LoadPage(request, Supplies);
         }
@@ -48,7 +54,14 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !reader.HasElement(entry, suffix);
 
     /// <summary>Lets go of a page the call needs no more.</summary>
-    public void Drop(KeyEntry entry, ElementPage page) => Supplies.ElementPages.Remove(entry.Elements!, page);
+    public void Drop(KeyEntry entry, ElementPage page)
+    {
+        if (!direct.IsActive)
+        {
+            Supplies.ElementPages.Remove(entry.Elements!, page);
+            Supplies.Bytes -= CallSupplies.ItemBytes + page.CountBytes();
+        }
+    }
 
     /// <summary>The runs of a kind of elements in a paged collection.</summary>
     public ElementRuns RunsOf(KeyEntry entry, byte tag) =>
@@ -58,19 +71,19 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     public void KeepRuns(KeyEntry entry) => data.ShardOf(entry.Partition).MarkDirty(entry);
 
     /// <summary>The range of the store that the call asked for with <see cref="RequestRange"/>, if it was given.</summary>
-    public ElementPage? FindRange(Collection elements, byte[] low, byte[] high) =>
-        Supplies.ElementPages.FindRange(elements, low, high);
+    public ElementPage? FindRange(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax) =>
+        Supplies.ElementPages.FindRange(entry.Elements!, low, high) ??
+        (direct.IsActive ? direct.ReadRange(RangeRequest(entry, tag, low, high, bytesMax)) : null);
 
     /// <summary>Notes a range of the store as missing.</summary>
-    public void RequestRange(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax)
-    {
-        Collection elements = entry.Elements!;
-        needs.Add(new ElementPageRequest(
-            entry, elements, elements.Generation, elements.TrimVersion, tag, low, Reverse: false, bytesMax, high));
-    }
+    public void RequestRange(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax) =>
+        needs.Add(RangeRequest(entry, tag, low, high, bytesMax));
 
     /// <summary>Where the call draws from a paged collection.</summary>
     public DrawWindows DrawWindowsOf(Collection elements) => Supplies.DrawWindows.Of(elements);
+
+    private static ElementPageRequest RangeRequest(KeyEntry entry, byte tag, byte[] low, byte[] high, int bytesMax) =>
+        new(entry, entry.Elements!, entry.Elements!.Generation, entry.Elements.TrimVersion, tag, low, Reverse: false, bytesMax, high);
 
     private CallSupplies Supplies => _ticket!.Supplies;
 

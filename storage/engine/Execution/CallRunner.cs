@@ -56,7 +56,7 @@ internal sealed class CallRunner(
         var work = new CommandWork(command, args);
         KeySpec keys = command.Keys;
         if (keys.Finder is null && keys.First > 0 && keys.Last == keys.First && args.Count > keys.First &&
-            !work.RunsCommands)
+            !work.RunsCommands && !ticket.TakesLong)
         {
             KeyIdentity key = data.Identify(args[keys.First]);
             Shard shard = data.ShardOf(key.Partition);
@@ -120,7 +120,7 @@ internal sealed class CallRunner(
             return ExecuteOutcome.Parked;
         }
 
-        bool mayTakeLong = work.RunsCommands;
+        bool mayTakeLong = work.RunsCommands || ticket.TakesLong;
         try
         {
             if (mayTakeLong)
@@ -433,7 +433,7 @@ internal sealed class CallRunner(
     private ExecuteOutcome ParkForNeeds(EngineCall call, RespWriter writer, CallTicket ticket)
     {
         ticket.Shards |= call.Needs.Shards;
-        ticket.TakesLong = call.Needs.IsOfThread;
+        ticket.TakesLong = call.Needs.IsOfThread || ticket.Supplies.ReadsDirectly;
         return call.Needs.IsOfPeers ? ParkForPeers(call, writer, ticket) : ParkForData(call, ticket);
     }
 
@@ -532,6 +532,11 @@ internal sealed class CallRunner(
         ticket.Park();
         if (call.Needs.IsAtHand)
         {
+            ticket.Resume();
+        }
+        else if (call.Direct.TryStart(ticket.Supplies))
+        {
+            ticket.TakesLong = true;
             ticket.Resume();
         }
         else

@@ -13,6 +13,7 @@ internal sealed class ColdNeeds
     private readonly List<ColdElement> _elements = [];
     private readonly List<ElementPageRequest> _elementPages = [];
     private readonly List<KeyName> _unleased = [];
+    private long _bytes;
 
     /// <summary>Keys that other nodes have to be asked for, each as often as it was opened.</summary>
     public IReadOnlyList<KeyName> Unleased => _unleased;
@@ -62,11 +63,14 @@ internal sealed class ColdNeeds
     private bool HasNoData =>
         _keys.Count == 0 && _elements.Count == 0 && _elementPages.Count == 0 && KeyPage is null;
 
-    public void Add(in ColdKey key) => _keys.Add(key);
+    /// <summary>Limits the memory of the misses that one run notes. The next run finds the others again.</summary>
+    public Func<long>? BytesMax { private get; set; }
 
-    public void Add(in ColdElement element) => _elements.Add(element);
+    public void Add(in ColdKey key) => Note(_keys, key, key.Name);
 
-    public void Add(ElementPageRequest page) => _elementPages.Add(page);
+    public void Add(in ColdElement element) => Note(_elements, element, element.Suffix);
+
+    public void Add(ElementPageRequest page) => Note(_elementPages, page, page.Bound);
 
     public void Add(KeyName unleased) => _unleased.Add(unleased);
 
@@ -108,5 +112,15 @@ internal sealed class ColdNeeds
 
         return new ColdRequest(
             ticket.ResumeHere, ticket.Supplies, [.. _keys], KeyPage, [.. _elements], [.. _elementPages]);
+    }
+
+    private void Note<T>(List<T> misses, T miss, byte[] name)
+    {
+        _bytes = HasNoData ? 0 : _bytes;
+        if (BytesMax is null || _bytes <= BytesMax())
+        {
+            misses.Add(miss);
+            _bytes += CallSupplies.ItemBytes + name.Length;
+        }
     }
 }

@@ -23,6 +23,12 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
         {
             ClearLargeCopy(entry, all, call);
         }
+        else if (elements.HasCounters && (elements.IsPaged || elements.Counts.Total > data.NamedRemovalsMax) &&
+            context.Cluster.IsAlone && deltas.IsTidy(entry))
+        {
+            // A reset by name only serves to spare concurrent increments, and a standalone node has none.
+            deltas.Clear(entry, withCounters: true);
+        }
         else
         {
             RemoveUncovered(entry, all);

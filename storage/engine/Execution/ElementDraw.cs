@@ -44,7 +44,7 @@ internal static class ElementDraw
         {
             window = windows.Next(count, random);
             (byte[] low, byte[] high) = BoundsOf(kind, window);
-            ElementPage? page = call.Pages.FindRange(elements, low, high);
+            ElementPage? page = call.Pages.FindRange(entry, kind.Tag, low, high, PageBytesMax);
             if (page is null)
             {
                 foreach (DrawWindow coming in windows.Coming(count, random))

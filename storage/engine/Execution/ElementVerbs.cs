@@ -28,6 +28,12 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
 
     public bool TryGet(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {
+        if (call.Direct.IsActive && call.Direct.TryReadElement(entry, Suffix(kind, element), out RecordState stored))
+        {
+            value = call.IsSeen(stored) ? stored.ToValue() : default;
+            return call.IsSeen(stored);
+        }
+
         value = default;
         ElementTree.Position at = Find(entry, Suffix(kind, element));
         if (!at.IsValid || !call.IsSeen(at))

@@ -85,7 +85,9 @@ internal sealed class EngineCall : KeyspaceCall
         Expiry = new CallExpiry(this, data, context, _deltas, _values, _elements);
         Keys = new CallKeys(this, data, context, _leases, Expiry, random);
         Names = new CallNames(data);
-        Pages = new CallPages(data, reader, Needs, _effects);
+        Direct = new DirectReads(this, data, reader);
+        Needs.BytesMax = Direct.MissedBytesMax;
+        Pages = new CallPages(data, reader, Needs, _effects, Direct);
         Flushes = new CallFlushes(this, data, context, reader, _deltas);
     }
 
@@ -197,6 +199,10 @@ internal sealed class EngineCall : KeyspaceCall
 
     public CallReservations Reservations { get; }
 
+    public DirectReads Direct { get; }
+
+    public override long WorkingBytes => Limits.WorkingBytes(_data.Memory.BytesMax);
+
     public CallPages Pages { get; }
 
     public CallFlushes Flushes { get; }
@@ -260,6 +266,7 @@ internal sealed class EngineCall : KeyspaceCall
         Expiry.Begin();
         _readOnly = readOnly;
         _ticket = ticket;
+        Direct.Begin(ticket);
         Pages.Begin(ticket, readOnly, runsCommands);
         WaitState = ticket?.WaitState;
         Found = null;
@@ -282,6 +289,7 @@ internal sealed class EngineCall : KeyspaceCall
     public void End()
     {
         _elements.End();
+        Direct.End();
         BlindWrites.Reset();
         if (_undos.Count > 0)
         {
@@ -312,8 +320,7 @@ internal sealed class EngineCall : KeyspaceCall
                 return false;
             }
 
-            _reader.ReadAtOnce(Needs.For(_ticket));
-            Needs.Clear();
+            Direct.SupplyNow(_ticket);
         }
 
         return true;
@@ -492,6 +499,10 @@ internal sealed class EngineCall : KeyspaceCall
     /// <param name="name">What clients call it.</param>
     public ReadOnlySpan<byte> NameOf(ReadOnlySpan<byte> name) => Names.In(_space, name);
 
+    public override Stream CreateScratchFile() => _data.Scratch!.Create();
+
+    public override Key OpenToRead(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space, isReadOnly: true);
+
     public override void RenewDot() => _deltas.Renew();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -501,14 +512,14 @@ internal sealed class EngineCall : KeyspaceCall
     public Key OpenStored(ReadOnlySpan<byte> stored) =>
         Open(StoredName.ForClients(stored), _data.Identify(stored), StoredName.SpaceOf(stored));
 
-    private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space)
+    private Key Open(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space, bool isReadOnly = false)
     {
         if (Reservations.AreChecked)
         {
             Reservations.Check(key.Name);
         }
 
-        return Keys.Open(name, key, space);
+        return Keys.Open(name, key, space, isReadOnly);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -577,14 +588,17 @@ internal sealed class EngineCall : KeyspaceCall
             return _elements.Put(entry, kind, element, payload, options);
         }
 
+        int? firstStep = Direct.BeginReplacing(entry);
         if (entry.Elements is { } elements && (elements.IsVisible || entry.HasDoubtedDeadline))
         {
             _elements.Clear(entry);
         }
 
-        return GlanceUse == GlanceUse.Replace && key.Handle is AbsentKey { Replaced: { } replaced } && entry.Value.IsEmpty
+        bool isNew = GlanceUse == GlanceUse.Replace && key.Handle is AbsentKey { Replaced: { } replaced } && entry.Value.IsEmpty
             ? _values.Replace(entry, kind, RecordState.From(replaced), payload, options)
             : _values.Put(entry, kind, payload, options);
+        Direct.EndReplacing(entry, firstStep);
+        return isNew;
     }
 
     public override bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
@@ -654,9 +668,15 @@ internal sealed class EngineCall : KeyspaceCall
         }
 
         bool existed = !_moment.IsPast(entry.Deadline) && !entry.IsHollow;
+        int? firstStep = Direct.BeginReplacing(entry);
         Expiry.DeleteExpired(entry);
+        Direct.EndReplacing(entry, firstStep);
         return existed;
     }
+
+    public override bool IsCostlyToDiscard(Key key) =>
+        !IsAlone && Find(key) is { Elements.HasCounters: true } entry && _presence.IsHere(entry.Partition) &&
+        entry.Elements.Counts.Total * LargeKeyLimits.RecordCost > WorkingBytes;
 
     public override bool Discard(Key key)
     {

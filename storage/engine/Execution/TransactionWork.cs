@@ -117,6 +117,12 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
             else
             {
                 RunStep(call, i, session, writer);
+                while (call.Direct.IsActive && call.Needs.IsOfStore)
+                {
+                    // Another run of the transaction would repeat all its direct reads.
+                    call.Direct.SupplyNow(call.Ticket!);
+                    RunStep(call, i, session, writer);
+                }
             }
         }
 

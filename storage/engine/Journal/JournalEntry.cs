@@ -35,6 +35,9 @@ internal static class JournalEntry
     public const int HeaderBytes = 40;
     public const ushort EveryPartition = ushort.MaxValue;
     public const byte ClearTag = 1;
+
+    /// <summary>The element of a <see cref="ClearTag"/> record that also removes the counters which began within its vector.</summary>
+    public static ReadOnlySpan<byte> WithCounters => [1];
     public const byte AdoptedTag = 3;
     public const byte GapTag = 4;
     public const byte HoldingTag = 5;

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Redo;
 internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int[] spaces, Random random, RedoWriter redo, CallNotices notices)
     : SlicedReads(services, slices, spaces, random)
 {
+    private readonly HashSet<byte[]> _discarded = new(SuffixComparer.Instance);
     private Dot? _dot;
 
     /// <summary>Unique, but only for names and payloads: each slice is written under a later dot.</summary>
@@ -45,6 +46,26 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
     public override bool Delete(Key key)
     {
         Transfer(key, destination: default, copies: false, deletes: true);
+        return key.Exists;
+    }
+
+    /// <summary>Resets the counters of a key slice by slice, and then deletes whatever it holds by that time.</summary>
+    public override bool Discard(Key key)
+    {
+        if (!_discarded.Add(Writable(key)))
+        {
+            return false;
+        }
+
+        if (Read(key, static (call, live) => call.IsCostlyToDiscard(live)))
+        {
+            for (ElementCursor walk = key.Scan(key.Type!.Kind); walk.MoveNext();)
+            {
+                _ = walk.Value.HasCounter && Remove(key, key.Type.Kind, walk.Element);
+            }
+        }
+
+        redo.Delete(Writable(key), digest: null);
         return key.Exists;
     }
 

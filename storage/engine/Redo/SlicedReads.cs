@@ -44,6 +44,10 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         return new Key(this, name, handle);
     }
 
+    public override long WorkingBytes => Limits.WorkingBytes(Services.Data.Memory.BytesMax);
+
+    public override Stream CreateScratchFile() => Services.Data.Scratch!.Create();
+
     public override byte[] StoredNameOf(Key key) => HandleOf(key).Name;
 
     public override KeyType? TypeOf(Key key) => HandleOf(key).Type;

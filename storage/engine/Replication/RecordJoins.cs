@@ -264,7 +264,7 @@ internal sealed class RecordJoins(
                 Adopt(clear.Entries);
             }
 
-            ClearKey(entry, clear);
+            ClearKey(entry, clear, withCounters: element.SequenceEqual(JournalEntry.WithCounters));
             return;
         }
 

@@ -7,6 +7,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class CallSupplies
 {
+    /// <summary>The memory of a request for one key, element or page, and of its pin.</summary>
+    public const int ItemBytes = 256;
+
     private readonly Lock _lock = new();
     private readonly List<KeyEntry> _entries = [];
     private readonly List<ElementPin> _pins = [];
@@ -22,6 +25,17 @@ internal sealed class CallSupplies
     /// <summary>How often the call was put aside for parts of collections.</summary>
     public int ElementMisses { get; set; }
 
+    /// <summary>The memory of what was loaded for the call.</summary>
+    public long Bytes { get; set; }
+
+    /// <summary>The value of <see cref="Bytes"/> at which readers leave the rest of a request unread.</summary>
+    public long Allowance { get; set; } = long.MaxValue;
+
+    public bool IsExhausted => Bytes >= Allowance;
+
+    /// <summary>Whether the call has exhausted its allowance, and reads the store itself.</summary>
+    public bool ReadsDirectly { get; set; }
+
     /// <summary>Why reading failed; the call gets it instead of an answer.</summary>
     public Exception? Failure { get; private set; }
 
@@ -29,7 +43,7 @@ internal sealed class CallSupplies
     public KeyPageCache KeyPages { get; } = new();
 
     /// <summary>Elements for walks over paged collections.</summary>
-    public ElementPageCache ElementPages { get; } = new();
+    public ElementPageCache ElementPages { get; private set; } = new();
 
     /// <summary>Where draws from paged collections look for elements.</summary>
     public DrawWindowCache DrawWindows { get; } = new();
@@ -94,6 +108,7 @@ internal sealed class CallSupplies
             if (!_isReleased)
             {
                 ElementPages.Add(request, page);
+                Bytes += ItemBytes + page.CountBytes();
             }
         }
     }
@@ -128,6 +143,8 @@ internal sealed class CallSupplies
                 Interlocked.Decrement(ref elements.Scans);
             }
 
+            // An idle reader thread may still refer to its last request.
+            ElementPages = _scanned.Count > 0 ? new ElementPageCache() : ElementPages;
             _entries.Clear();
             _pins.Clear();
             _scanned.Clear();

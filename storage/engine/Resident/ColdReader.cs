@@ -50,6 +50,8 @@ internal sealed class ColdReader : IDisposable
     /// <summary>For those who read on their own thread, and bring nothing into memory.</summary>
     public KeyReader Keys { get; }
 
+    public ElementReader Elements => _elements;
+
     /// <summary>Parts of paged collections that were read ahead for replication.</summary>
     public StoredRanges Ranges { get; } = new();
 
@@ -450,9 +452,11 @@ internal sealed class ColdReader : IDisposable
     private bool Fetch(ColdRequest request, bool mayEvict)
     {
         var meter = new HeapMeter(_data.Room);
-        foreach (ColdKey key in request.Keys)
+        for (int i = 0; i < request.Keys.Length && !request.Supplies.IsExhausted; i++)
         {
-            meter.Add(Load(key, request.Supplies, mayEvict).AccountedCost);
+            long bytes = Load(request.Keys[i], request.Supplies, mayEvict).AccountedCost;
+            request.Supplies.Bytes += CallSupplies.ItemBytes + bytes;
+            meter.Add(bytes);
         }
 
         if (request.KeyPage is not null)
@@ -460,12 +464,22 @@ internal sealed class ColdReader : IDisposable
             request.Supplies.Add(Keys.ReadPage(request.KeyPage, _data.Room));
         }
 
-        foreach (ElementPageRequest page in request.ElementPages.Where(page => !request.Supplies.ElementPages.Answers(page)))
+        for (int i = 0; i < request.ElementPages.Length && !request.Supplies.IsExhausted; i++)
         {
-            request.Supplies.Add(page, _elements.Read(page));
+            if (!request.Supplies.ElementPages.Answers(request.ElementPages[i]))
+            {
+                request.Supplies.Add(request.ElementPages[i], _elements.Read(request.ElementPages[i]));
+            }
         }
 
-        LoadElements(request.Elements, mayEvict);
+        // The sizes of elements are unknown until they are read, so the batches start small.
+        for (int from = 0, to; from < request.Elements.Length && !request.Supplies.IsExhausted; from = to)
+        {
+            to = Math.Min(request.Elements.Length, (2 * from) + 4);
+            request.Supplies.Bytes += LoadElements(request.Elements[from..to], mayEvict) +
+                request.Elements.Take(from..to).Sum(static element => CallSupplies.ItemBytes + (long)element.Suffix.Length);
+        }
+
         return true;
     }
 

@@ -36,6 +36,9 @@ internal sealed record ElementPage(byte[] Low, byte[] High, StoredElement[] Rows
 
         return low;
     }
+
+    /// <summary>About the memory that the rows take.</summary>
+    public long CountBytes() => Rows.Sum(static row => 128L + row.Suffix.Length + row.State.Length);
 }
 
 /// <summary>Pages of paged collections that a call was given.</summary>

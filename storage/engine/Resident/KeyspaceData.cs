@@ -62,6 +62,8 @@ internal sealed class KeyspaceData
     /// <summary>By how much the data may grow while there is a ledger.</summary>
     public GrowthAllowance Allowance { get; } = new();
 
+    public ScratchFiles? Scratch { get; init; }
+
     /// <summary>Asked before calls take much memory.</summary>
     public HeapRoom Room { get; init; } = HeapRoom.OfProcess;
 

@@ -1,0 +1,111 @@
+using Marekvs.Testing;
+
+namespace Marekvs.Modules.Tests;
+
+/// <summary>Commands that read the store directly, sort on disk or run in slices have the results that they have in memory.</summary>
+[TestClass]
+public sealed class SmallBudgetTests
+{
+    private const int Elements = 1200;
+
+    private static readonly RunnerSettings Small = new(MemoryMax: 1024 * 1024, ResidentElementsMax: 256) { LargeKeyRecords = 1000 };
+    private static readonly string Keys = string.Join(' ', Enumerable.Range(0, 40).Select(i => $"string{i} list{i}"));
+
+    [TestMethod]
+    public async Task Commands_WithASmallBudget_MatchThoseWithALargeOne()
+    {
+        await using KeyspaceRunner small = ModuleSet.Open(Small);
+        await using KeyspaceRunner large = ModuleSet.Open();
+        string[] commands =
+        [
+            "SORT a ALPHA LIMIT 700 9", "SORT ids BY weight* ALPHA DESC LIMIT 700 90", "SORT ids BY none* LIMIT 1100 9 GET # GET weight*",
+            "SORT ids BY weight* ALPHA GET # GET weight* STORE ids", "LRANGE ids 0 -1", "ZINTER 2 z b WITHSCORES", "ZDIFF 2 z b",
+            "GEOSEARCHSTORE near z FROMLONLAT -180 -85 BYRADIUS 99 km DESC COUNT 70 STOREDIST", "ZRANGE near 0 -1 WITHSCORES",
+            "ZINTERSTORE z 2 z b WEIGHTS 2 3", "ZRANGESTORE z z 5 -5", "ZUNIONSTORE ids 2 z a", "ZRANGE ids 0 -1 WITHSCORES",
+            "EXPIRE a 100", "SINTERSTORE a a b", "TTL a", "SMEMBERS a", "SUNIONSTORE z a b", "SCARD z", "LREM same -600 x", "LREM same 0 x",
+            "ARRING ring 1200 x y z", "ARRING ring 1190 w", "ARGETRANGE ring 0 1200", "ARDELRANGE ring 500 300 0 400 500 600",
+            "ARDELRANGE ring 1 5000", "EXISTS ring same",
+        ];
+        Fill(small);
+        Fill(large);
+        foreach (string command in commands)
+        {
+            await small.Keyspace.ReloadAsync();
+            string expected = large.Run(command);
+            Assert.DoesNotStartWith("-", expected, command);
+            Assert.AreEqual(expected, small.Run(command), command);
+            CollectionAssert.AreEqual(large.TakeEvents().ToArray(), small.TakeEvents().ToArray(), command);
+        }
+    }
+
+    /// <summary>The undo steps of these keys no longer hold their old content.</summary>
+    [TestMethod]
+    [DataRow("DEL")]
+    [DataRow("MSET")]
+    public async Task ReplacingManyColdKeys_RolledBack_KeepsThemAll(string command)
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open(Small);
+        string value = new('v', 6000);
+        for (int i = 0; i < 40; i++)
+        {
+            runner.Run($"SET string{i} {value} EX 100");
+            runner.Run($"RPUSH list{i} {value} {value}");
+        }
+
+        await runner.Keyspace.ReloadAsync();
+        var store = (SortedStore)runner.Store;
+        long failing = store.Lookups + 35;
+        store.BeforeGet = () => store.ReadFailure = store.Lookups == failing ? new Abstractions.Storage.StorageException("failed") : null;
+        Assert.ThrowsExactly<Abstractions.Storage.StorageException>(() => runner.Run($"{command} {Keys}"));
+        await runner.Keyspace.CheckpointAsync();
+        for (int i = 0; i < 40; i++)
+        {
+            Assert.AreEqual(Resp.Bulk(value), runner.Run($"GET string{i}"));
+            Assert.AreEqual(Resp.Bulk(value), runner.Run($"LINDEX list{i} 1"));
+        }
+
+        await runner.Keyspace.ReloadAsync();
+        Assert.AreEqual(":80\r\n", runner.Run($"DEL {Keys}"));
+        await runner.CrashAsync();
+        Assert.AreEqual(0, runner.Keyspace.KeyCount);
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Del_OfManyCounters_ReadsNoneAndSurvivesACrash(bool withinCheckpoint)
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open(Small);
+        for (int i = 0; i < Elements; i++)
+        {
+            runner.Run($"HINCRBY h {i} 7");
+        }
+
+        await runner.ReopenAsync();
+        runner.Run("HINCRBY h 1 7");
+        long read = ((SortedStore)runner.Store).RowsRead;
+        Assert.AreEqual("*2\r\n:1\r\n:2\r\n", runner.Connection.RunTransaction([["DEL", "h"], ["HINCRBY", "h", "1", "2"]]));
+        Assert.AreEqual(read, ((SortedStore)runner.Store).RowsRead);
+        await (withinCheckpoint ? runner.Keyspace.CheckpointAsync() : Task.CompletedTask);
+        await runner.CrashAsync(withinCheckpoint);
+        Assert.AreEqual("*2\r\n$1\r\n1\r\n$1\r\n2\r\n", runner.Run("HGETALL h"));
+    }
+
+    private static void Fill(KeyspaceRunner runner)
+    {
+        var random = new Random(1);
+        for (int i = 0; i < Elements; i++)
+        {
+            string member = $"{i}".PadRight(300, '-');
+            runner.Run($"SADD a {member}");
+            runner.Run($"SADD b {member}{(i % 5 == 0 ? "b" : "")}");
+            runner.Run($"ZADD z {random.Next(500)} {member}");
+            runner.Run($"RPUSH ids {i}");
+            runner.Run($"SET weight{random.Next(Elements)} {random.Next(50):D400}");
+            runner.Run("RPUSH same x");
+            runner.Run($"ARINSERT ring {i}");
+        }
+
+        runner.TakeEvents();
+    }
+}
