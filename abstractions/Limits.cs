@@ -101,6 +101,9 @@ public static class Limits
     /// <summary>Bytes of names and values up to which a key is read in insertion order, which is sorted in memory.</summary>
     public const int InsertionOrderBytesMax = 256 * 1024;
 
+    /// <summary>Bytes up to which a collection is held as a whole; it grows with <c>memory.residentElements</c>.</summary>
+    public const int ResidentCollectionBytesMax = 1024 * 1024;
+
     /// <summary>Origins (lives of nodes) that peers may make known to a node. What speaks of more is refused; the entry of
     /// an origin is never forgotten, so this bounds every vector. A node number has about 7,500 lives.</summary>
     public const int OriginsMax = 16 * 1024;

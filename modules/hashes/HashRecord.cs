@@ -49,7 +49,7 @@ internal static class HashRecord
             return "hashtable";
         }
 
-        HashShape shape = HashShape.Of(key);
+        HashShape shape = HashShape.Of(key, stopsAtLong: true);
         return !shape.IsPacked ? "hashtable" : shape.HasDeadlines ? "listpackex" : "listpack";
     }
 }

@@ -19,15 +19,15 @@ internal readonly record struct HashShape(long Count, bool IsPacked, long Earlie
     /// <summary>Whether a field has a time to live.</summary>
     internal bool HasDeadlines => Earliest != Cell.NoDeadline;
 
-    /// <summary>Looks at all fields.</summary>
-    internal static HashShape Of(Key key)
+    /// <summary>Looks at all fields, or only at those up to the first long one.</summary>
+    internal static HashShape Of(Key key, bool stopsAtLong = false)
     {
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
         long count = 0;
         bool areShort = true;
         long earliest = Cell.NoDeadline;
         ElementCursor walk = key.Scan(HashRecord.Kind);
-        while (walk.MoveNext())
+        while ((areShort || !stopsAtLong) && walk.MoveNext())
         {
             ElementValue value = walk.Value;
             count++;

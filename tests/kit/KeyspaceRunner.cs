@@ -170,6 +170,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             EventSink = Record,
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
+            RecordKindsFile = _settings.NegotiatesKinds ? _directory.Combine("kinds") : null,
         };
         var keyspace = Keyspace.Open(options, _store, Modules.Types, Time, new Random(1), NullLogger.Instance);
         keyspace.EnabledEvents =
@@ -253,4 +254,7 @@ public sealed record RunnerSettings(
 
     /// <summary>No collection counts as small, so the store has a row for each element.</summary>
     public static RunnerSettings RowForEach => new(ResidentElementsMax: 0);
+
+    /// <summary>Whether newer record kinds stay unused until the test enables them, as in a cluster with older nodes.</summary>
+    public bool NegotiatesKinds { get; init; }
 }

@@ -7,10 +7,9 @@ namespace Marekvs.Storage.Engine.Execution;
 /// Draws an element of a paged collection that is ordered by hash. A window of hashes is laid at random; it is taken
 /// with a chance that grows with the number of elements in it, and then one of them is drawn, each with the same
 /// chance. Every element lies in equally many windows, and the chance of a window to be taken times the chance of one of
-/// its elements is always 1 / <see cref="ElementsMax"/>: so every element has exactly the same chance, wherever the
-/// hashes lie, as long as no window has more elements than that. A window has 16 on average, and more than
-/// <see cref="ElementsMax"/> once in millions of times. Names made to share hashes can do worse, as can values that
-/// fill more than <see cref="PageBytesMax"/> in one window; then elements of crowded windows come up less often.
+/// its elements is always 1 / <see cref="DrawWindows.ElementsMax"/>: so every element has exactly the same chance, wherever the
+/// hashes lie, as long as no window has more elements than that. Names made to share hashes can exceed it, as can values far
+/// larger than the average; then elements of crowded windows come up less often.
 /// <para>
 /// A draw looks at two or three windows, each a short run of the store, whatever the size of the collection.
 /// </para>
@@ -20,12 +19,10 @@ namespace Marekvs.Storage.Engine.Execution;
 /// chances are exactly equal, for two or three short reads.</remarks>
 internal static class ElementDraw
 {
-    private const int ElementsMax = 40;
-
-    /// <summary>Windows in which nothing was drawn until any element will do; with random hashes never.</summary>
+    /// <summary>Windows in which nothing was drawn until any element will do; with random hashes hardly ever.</summary>
     private const int WindowsMax = 64;
 
-    private const int PageBytesMax = 4 * 1024 * 1024;
+    private const int PageBytes = 4 * 1024 * 1024;
 
     /// <returns>A cursor that stands on the element; null when there is none, or a part of the store is missing.
     /// </returns>
@@ -39,25 +36,26 @@ internal static class ElementDraw
         }
 
         DrawWindows windows = call.Pages.DrawWindowsOf(elements);
+        int bytesMax = (int)Math.Clamp(windows.ElementsMax * elements.AverageBytes, PageBytes, int.MaxValue);
         DrawWindow window = default;
         for (int i = 0; i < WindowsMax; i++)
         {
             window = windows.Next(count, random);
             (byte[] low, byte[] high) = BoundsOf(kind, window);
-            ElementPage? page = call.Pages.FindRange(entry, kind.Tag, low, high, PageBytesMax);
+            ElementPage? page = call.Pages.FindRange(entry, kind.Tag, low, high, bytesMax);
             if (page is null)
             {
                 foreach (DrawWindow coming in windows.Coming(count, random))
                 {
                     (byte[] from, byte[] to) = BoundsOf(kind, coming);
-                    call.Pages.RequestRange(entry, kind.Tag, from, to, PageBytesMax);
+                    call.Pages.RequestRange(entry, kind.Tag, from, to, bytesMax);
                 }
 
                 return null;
             }
 
             long seen = Look(call, elements, page, low, high, long.MaxValue, out _);
-            long limit = window.Width == DrawWindows.HashCount ? 1 : ElementsMax;
+            long limit = window.Width == DrawWindows.HashCount ? 1 : windows.ElementsMax;
             if (window.Acceptance * limit < seen)
             {
                 Look(call, elements, page, low, high, (long)(window.Choice * seen), out StoredElement drawn);
@@ -67,7 +65,7 @@ internal static class ElementDraw
 
         RecordCursor next = PagedCursor.Open(
             call, entry, kind.Tag, BoundsOf(kind, window).Low, reverse: false, fromEnd: false);
-        return next.MoveNext() ? next : null;
+        return next.MoveNext() || (next = PagedCursor.Open(call, entry, kind.Tag, default, reverse: false, fromEnd: true)).MoveNext() ? next : null;
     }
 
     private static (byte[] Low, byte[] High) BoundsOf(RecordKind kind, DrawWindow window)

@@ -49,7 +49,7 @@ internal static class ElementRanks
     public static RecordCursor? WalkAt(EngineCall call, KeyEntry entry, byte tag, long index)
     {
         long count = entry.Elements!.CountOf(tag);
-        int near = call.Pages.RunsOf(entry, tag).Length;
+        int near = RunRules.ShortWalk(entry.Elements, call.Pages.RunsOf(entry, tag).Length);
         if (index <= near)
         {
             return Skip(PagedCursor.Open(call, entry, tag, default, reverse: false, fromEnd: true), index);
@@ -127,6 +127,7 @@ internal static class ElementRanks
         var cuts = new Stack<(byte[] At, long Before)>();
         long seen = 0;
         long latest = 0;
+        byte[]? last = null;
         foreach (byte[] suffix in Visible(elements, run.Low, isWhole ? run.High : page.High, page))
         {
             if (seen - latest == runs.Length)
@@ -136,12 +137,14 @@ internal static class ElementRanks
             }
 
             seen++;
+            last = suffix;
         }
 
         Invariant.That(isWhole ? seen == run.Count : seen <= run.Count, "a run has as many elements as it says");
         if (!isWhole)
         {
-            cuts.Push((page.High, seen));
+            // Bounds stay in memory, and each large element may get one: so the shortest prefix that separates is taken.
+            cuts.Push((last is null ? page.High : page.High[..(last.AsSpan().CommonPrefixLength(page.High) + 1)], seen));
         }
 
         while (cuts.TryPop(out (byte[] At, long Before) cut))

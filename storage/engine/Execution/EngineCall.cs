@@ -766,7 +766,7 @@ internal sealed class EngineCall : KeyspaceCall
             Expiry.ReapElements(entry, int.MaxValue);
         }
 
-        if (!mayFollow || _runsCommands || !entry.Elements!.IsPaged || range.Count <= _data.Runs.Length ||
+        if (!mayFollow || _runsCommands || !entry.Elements!.IsPaged || range.Count <= RunRules.ShortWalk(entry.Elements, _data.Runs.Length) ||
             entry.Elements.NextDeadline <= _now)
         {
             // What is past its deadline and kept would be answered too.

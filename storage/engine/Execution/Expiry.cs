@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
@@ -11,7 +12,11 @@ namespace Marekvs.Storage.Engine.Execution;
 internal sealed class Expiry(CausalContext context, ChangeCommit changes)
 {
     /// <summary>Elements that go while a lock is held.</summary>
-    public const int ElementsMax = 1000;
+    private const int ElementsMax = 1000;
+
+    /// <summary>Fewer if they are large, because each is read before it is removed.</summary>
+    public static int ElementsAtOnce(KeyEntry entry) =>
+        (int)Math.Clamp(Limits.BatchBytes / (entry.Elements is { IsPaged: true } paged ? paged.AverageBytes : 1), 1, ElementsMax);
 
     /// <summary>Removes a key, or elements of it, when their time is up. The lock of its shard is held, and the call
     /// has no effects.</summary>
@@ -49,7 +54,7 @@ internal sealed class Expiry(CausalContext context, ChangeCommit changes)
             return true;
         }
 
-        call.Expiry.ReapElements(entry, ElementsMax);
+        call.Expiry.ReapElements(entry, ElementsAtOnce(entry));
         if (call.Needs.IsEmpty)
         {
             call.Effects.Touch(entry);

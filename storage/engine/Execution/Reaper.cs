@@ -173,7 +173,7 @@ internal sealed class Reaper(
 
             EngineCall call = calls[shard.Index];
             call.Begin(Moment.At(now), default, readOnly: false, _ticket);
-            call.Expiry.ReapElements(entry, Expiry.ElementsMax);
+            call.Expiry.ReapElements(entry, Expiry.ElementsAtOnce(entry));
             if (call.Needs.IsEmpty)
             {
                 commit.Conclude(call);

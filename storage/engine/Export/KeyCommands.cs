@@ -14,6 +14,8 @@ namespace Marekvs.Storage.Engine.Export;
 /// store at once.</remarks>
 internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, EngineCall call, ReplicaCommands commands)
 {
+    private const long ResentBytesMax = 256L * Limits.ResentElementsMax;
+
     private readonly CallTicket _ticket = new();
 
     /// <param name="entry">The key as it is.</param>
@@ -97,7 +99,8 @@ internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, Engin
 
     private ElementChange[] AllOf(KeyEntry entry, KeyType type) =>
         type.IsSingle ? []
-        : entry.Elements is { IsPaged: true, Counts.Total: > Limits.ResentElementsMax } ? throw TooMany(entry)
+        : entry.Elements is { IsPaged: true } and ({ Counts.Total: > Limits.ResentElementsMax } or { PayloadBytes: > ResentBytesMax })
+            ? throw TooMany(entry)
         : Listed(reader.ElementsOf(entry), type);
 
     private ElementChange[] Listed(IEnumerable<StoredElement> elements, KeyType type) =>

@@ -18,7 +18,7 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
     /// <summary>The number of the other stored elements.</summary>
     public long Covered { get; private set; }
 
-    public void Read(KeyRange ranges, int survivorsMax)
+    public void Read(KeyRange ranges, KeyspaceData data)
     {
         if (IsRead)
         {
@@ -26,8 +26,9 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
         }
 
         List<StoredElement> survivors = [];
+        long bytes = 0;
         using IEnumerator<StoredElement> rows = ranges.WalkStored(request);
-        while (survivors.Count <= survivorsMax && rows.MoveNext())
+        while (!data.NeedsPaging(survivors.Count, bytes) && rows.MoveNext())
         {
             if (rows.Current.State.Cleared(delete).IsEmpty)
             {
@@ -36,10 +37,11 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
             else
             {
                 survivors.Add(rows.Current);
+                bytes += rows.Current.Suffix.Length + rows.Current.State.Cost;
             }
         }
 
-        (IsRead, Survivors) = (true, survivors.Count <= survivorsMax ? new StoredRange(request, survivors, to: null) : null);
+        (IsRead, Survivors) = (true, !data.NeedsPaging(survivors.Count, bytes) ? new StoredRange(request, survivors, to: null) : null);
     }
 
     /// <summary>Whether a delete may use the result in place of the store; the key is locked.</summary>

@@ -113,7 +113,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
 
         foreach (DeleteScan scan in _deletes)
         {
-            scan.Read(_reads, data.ResidentElementsMax);
+            scan.Read(_reads, data);
         }
 
         Loads++;

@@ -454,7 +454,7 @@ internal sealed class RecordJoins(
             spared.Add(new StoredElement([StorageKeys.RegisterTag], register));
         }
 
-        if (spared.Count > 0 && covered <= data.NamedRemovalsMax)
+        if (spared.Count > 0 && covered <= data.NamedRemovalsMax && !data.NeedsPaging(covered, covered * entry.Elements.AverageBytes))
         {
             return false;
         }

@@ -17,6 +17,9 @@ internal sealed class Collection(ElementTree? tree = null)
     private const int ObjectCost = 200;
     private const int TrimStep = 256;
 
+    /// <summary>About what an element takes besides its suffix and payload, in a leaf or in a row.</summary>
+    private const int ElementOverhead = 16;
+
     /// <summary>What the elements take at least that a step of <see cref="Trim"/> looks at.</summary>
     public const int TrimBytesAtLeast = TrimStep * ElementTree.ElementBytesMin;
 
@@ -29,6 +32,8 @@ internal sealed class Collection(ElementTree? tree = null)
     /// memory twice more until the store has it.</summary>
     private const int AheadMax = 300_000;
 
+    private const int AheadBytesMax = 64 * 1024 * 1024;
+
     // Most collections are small and resident as a whole: they never need what is null here.
     private ResidentRanges? _residentRanges;
     private ElementPins? _pins;
@@ -36,6 +41,7 @@ internal sealed class Collection(ElementTree? tree = null)
     private CollectionRuns? _runs;
 
     private int _takenCount;
+    private long _pagedBytes;
     private ElementCounts _visible;
     private byte[] _hand = [];
     private StoredKeyFilter? _stored;
@@ -83,7 +89,13 @@ internal sealed class Collection(ElementTree? tree = null)
 
     /// <summary>Whether so many elements came or went since the last checkpoint that the next should not wait for its time.
     /// Those that only changed do not count: the longer it waits, the fewer of their changes are written.</summary>
-    public bool IsFarAhead => Math.Max(Tree.Count - _takenCount, RemovedCount) > AheadMax;
+    public bool IsFarAhead => Math.Max(Tree.Count - _takenCount, RemovedCount) > AheadMax ||
+        (Tree.Bytes > AheadBytesMax && (Tree.Count - _takenCount) * AverageBytes > AheadBytesMax);
+
+    /// <summary>About how many bytes all elements have, including those that only the store has.</summary>
+    public long PayloadBytes => IsPaged ? Math.Max(0, _pagedBytes) : Tree.Bytes;
+
+    public long AverageBytes => 1 + (PayloadBytes / Math.Max(1, _visible.Total));
 
     /// <summary>Some element counts, or once did: a clear vector cannot say what a sum was, so a delete has to.
     /// </summary>
@@ -135,6 +147,7 @@ internal sealed class Collection(ElementTree? tree = null)
         var paged = new Collection
         {
             IsPaged = true,
+            _pagedBytes = row.PayloadBytes,
             DigestSum = row.DigestSum,
             HasCounters = row.HasCounters,
             NextDeadline = row.NextDeadline,
@@ -275,6 +288,7 @@ internal sealed class Collection(ElementTree? tree = null)
             IsPaged,
             _stored,
             _visible,
+            _pagedBytes,
             _removed,
             DigestSum,
             HasCounters,
@@ -311,7 +325,7 @@ internal sealed class Collection(ElementTree? tree = null)
         _residentRanges = null;
         _stored = before.Stored;
         Generation--;
-        _visible = before.Visible;
+        (_visible, _pagedBytes) = (before.Visible, before.PagedBytes);
 
         _removed = before.Removed;
         _runs = before.Runs;
@@ -479,6 +493,7 @@ internal sealed class Collection(ElementTree? tree = null)
         if (state.IsVisible)
         {
             Count(suffix, 1);
+            _pagedBytes += BytesOf(suffix, state.Visible.Length);
         }
 
         NoticeDeadline(suffix, state);
@@ -489,6 +504,11 @@ internal sealed class Collection(ElementTree? tree = null)
         HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
         int change = (state.IsVisible ? 1 : 0) - (at.IsVisible ? 1 : 0);
         bool isStored = (at.Marks & ElementMarks.Stored) != 0;
+        if (IsPaged)
+        {
+            _pagedBytes += (state.IsVisible ? BytesOf(suffix, state.Visible.Length) : 0) - BytesOf(at);
+        }
+
         if (state.IsEmpty && !IsPaged)
         {
             TakeOut(suffix, at, isStored);
@@ -570,7 +590,7 @@ internal sealed class Collection(ElementTree? tree = null)
             return;
         }
 
-        IsPaged = true;
+        (IsPaged, _pagedBytes) = (true, 0);
         Tree.Unpack();
         Runs.Divide(Tree, rules);
         foreach (ReadOnlyMemory<byte> suffix in _removed?.All ?? [])
@@ -590,6 +610,7 @@ internal sealed class Collection(ElementTree? tree = null)
         for (ElementTree.Position at = Tree.First(); at.IsValid; at = at.Next())
         {
             AddToFilter(at.SuffixBytes);
+            _pagedBytes += BytesOf(at);
         }
     }
 
@@ -626,6 +647,14 @@ internal sealed class Collection(ElementTree? tree = null)
         }
     }
 
+    private static long BytesOf(ReadOnlySpan<byte> suffix, int payloadLength) => ElementOverhead + (long)suffix.Length + payloadLength;
+
+    private static long BytesOf(ElementTree.Position at)
+    {
+        at.ReadInserted(out int payloadLength);
+        return at.IsVisible ? BytesOf(at.SuffixBytes, payloadLength) : 0;
+    }
+
     private static ulong HashOf(ReadOnlySpan<byte> suffix) =>
         System.IO.Hashing.XxHash3.HashToUInt64(suffix) >> 1;
 }
@@ -636,6 +665,7 @@ internal sealed record CollectionContent(
     bool IsPaged,
     StoredKeyFilter? Stored,
     ElementCounts Visible,
+    long PagedBytes,
     RemovedElements? Removed,
     ulong DigestSum,
     bool HasCounters,

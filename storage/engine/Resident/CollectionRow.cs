@@ -15,7 +15,7 @@ internal sealed record CollectionRow(
     private const int CountersFlag = 1;
     private const int DeadlinesFlag = 2;
 
-    /// <summary>An estimate of the bytes in the suffixes and values of the element rows; 0 if unknown.</summary>
+    /// <summary>An estimate of the bytes in the suffixes and values of the element rows.</summary>
     public long PayloadBytes { get; init; }
 
     /// <summary>Visible elements of all kinds.</summary>
@@ -29,7 +29,7 @@ internal sealed record CollectionRow(
             counts.Add((tag, elements.CountOf(tag)));
         }
 
-        return new CollectionRow(counts, elements.DigestSum, elements.HasCounters, elements.NextDeadline);
+        return new CollectionRow(counts, elements.DigestSum, elements.HasCounters, elements.NextDeadline) { PayloadBytes = elements.PayloadBytes };
     }
 
     /// <exception cref="RecordFormatException">The bytes are no such row.</exception>

@@ -11,6 +11,12 @@ internal sealed record RunRules(byte[] Tags, int Length)
     /// <summary>So that a walk through a run reads a small part of what may be resident as a whole.</summary>
     private const int RunsPerResidentCollection = 8;
 
+    /// <summary>A walk over more bytes is not short, however few its elements.</summary>
+    private const int WalkBytesMax = 256 * 1024;
+
+    /// <summary>How many of a collection's elements make a short walk: a run, or fewer if they are large.</summary>
+    public static int ShortWalk(Collection elements, int length) => (int)Math.Clamp(WalkBytesMax / elements.AverageBytes, 2, length);
+
     public static RunRules For(KeyTypeCatalog types, int residentElementsMax) => new(
         [.. types.RankedTags], Math.Max(2, residentElementsMax / RunsPerResidentCollection));
 }

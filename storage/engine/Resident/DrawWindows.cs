@@ -15,8 +15,8 @@ internal sealed class DrawWindows
     /// <summary>All hashes.</summary>
     public const long HashCount = 1L << 32;
 
-    /// <summary>Elements a window holds on average.</summary>
-    private const long ElementsWanted = 16;
+    /// <summary>Elements a window holds on average, unless they are large.</summary>
+    public const int ElementsWantedMax = 16;
 
     /// <summary>Windows a call lays; later draws of the same call take them again with another choice, so that what a
     /// call holds in memory is bounded.</summary>
@@ -29,6 +29,12 @@ internal sealed class DrawWindows
 
     /// <summary>The collection's generation when the windows were laid.</summary>
     public int Generation { get; init; }
+
+    /// <summary>Elements these windows hold on average.</summary>
+    public int ElementsWanted { get; init; } = ElementsWantedMax;
+
+    /// <summary>A window has more elements once in millions of times.</summary>
+    public int ElementsMax => 8 + (2 * ElementsWanted);
 
     /// <summary>Begins with the first window again.</summary>
     public void Restart() => _next = 0;
@@ -75,7 +81,11 @@ internal sealed class DrawWindowCache
     {
         if (!_windows.TryGetValue(elements, out DrawWindows? windows) || windows.Generation != elements.Generation)
         {
-            _windows[elements] = windows = new DrawWindows { Generation = elements.Generation };
+            _windows[elements] = windows = new DrawWindows
+            {
+                Generation = elements.Generation,
+                ElementsWanted = RunRules.ShortWalk(elements, DrawWindows.ElementsWantedMax),
+            };
         }
 
         return windows;

@@ -162,7 +162,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
 
         CollectionRow summary = CollectionRow.Read(head.Summary);
-        Collection elements = entry.Elements = summary.Elements > data.ResidentElementsMax ? Collection.Paged(summary) : new Collection();
+        Collection elements = entry.Elements =
+            data.NeedsPaging(summary.Elements, summary.PayloadBytes) ? Collection.Paged(summary) : new Collection();
         (elements.ObjectId, elements.Register, elements.DigestSum) = (head.ObjectId, register, summary.DigestSum);
         if (elements.IsPaged)
         {

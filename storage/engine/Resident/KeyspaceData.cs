@@ -92,9 +92,13 @@ internal sealed class KeyspaceData
     /// <summary>Elements up to which a collection is resident as a whole.</summary>
     public int ResidentElementsMax { get; }
 
+    /// <summary>Whether elements are too many, or too large together, to be read or kept as a whole.</summary>
+    public bool NeedsPaging(long elements, long bytes) =>
+        elements > ResidentElementsMax || bytes > Math.Max(Limits.ResidentCollectionBytesMax, 256L * ResidentElementsMax);
+
     /// <summary>Whether other nodes should send their commands to a key instead of caching it.</summary>
     public bool IsTooLargeToCache(KeyEntry? entry) => entry?.Elements is { IsVisible: true } elements &&
-        (elements.Cost > Limits.CachedCollectionBytesMax ||
+        (elements.PayloadBytes > Limits.CachedCollectionBytesMax ||
             (elements.Counts.Total > Limits.CachedElementsMax && Types.TypeOf(entry) is { } type &&
                 HasManyOfOneKind(elements, type)));
 

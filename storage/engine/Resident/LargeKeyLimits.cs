@@ -17,6 +17,6 @@ internal readonly struct LargeKeyLimits(int? records)
     /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
     public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit
         ? elements.Counts.Total > limit
-        : Math.Max(elements.Counts.Total * RecordCost, elements.Cost) >
+        : Math.Max(elements.Counts.Total * RecordCost, elements.PayloadBytes) >
             Math.Clamp(isAlone ? 0 : memoryMax / MemoryShare, Limits.LargeKeyBytes, Limits.LargeKeyBytesInCluster);
 }

@@ -202,10 +202,10 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             foreach (KeyEntry entry in page)
             {
                 if (entry.Elements is { IsBundled: false } elements && !entry.IsFlushing && !entry.IsTouched &&
-                    (elements.IsPaged || elements.Tree.Count > data.ResidentElementsMax))
+                    (elements.IsPaged || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes)))
                 {
                     Trim(shard, entry, elements, limit);
-                    if (elements.Tree.Count > data.ResidentElementsMax)
+                    if (data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes))
                     {
                         // It would be read again from the first element on.
                         continue;
