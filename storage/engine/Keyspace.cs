@@ -96,7 +96,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords),
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
-        Array.ForEach(_data.Shards, shard => shard.Staging.IsEager = options.StagesEagerly);
+        _data.Packing.IsEager = options.StagesEagerly;
         var counts = new CallCounts();
         _reader = new ColdReader(_data, store, counts, options.ReaderThreads, options.RunsInline, logger);
         _learner = new StoredKeyLearner(_data, store, options.RunsInline, logger);
@@ -355,7 +355,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         Keys = KeyCount,
         KeysWithDeadline = _context.Presence.CountKeysWithDeadline(_data),
         ResidentKeys = _data.Shards.Sum(shard => (long)shard.ResidentKeys),
-        ResidentBytes = _data.Shards.Sum(shard => Volatile.Read(ref shard.ResidentBytes)),
+        ResidentBytes = _data.Shards.Sum(shard => shard.ResidentBytes),
         MemoryMax = MemoryMax,
         Hits = _data.Shards.Sum(shard => Volatile.Read(ref shard.Hits)),
         Misses = _data.Shards.Sum(shard => Volatile.Read(ref shard.Misses)),

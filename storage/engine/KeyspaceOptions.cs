@@ -98,7 +98,7 @@ public sealed class KeyspaceOptions
     /// </summary>
     internal bool RunsInline { get; init; }
 
-    /// <summary>Whether every key is staged that can be, so that tests with few keys meet such.</summary>
+    /// <summary>Whether every write packs the keys of earlier ones, so that tests with few keys meet dirty blocks.</summary>
     internal bool StagesEagerly { get; init; }
 
     /// <summary>The partitions that may have keys. A simulation in which they move takes few.</summary>

@@ -107,7 +107,7 @@ internal sealed class Recovery(
         Shard shard = data.ShardOf(record.Partition);
         lock (shard.Lock)
         {
-            data.Resident.Stage(1UL << shard.Index, dot.Stamp.UnixMilliseconds);
+            data.Packing.PackRecent(shard);
             KeyEntry entry = Find(shard, record);
             if (dot.Origin.Node == context.Origin.Node && !context.Faults.HasFlag(ReplicationFault.ForgetCopyWrites))
             {

@@ -145,7 +145,8 @@ internal sealed class Upkeep : IDisposable
         if (now != _restedAt)
         {
             _restedAt = now;
-            _data.Memory.LayToRest(now);
+            _data.Packing.PackIdle(now);
+            _data.Memory.Rebalance();
             _tasks.Cache.Look();
         }
     }

@@ -14,7 +14,7 @@ public sealed class CheckpointPaceTests
     [DataRow(25, "SET k v", 30, DisplayName = "much is written")]
     [DataRow(25, "GET k", 2, DisplayName = "the writes have ended")]
     [DataRow(50, "SET k v", 1, DisplayName = "a start would have much to replay")]
-    [DataRow(25, "MSETEX 2 a v b v EX 20", 10, DisplayName = "a staged key is about to expire")]
+    [DataRow(25, "MSETEX 2 a v b v EX 20", 30, DisplayName = "keys expire without one")]
     public async Task Checkpoint_BesideACommandEachSecond_ComesAfter(int largeWrites, string command, int expectedSeconds)
     {
         await using var runner = new KeyspaceRunner(

@@ -1,43 +1,72 @@
+using System.Text;
+using Marekvs.Modules.Keys;
+using Marekvs.Modules.Strings;
 using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
+/// <summary>The index, with entries and blocks mixed. All keys share a hash tag, so one slice grows large.</summary>
 [TestClass]
-public sealed class KeyTableTests
+public sealed class KeyTableTests : IAsyncDisposable
 {
-    private const int Entries = 20_000;
+    private const int Keys = 10_000;
 
-    private readonly KeyTable _table = new();
+    private static readonly ushort Partition = KeyspaceData.PartitionOf("t"u8);
 
-    [TestMethod]
-    public void Find_AfterManySplitsAndRemovals_FindsWhatIsThere()
-    {
-        List<KeyEntry> entries = Fill(new Random(1));
-        foreach (KeyEntry entry in entries.Where((_, i) => i % 3 == 0))
-        {
-            _table.Remove(entry);
-        }
+    private readonly KeyspaceRunner _runner = new(new RunnerSettings(Shards: 1), new SortedStore(), new StringsModule(), new KeysModule());
 
-        Assert.AreEqual(entries.Count(entry => !entry.IsDropped), _table.Count);
-        foreach (KeyEntry entry in entries)
-        {
-            Assert.AreSame(entry.IsDropped ? null : entry, _table.Find(entry.Hash, entry.Name));
-        }
-    }
+    private KeyspaceData Data => _runner.Keyspace.Data;
+
+    private Shard Shard => Data.Shards[0];
+
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     [TestMethod]
-    public void Shrink_NearlyAllGone_KeepsTheOthers()
+    [DataRow(1)]
+    [DataRow(2)]
+    public async Task Keys_ThroughRandomChangesOfForm_MatchAModel(int seed)
     {
-        List<KeyEntry> entries = Fill(new Random(6));
-        int pages = _table.Pages;
-        _table.Shrink();
-        Assert.AreEqual(pages, _table.Pages);
-        entries.Skip(300).ToList().ForEach(_table.Remove);
-        _table.Shrink();
-        Assert.IsLessThan(20, _table.Pages);
-        Assert.AreEqual(300, _table.Count);
-        CollectionAssert.AreEquivalent(entries.Take(300).ToList(), _table.OfPartition(0).ToList());
-        Assert.IsTrue(entries.Take(300).All(entry => _table.Find(entry.Hash, entry.Name) == entry));
+        var random = new Random(seed);
+        var model = new Dictionary<int, string>();
+        var store = (SortedStore)_runner.Store;
+        for (int round = 0; round < 30; round++)
+        {
+            Data.Packing.IsEager = random.Next(3) > 0;
+            for (int i = 0; i < 500; i++)
+            {
+                int key = random.Next(1500);
+                model.Remove(key);
+                _runner.Run(random.Next(4) == 0 ? $"DEL {{t}}{key}" : $"SET {{t}}{key} {model[key] = new string('v', random.Next(1, 300))}");
+            }
+
+            if (store.FailsCommits = random.Next(4) == 0)
+            {
+                await Assert.ThrowsAsync<Abstractions.Storage.StorageException>(() => _runner.Keyspace.CheckpointAsync());
+            }
+            else if (random.Next(2) == 0)
+            {
+                await _runner.Keyspace.CheckpointAsync();
+            }
+
+            Data.Packing.PackIdle(random.Next(2) * long.MaxValue);
+            if (random.Next(3) == 0)
+            {
+                Data.Memory.DropClean();
+            }
+
+            Assert.AreEqual(model.Count, Shard.Table.Counts.Cold + Shard.RestingKeys + Shard.Table.LiveEntries().Count(static entry => entry.IsCounted));
+            Assert.AreEqual(Shard.Resting.Bytes + Shard.Table.LiveEntries().Sum(static entry => entry.Cost), Shard.ResidentBytes);
+        }
+
+        store.FailsCommits = false;
+        await _runner.Keyspace.CheckpointAsync();
+        Data.Memory.DropClean();
+        Assert.AreEqual((0, 0, 0), (Shard.ResidentKeys, Shard.DirtyBlockBytes, Data.DirtyKeys));
+        for (int key = 0; key < 1500; key++)
+        {
+            Assert.AreEqual(model.TryGetValue(key, out string? value) ? $"${value.Length}\r\n{value}\r\n" : "$-1\r\n", _runner.Run($"GET {{t}}{key}"));
+        }
     }
 
     [TestMethod]
@@ -45,142 +74,101 @@ public sealed class KeyTableTests
     {
         var first = new KeyEntry([1], 42, 0);
         var second = new KeyEntry([2], 42, 0);
-        _table.Add(first);
-        _table.Add(second);
-        Assert.AreSame(first, _table.Find(42, [1]));
-        Assert.AreSame(second, _table.Find(42, [2]));
-        Assert.IsNull(_table.Find(42, [3]));
+        Shard.Add(first);
+        Shard.Add(second);
+        Assert.AreSame(first, Shard.Table.Find(42, [1]));
+        Assert.AreSame(second, Shard.Table.Find(42, [2]));
+        Assert.IsNull(Shard.Table.Find(42, [3]));
     }
 
-    /// <summary>Whoever prefetches keys holds no lock: the table may grow, shrink and begin anew under its eyes.</summary>
     [TestMethod]
-    public async Task Fetch_WhileTheTableChanges_DoesNoHarm()
+    public void Compaction_AfterMostKeysAreDeleted_KeepsTheOthers()
     {
-        const int Rounds = 30;
-        var isOver = new CancellationTokenSource();
-        Task toucher = Task.Run(() =>
+        string padding = new('v', 500);
+        Each(i => $"SET {{t}}{i} {i:D5}{padding}");
+        Each(static i => i % 10 == 0 ? "DEL none" : $"DEL {{t}}{i}");
+        Assert.IsTrue(Shard.TryCompact());
+        for (int i = 0; i < Keys; i += 10)
         {
-            var random = new Random(3);
-            while (!isOver.IsCancellationRequested)
+            Assert.AreEqual($"$505\r\n{i:D5}{padding}\r\n", _runner.Run($"GET {{t}}{i}"));
+        }
+    }
+
+    [TestMethod]
+    public async Task Prefetch_WithoutTheLockWhileTheIndexChanges_DoesNotThrow()
+    {
+        using var isOver = new CancellationTokenSource();
+        Task prefetcher = Task.Run(() =>
+        {
+            var ahead = new KeysAhead(Data);
+            for (int i = 0; !isOver.IsCancellationRequested; i++)
             {
-                _table.FetchBucket((ulong)random.NextInt64());
-                _table.FetchEntry((ulong)random.NextInt64());
-                _table.FetchContent((ulong)random.NextInt64());
+                ahead.Add(Encoding.ASCII.GetBytes($"{{t}}{i % Keys}"));
             }
         });
-        for (int round = 0; round < Rounds; round++)
+        for (int round = 0; round < 3; round++)
         {
-            Fill(new Random(round)).ForEach(_table.Remove);
-            _table.Clear();
+            Each(static i => $"SET {{t}}{i} v");
+            Each(static i => $"DEL {{t}}{i}");
         }
 
         await isOver.CancelAsync();
-        await toucher;
-        Assert.AreEqual(0, _table.Count);
+        await prefetcher;
+        Assert.HasCount(1, Data.Indexes.Find(0, Partition)!.Pages);
     }
 
     [TestMethod]
-    [DataRow(1)]
-    [DataRow(100)]
-    [DataRow(int.MaxValue)]
-    public void Collect_InSteps_VisitsEveryEntryOnceInHashOrder(int atLeast)
+    public void Collect_WhilePagesSplit_VisitsEachStayingKeyOnce()
     {
-        List<KeyEntry> entries = Fill(new Random(2));
-        var found = new List<KeyEntry>();
-        ulong? from = 0;
-        while (from is not null)
+        Each(static i => $"SET {{t}}{i} v");
+        var seen = new HashSet<ulong>();
+        for (ulong from = KeyHash.FirstOf(Partition), to; from < KeyHash.FirstOf(Partition + 1); from = to)
         {
-            ulong begin = from.Value;
-            var step = new List<KeyEntry>();
-            from = _table.Collect(begin, atLeast, step);
-            Assert.IsTrue(step.TrueForAll(entry => entry.Hash >= begin && (from is null || entry.Hash < from)));
-            Assert.IsTrue(from is null || step.Count >= atLeast);
-            found.AddRange(step);
-        }
-
-        CollectionAssert.AreEquivalent(entries, found);
-    }
-
-    [TestMethod]
-    public void Collect_WhileEntriesComeAndGo_VisitsThoseThatStay()
-    {
-        var random = new Random(3);
-        List<KeyEntry> staying = Fill(random);
-        var seen = new HashSet<KeyEntry>();
-        var passing = new List<KeyEntry>();
-        ulong? from = 0;
-        while (from is not null)
-        {
-            var step = new List<KeyEntry>();
-            from = _table.Collect(from.Value, 50, step);
-            seen.UnionWith(step);
-            for (int i = 0; i < 40; i++)
+            (List<KeyEntry> entries, List<(ulong Hash, uint Block)> blocks) = ([], []);
+            to = Shard.Table.Collect(0, from, entries, blocks);
+            foreach (ulong hash in entries.Select(static entry => entry.Hash).Concat(blocks.Select(static key => key.Hash)))
             {
-                passing.Add(Add(random, Entries + passing.Count));
+                Assert.IsTrue(hash >= from && hash < to && seen.Add(hash));
             }
 
-            KeyEntry gone = passing[random.Next(passing.Count)];
-            if (!gone.IsDropped)
-            {
-                _table.Remove(gone);
-            }
+            _runner.Run($"MSET {string.Join(' ', Enumerable.Range(0, 10).Select(i => $"{{t}}{from}:{i} v"))}");
         }
 
-        Assert.IsTrue(seen.IsSupersetOf(staying));
+        Assert.IsTrue(seen.IsSupersetOf(Enumerable.Range(0, Keys).Select(i => Data.HashOf(Encoding.ASCII.GetBytes($"{{t}}{i}")))));
     }
 
     [TestMethod]
-    public void NextUnderHand_OneRound_PassesEveryEntryOnce()
+    public void Detach_HidesTheSliceAtOnce_AndFreesItLater()
     {
-        List<KeyEntry> entries = Fill(new Random(4));
-        var passed = new List<KeyEntry>();
-        while (passed.Count < entries.Count)
-        {
-            _table.NextUnderHand(passed);
-        }
+        Each(static i => $"SET {{t}}{i} v EX 100");
+        KeyEntry entry = Shard.Table.Entries[0];
+        Shard.Detach(0, Partition);
+        Assert.AreEqual((true, 0, 0, 0), (entry.IsDropped, Shard.ResidentKeys, Shard.ResidentBytes, Data.DirtyKeys));
+        Assert.IsGreaterThan(0, Shard.Resting.Bytes);
 
-        CollectionAssert.AreEquivalent(entries, passed);
+        _runner.Run("SET {t}1 new");
+        Data.Packing.PackIdle(0);
+        Assert.AreEqual(Shard.ResidentBytes, Shard.Resting.Bytes + Shard.Table.Entries.ToArray().Sum(static left => left.Cost));
+        Assert.AreEqual((0, 1), (Shard.Deadlines.Count, Shard.Table.Slices.Count));
+        Assert.AreEqual("*2\r\n$3\r\nnew\r\n$-1\r\n", _runner.Run("MGET {t}1 {t}2"));
     }
 
     [TestMethod]
-    public void Draw_ManyTimes_ChoosesEveryEntryAboutAsOften()
+    public async Task Shard_OfMany_BorrowsUnusedMemoryAndReturnsIt()
     {
-        const int Few = 300;
-        const int Draws = 300_000;
-        var random = new Random(5);
-        for (int i = 0; i < Few; i++)
-        {
-            // Half of the hashes lie in a narrow range, so that pages are of very different depth.
-            Add(i % 2 == 0 ? (ulong)random.NextInt64() : (ulong)random.NextInt64(1L << 56), i);
-        }
+        const int Bound = 4 << 20;
+        await using var runner = new KeyspaceRunner(new RunnerSettings(Shards: 16, MemoryMax: Bound), new SortedStore(), new StringsModule());
+        KeyspaceData data = runner.Keyspace.Data;
+        string value = new('v', 1000);
+        Enumerable.Range(0, 1000).ToList().ForEach(i => runner.Run($"SET {{t}}{i} {value}"));
+        await runner.Keyspace.CheckpointAsync();
+        Assert.IsFalse(data.HasColdKeys);
 
-        var counts = new Dictionary<KeyEntry, int>();
-        int hits = 0;
-        for (int i = 0; i < Draws; i++)
-        {
-            if (_table.Draw(random) is { } drawn)
-            {
-                counts[drawn] = counts.GetValueOrDefault(drawn) + 1;
-                hits++;
-            }
-        }
-
-        Assert.AreEqual(Few, counts.Count);
-        double expected = (double)hits / Few;
-        double statistic = counts.Values.Sum(count => (count - expected) * (count - expected) / expected);
-
-        // Chi-square with 299 degrees of freedom: above 400 once in ten thousand.
-        Assert.IsLessThan(400, statistic);
+        Enumerable.Range(0, 5000).ToList().ForEach(i => runner.Run($"SET {i} {value}"));
+        await runner.Keyspace.CheckpointAsync();
+        Assert.IsLessThan(Bound / 8, data.ShardOf(Partition).ResidentBytes);
+        Assert.IsLessThan(Bound / 4 * 5, runner.Keyspace.Statistics.ResidentBytes);
     }
 
-    private List<KeyEntry> Fill(Random random) => [.. Enumerable.Range(0, Entries).Select(i => Add(random, i))];
-
-    private KeyEntry Add(Random random, int number) => Add((ulong)random.NextInt64(), number);
-
-    private KeyEntry Add(ulong hash, int number)
-    {
-        var entry = new KeyEntry(System.Text.Encoding.ASCII.GetBytes($"k{number}"), hash, 0);
-        _table.Add(entry);
-        return entry;
-    }
+    private void Each(Func<int, string> command) => Enumerable.Range(0, Keys).ToList().ForEach(i => _runner.Run(command(i)));
 }

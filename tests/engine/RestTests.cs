@@ -21,7 +21,7 @@ public sealed class RestTests : IAsyncDisposable
         new RunnerSettings(), new SortedStore(), new StringsModule(), new ListsModule(), new StreamsModule(),
         new HashesModule(), new SetsModule(), new ZsetsModule(), new KeysModule(), new FlushModule());
 
-    private int Resting => _runner.Keyspace.Data.Shards.Sum(shard => shard.Resting.Count);
+    private int Resting => _runner.Keyspace.Data.Shards.Sum(shard => shard.RestingKeys);
 
     private int Awake => _runner.Keyspace.Data.Shards.Sum(shard => shard.Table.Count);
 
@@ -72,8 +72,8 @@ public sealed class RestTests : IAsyncDisposable
 
     /// <summary>The figures of Redis 7.0 are 176, 311, 130, 178, 158 and 134.</summary>
     [TestMethod]
-    [DataRow("HSET user:123456 name name123456 email mail123456@example.org age 34 city Berlin score 123456", 144)]
-    [DataRow("SADD tags:123456 a b c", 64)]
+    [DataRow("HSET user:123456 name name123456 email mail123456@example.org age 34 city Berlin score 123456", 147)]
+    [DataRow("SADD tags:123456 a b c", 67)]
     [DataRow("ZADD z:123456 1 a 2 b 3 c", 88)]
     [DataRow("RPUSH l:123456 a b c", 88)]
     [DataRow("SET s:123456 " + Fifty + Fifty, 152)]
@@ -100,19 +100,16 @@ public sealed class RestTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task Write_OfKeyAtRest_WakesItUntilItIsStoredAndNotUsed()
+    public async Task Write_OfKeyAtRest_WakesItUntilItIsIdle()
     {
         _runner.Run("RPUSH k a b");
         await _runner.Keyspace.CheckpointAsync();
         Assert.AreEqual(":3\r\n", _runner.Run("RPUSH k c"));
         Assert.AreEqual((0, 1), (Resting, Awake));
         _runner.Advance(61_000);
-        _runner.Keyspace.Data.Memory.LayToRest(_runner.Now / 1000);
-        Assert.AreEqual((0, 1), (Resting, Awake));
-        await _runner.Keyspace.CheckpointAsync();
-        Assert.AreEqual((0, 1), (Resting, Awake));
-        _runner.Keyspace.Data.Memory.LayToRest(_runner.Now / 1000);
+        _runner.Keyspace.Data.Packing.PackIdle(_runner.Now / 1000);
         Assert.AreEqual((1, 0), (Resting, Awake));
+        await _runner.Keyspace.CheckpointAsync();
         await _runner.CrashAsync();
         Assert.AreEqual(":3\r\n", _runner.Run("LLEN k"));
     }
@@ -183,13 +180,11 @@ public sealed class RestTests : IAsyncDisposable
         }
 
         await _runner.Keyspace.CheckpointAsync();
-        _runner.Keyspace.Data.Memory.LayToRest(long.MaxValue);
+        _runner.Keyspace.Data.Packing.PackIdle(long.MaxValue);
         Assert.AreEqual(Keys / 2, _runner.Keyspace.Statistics.ResidentKeys);
         foreach (Shard shard in _runner.Keyspace.Data.Shards)
         {
-            var resting = new List<(ulong Hash, uint Block)>();
-            shard.Resting.Collect(0, int.MaxValue, resting);
-            Assert.AreEqual(resting.Sum(key => (long)shard.Resting.CostOf(key.Block)), shard.ResidentBytes);
+            Assert.AreEqual(shard.Resting.Bytes, shard.ResidentBytes);
         }
 
         _runner.Run("FLUSHALL");

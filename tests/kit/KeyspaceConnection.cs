@@ -123,7 +123,7 @@ public sealed class KeyspaceConnection : ISession
         {
             // Here and not later: whoever started the command relies on what it has done at once.
             _keyspace.CheckpointAsync().GetAwaiter().GetResult();
-            _keyspace.Data.Memory.LayToRest(long.MaxValue);
+            _keyspace.Data.Packing.PackIdle(long.MaxValue);
         }
 
         byte[][] bytes = CommandLine.ToBytes(args);

@@ -206,8 +206,8 @@ internal static class NodeChecks
         var all = new List<KeyEntry>();
         lock (shard.Lock)
         {
-            shard.WakeAll();
-            shard.Table.Collect(0, int.MaxValue, all);
+            shard.Table.Slices.ForEach(shard.WakeAll);
+            all.AddRange(shard.Table.LiveEntries());
             foreach (KeyEntry entry in all)
             {
                 if (entry.Elements is { IsPaged: false } elements && Derived(keyspace, elements, digests, entry) is { } fault)

@@ -28,16 +28,14 @@ internal sealed class CheckpointRounds(
     /// <summary>The store is made durable on the way once the journal is this many segments ahead of it.</summary>
     private const int SegmentsAheadMax = 4;
 
-    /// <summary>New keys from which on a round does not wait for its time: until the store has them each takes several
-    /// times its memory, and waiting spares no write.</summary>
-    private const int NewKeysMax = 10_000;
+    /// <summary>So many deleted keys start a round early, since each stays in memory until then.</summary>
+    private const int DeletedKeysMax = 50_000;
 
-    /// <summary>The same while nothing is written.</summary>
+    /// <summary>So do this many new keys, once nothing is written.</summary>
     private const int NewKeysMaxWhenQuiet = 1_000;
 
-    /// <summary>The same for the rows of staged keys. Each round writes the digests of its partitions, 8 MB for all.
-    /// </summary>
-    private const long StagedBytesMax = 32L * 1024 * 1024;
+    /// <summary>And dirty blocks that take one in so many bytes of memory: the round then ends before writes have to wait for it.</summary>
+    private const int DirtyShare = 3;
 
     /// <summary>The store is made durable while nothing is written once the journal is so far ahead of it: it lets go
     /// of what it holds in memory, and the next start has little to replay.</summary>
@@ -102,6 +100,9 @@ internal sealed class CheckpointRounds(
 
     private bool IsReclaimDue => _reclaiming is null && journal.Room.IsReclaimDue;
 
+    private bool HoldsMuchMemory => data.Shards.Sum(static shard => shard.DirtyBlockBytes) > data.Memory.BytesMax / DirtyShare ||
+        data.Shards.Sum(static shard => shard.Deleted) > DeletedKeysMax;
+
     private bool HasMuchToReplay => journal.End - _flushedTo > (long)SegmentsAheadMax * pace.SegmentBytes;
 
     /// <summary>Bounds the rounds, since the node closes: what is not written then stays with the journal.</summary>
@@ -140,9 +141,8 @@ internal sealed class CheckpointRounds(
         bool isQuiet = journal.End == _end;
         (_end, _endAt) = isQuiet ? (_end, _endAt) : (journal.End, time.GetTimestamp());
         long newKeys = data.Keys - Volatile.Read(ref _keys);
-        bool areMany = isQuiet ? newKeys > NewKeysMaxWhenQuiet : newKeys - data.StagedKeys > NewKeysMax;
-        bool isTime = (elapsed >= pace.Interval && !MayWait(elapsed, ahead)) || (elapsed >= GrowthInterval && areMany) ||
-            data.StagedBytes >= StagedBytesMax;
+        bool isTime = (elapsed >= pace.Interval && !MayWait(elapsed, ahead)) || HoldsMuchMemory ||
+            (elapsed >= GrowthInterval && isQuiet && newKeys > NewKeysMaxWhenQuiet);
 
         // What is not stored takes room twice, so a tight disk does not let it pile up.
         bool isTight = journal.IsTight && journal.End != _flushedTo;
@@ -291,8 +291,7 @@ internal sealed class CheckpointRounds(
     /// <summary>Under load a round waits beyond its time: what is written again meanwhile goes to the store once. A start
     /// has no more to replay for it, and no key expires later.</summary>
     private bool MayWait(TimeSpan elapsed, long ahead) =>
-        elapsed < pace.IntervalUnderLoad && ahead >= AheadUnderLoad && time.GetElapsedTime(_endAt) < QuietFor && !HasMuchToReplay &&
-        data.FirstStagedDeadline - time.GetUtcNow().ToUnixTimeMilliseconds() > KeyStaging.LifeMillisecondsMin;
+        elapsed < pace.IntervalUnderLoad && ahead >= AheadUnderLoad && time.GetElapsedTime(_endAt) < QuietFor && !HasMuchToReplay;
 
     /// <summary>The disk is full: nothing is written that would have the store tidy up by itself.</summary>
     private void Reclaim()

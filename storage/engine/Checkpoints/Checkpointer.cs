@@ -22,6 +22,9 @@ internal sealed class Checkpointer
     /// <summary>While all calls wait, the disk is waited for only when a batch has grown to this.</summary>
     private const int BytesAtOnceMax = 64 * 1024 * 1024;
 
+    /// <summary>Index pages whose blocks are written before the lock is released.</summary>
+    private const int PagesAtOnce = 32;
+
     private readonly KeyspaceData _data;
     private readonly JournalLog _journal;
     private readonly IStore _store;
@@ -31,10 +34,8 @@ internal sealed class Checkpointer
     private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
     private readonly List<Taken> _taken = [];
-    private readonly List<KeyEntry> _large = [];
-
-    // Keeps its size for one round: it grows while a shard waits, and a node that is filled stages whole partitions.
-    private RecordWriter _staged = new(kept: int.MaxValue);
+    private readonly List<KeyEntry> _dirty = [];
+    private readonly BlockWriter _blocks;
 
     // The partitions that the batch still lacks to go with its purge.
     private SortedSet<ushort> _refilled = [];
@@ -44,6 +45,7 @@ internal sealed class Checkpointer
     {
         (_data, _journal, _store) = (data, journal, store);
         _rows = new KeyRows(data.Types, data.ResidentElementsMax, _batch);
+        _blocks = new BlockWriter(_rows);
         _collections = new CollectionWriter(data, _rows);
     }
 
@@ -79,37 +81,41 @@ internal sealed class Checkpointer
             _data.Tombstones.EndCheckpoint();
             _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
             _firstDeadline = Cell.NoDeadline;
+            ForEachShard(static shard => shard.BlockDeadlines.EndCheckpoint());
         }
         catch
         {
             GiveBack();
             throw;
         }
-        finally
-        {
-            _staged = new RecordWriter(kept: int.MaxValue);
-        }
     }
 
     private void TakeChanges(bool inParts, CancellationToken cancellation)
     {
-        foreach (Shard shard in _data.Shards)
+        // Once each lock has been held, everything before the watermark has queued its partition.
+        ForEachShard(static shard =>
         {
-            // What changes again meanwhile waits for the next round: a key taken twice into one batch would be
-            // judged by what the store had before the batch, and under load the queue would never be empty.
-            for (int left = DirtyPartitionsOf(shard); left > 0; left--)
-            {
-                cancellation.ThrowIfCancellationRequested();
-                TakeAhead(shard);
-                if (!TakePartition(shard))
-                {
-                    break;
-                }
+            shard.Deleted = 0;
+            shard.BlockDeadlines.BeginCheckpoint();
+        });
 
-                if (inParts ? IsBatchFull : _batch.ByteCount >= BytesAtOnceMax)
-                {
-                    Commit();
-                }
+        // In the order of the store, so that the batches of a round do not overlap. What changes again waits for the next round.
+        bool[] queued = _data.Partitions.IsQueued;
+        for (int next = Array.IndexOf(queued, true); next >= 0; next = Array.IndexOf(queued, true, next + 1))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            ushort partition = (ushort)next;
+            Shard shard = _data.ShardOf(partition);
+            TakeAhead(shard, partition);
+            lock (shard.Lock)
+            {
+                BeginPurge();
+                TakePartition(shard, partition);
+            }
+
+            if (inParts ? IsBatchFull : _batch.ByteCount >= BytesAtOnceMax)
+            {
+                Commit();
             }
         }
 
@@ -119,98 +125,60 @@ internal sealed class Checkpointer
         }
     }
 
-    /// <summary>The partitions that hold everything journaled before the round began; each is queued once.</summary>
-    private static int DirtyPartitionsOf(Shard shard)
+    private void ForEachShard(Action<Shard> action)
     {
-        lock (shard.Lock)
+        foreach (Shard shard in _data.Shards)
         {
-            shard.Staging.Clear();
-            return shard.DirtyPartitions.Count;
-        }
-    }
-
-    /// <summary>Takes what is staged in the partition that comes next, and most of what changed in its large collections.
-    /// The lock is held only while a part is copied.</summary>
-    private void TakeAhead(Shard shard)
-    {
-        lock (shard.Lock)
-        {
-            if (shard.DirtyPartitions.TryPeek(out ushort partition))
+            lock (shard.Lock)
             {
-                // Staged rows are older than what is written of their keys from here on.
-                BeginPurge();
-                shard.Staged.Take(partition, _staged);
-                FindLarge(_data.Partitions.DirtyKeys[partition]);
-            }
-        }
-
-        try
-        {
-            StagedRows.Move(_staged, _batch);
-            foreach (KeyEntry entry in _large)
-            {
-                _collections.WriteAhead(shard, entry, entered: BeginPurge);
-            }
-        }
-        finally
-        {
-            // Not when the next round begins: a key deleted meanwhile would keep its memory until then.
-            _large.Clear();
-        }
-    }
-
-    private void FindLarge(KeyEntry? first)
-    {
-        for (KeyEntry? entry = first; entry is not null; entry = entry.NextDirty)
-        {
-            if (entry.Elements is { } elements && CollectionWriter.IsLarge(elements))
-            {
-                _large.Add(entry);
+                action(shard);
             }
         }
     }
 
-    private bool TakePartition(Shard shard)
+    /// <summary>Takes the dirty blocks of a partition, and most of what changed in its large collections. The lock is held only
+    /// while a part is copied. Rows that are written again later in the batch replace these.</summary>
+    private void TakeAhead(Shard shard, ushort partition)
     {
-        lock (shard.Lock)
+        foreach (SliceIndex index in _data.Indexes.Of(partition))
         {
-            if (!shard.DirtyPartitions.TryDequeue(out ushort partition))
+            for (int from = 0, pages = int.MaxValue; from < pages; from += PagesAtOnce)
             {
-                return false;
-            }
+                lock (shard.Lock)
+                {
+                    BeginPurge();
+                    pages = Math.Min(pages, index.UnsavedPages.Count);
+                    _blocks.Write(shard, index, from, from + PagesAtOnce, _dirty);
+                    _dirty.RemoveAll(static entry => entry.Elements is not { } elements || !CollectionWriter.IsLarge(elements));
+                }
 
-            BeginPurge();
-            _data.Partitions.IsQueued[partition] = false;
-            TakePartition(shard, partition);
-            return true;
+                foreach (KeyEntry entry in _dirty)
+                {
+                    _collections.WriteAhead(shard, entry, entered: BeginPurge);
+                }
+
+                _dirty.Clear();
+            }
         }
     }
 
+    /// <summary>Takes all that is still dirty in a partition, with its counts and digests. The lock is held.</summary>
     private void TakePartition(Shard shard, ushort partition)
     {
         _refilled.Remove(partition);
-        shard.Staged.Take(partition, _staged);
-        StagedRows.Move(_staged, _batch);
-        PartitionTable partitions = _data.Partitions;
-        KeyEntry? entry = partitions.DirtyKeys[partition];
-        partitions.DirtyKeys[partition] = null;
-        while (entry is not null)
+        foreach (SliceIndex index in _data.Indexes.Of(partition).Where(static index => index.Counts.Dirty > 0))
         {
-            KeyEntry? next = entry.NextDirty;
-            entry.NextDirty = null;
-            entry.IsDirty = false;
-            shard.DirtyKeys--;
-            if (!entry.IsDropped)
-            {
-                entry.IsFlushing = true;
-                entry.IsUnwritten = false;
-                Take(shard, entry);
-            }
-
-            entry = next;
+            _blocks.Write(shard, index, from: 0, int.MaxValue, _dirty);
         }
 
+        foreach (KeyEntry entry in _dirty)
+        {
+            Take(shard, entry);
+        }
+
+        _dirty.Clear();
         _data.WriteSlices(partition, _batch, _value);
+        _data.Partitions.IsQueued[partition] = false;
     }
 
     private void BeginPurge()
@@ -221,7 +189,7 @@ internal sealed class Checkpointer
         }
     }
 
-    /// <summary>Takes out of their turn the partitions that go with a purge; they stay queued for what changes later.</summary>
+    /// <summary>Takes out of their turn the partitions that go with a purge.</summary>
     private void TakeRefilled()
     {
         while (_refilled.Count > 0)
@@ -265,8 +233,9 @@ internal sealed class Checkpointer
             Shard = shard,
             Entry = entry,
             Attention = entry.HasContent ? entry.Attention : Cell.NoDeadline,
-            IsStored = entry.HasContent,
+            IsNew = entry.IsUnwritten,
         };
+        entry.IsUnwritten = false;
         if (entry.Elements is { } elements)
         {
             _collections.Write(shard, entry, elements);
@@ -274,6 +243,8 @@ internal sealed class Checkpointer
 
         taken.HasLargeValueRow = _rows.WriteKey(entry);
         _taken.Add(taken);
+        (entry.IsDirty, entry.IsFlushing) = (false, true);
+        shard.Table.SetDirty(KeyTable.SlotOf(entry), isDirty: false);
     }
 
     private void Commit()
@@ -288,7 +259,7 @@ internal sealed class Checkpointer
 
         // Before anything written since may leave memory: the store counts again.
         _data.Purge.Done();
-        Array.ForEach(_data.Shards, static shard => shard.ConfirmStaged());
+        _blocks.Confirm();
         foreach (Taken taken in _taken)
         {
             lock (taken.Shard.Lock)
@@ -312,26 +283,13 @@ internal sealed class Checkpointer
             return;
         }
 
-        int change = (taken.IsStored ? 1 : 0) - (entry.IsStored ? 1 : 0);
-        shard.StoredKeys += change;
-        shard.ResidentStoredKeys += change;
-        if (change > 0)
-        {
-            shard.NoteStored(entry.Hash);
-        }
-
-        entry.IsStored = taken.IsStored;
         entry.HasLargeValueRow = taken.HasLargeValueRow;
         entry.StoredAttention = taken.Attention;
-        if (!entry.IsDirty && entry.IsBlank && !entry.IsStored)
+        if (!entry.IsDirty && entry.IsBlank)
         {
             shard.Drop(entry);
         }
-        else if (change > 0 && shard.TryRest(entry))
-        {
-            shard.Rested++;
-        }
-        else
+        else if (!taken.IsNew || entry.IsDirty || !shard.TryRest(entry))
         {
             // A key that is written again may be written often.
             shard.RestLater(entry);
@@ -353,14 +311,8 @@ internal sealed class Checkpointer
             }
         }
 
-        foreach (Shard shard in _data.Shards)
-        {
-            lock (shard.Lock)
-            {
-                shard.Staged.GiveBack(shard.QueuePartition);
-            }
-        }
-
+        _dirty.Clear();
+        _blocks.RollBack();
         _taken.Clear();
         _collections.GiveBack();
         _refilled.Clear();
@@ -372,7 +324,7 @@ internal sealed class Checkpointer
     {
         public Shard Shard;
         public KeyEntry Entry;
-        public bool IsStored;
+        public bool IsNew;
         public bool HasLargeValueRow;
         public long Attention;
     }

@@ -16,7 +16,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
         if (!ledger.IsComplete)
         {
             // In this order: a key that has left memory is in the store.
-            Array.ForEach(data.Shards, shard => EnterResident(ledger, shard));
+            data.VisitPages((shard, index, page) => EnterResident(ledger, shard, index, page));
             Array.ForEach(data.Databases.SpacesInUse, space => EnterStored(ledger, space));
         }
 
@@ -30,28 +30,14 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
         ledger.IsComplete |= data.Loads.IsNoneSince(loads);
     }
 
-    /// <summary>Keys that are awake and keys at rest, of the same hashes under one lock: they change sides.</summary>
-    private void EnterResident(KeyLedger ledger, Shard shard)
+    private void EnterResident(KeyLedger ledger, Shard shard, SliceIndex index, IndexPage page)
     {
-        List<KeyEntry> entries = [];
-        List<(ulong Hash, uint Block)> resting = [];
-        for (ulong? from = 0; from is { } at && data.Ledger == ledger;)
+        long now = clock.Read().Now;
+        for (int at = 0; at < page.Count && data.Ledger == ledger; at++)
         {
-            entries.Clear();
-            resting.Clear();
-            lock (shard.Lock)
-            {
-                from = Enumerable.Min([shard.Table.Collect(at, 1, entries), shard.Resting.Collect(at, 1, resting)]);
-                foreach ((ulong hash, uint block) in resting.Where(key => from is null || key.Hash < from))
-                {
-                    ReadOnlySpan<byte> bytes = shard.Resting.At(block);
-                    entries.Add(new KeyEntry(RestingForm.NameIn(bytes).ToArray(), hash, RestingForm.PartitionIn(bytes)));
-                    shard.Resting.Form.Read(bytes, entries[^1]);
-                }
-
-                long now = clock.Read().Now;
-                entries.ForEach(entry => ledger.Enter(entry, now - (entry.LastUsedSeconds * 1000L)));
-            }
+            var slot = new KeySlot(index, page, at);
+            KeyEntry entry = shard.Table.EntryAt(slot) ?? shard.Resting.Copy(shard.Table.HashAt(slot), slot.Block);
+            ledger.Enter(entry, now - (entry.LastUsedSeconds * 1000L));
         }
     }
 

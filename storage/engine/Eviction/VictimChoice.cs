@@ -81,7 +81,7 @@ internal sealed class VictimChoice(KeyspaceData data, ColdReader reader, Random 
         {
             lock (shard.Lock)
             {
-                if ((shard.Table.NameOf(hash) ?? shard.Resting.NameOf(hash)) is { } resident)
+                if (shard.Table.NameOf(hash) is { } resident)
                 {
                     return resident;
                 }

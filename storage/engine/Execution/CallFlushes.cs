@@ -121,7 +121,7 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
         var all = new List<KeyEntry>();
         foreach (Shard shard in data.Shards)
         {
-            shard.Table.Collect(0, int.MaxValue, all);
+            all.AddRange(shard.Table.LiveEntries());
         }
 
         all.ForEach(call.Effects.Vanish);

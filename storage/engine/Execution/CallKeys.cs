@@ -63,14 +63,8 @@ internal sealed class CallKeys(
             }
         }
 
-        KeyEntry? entry = shard.Table.Find(hash, key.Name);
-        if (entry is null && !call.Flushes.IsInPlace)
-        {
-            entry = shard.Resting.Find(hash, key.Name) is not 0 and uint block
-                ? OpenResting(shard, hash, block)
-                : shard.WakeRemoved(hash, key.Name);
-        }
-
+        KeySlot slot = shard.Table.Locate(hash, key.Name);
+        KeyEntry? entry = slot.Block != 0 && !call.Flushes.IsInPlace ? OpenResting(shard, hash, slot) : shard.Table.EntryAt(slot);
         if (entry is null && call.Direct.IsActive && shard.IsCold(hash, key.Name))
         {
             entry = call.Direct.ReadKey(key, isReadOnly || call.IsReading);
@@ -131,7 +125,13 @@ internal sealed class CallKeys(
             var absent = (AbsentKey)key.Handle;
             Shard shard = data.ShardOf(absent.Partition);
             ReadOnlySpan<byte> stored = call.Names.In(absent.Space, key.Name);
-            entry = shard.Table.Find(absent.Hash, stored);
+            entry = shard.Find(absent.Hash, stored);
+            if (call.Flushes.IsInPlace && entry is { HasContent: true, IsTouched: false })
+            {
+                // It was packed when the call flushed.
+                call.Effects.Vanish(entry);
+            }
+
             if (entry is null)
             {
                 entry = new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition)
@@ -257,12 +257,13 @@ internal sealed class CallKeys(
     }
 
     /// <summary>Opens a key at rest. It is woken unless the command only reads, and time has not come for it.</summary>
-    private KeyEntry OpenResting(Shard shard, ulong hash, uint block)
+    private KeyEntry OpenResting(Shard shard, ulong hash, in KeySlot slot)
     {
+        uint block = slot.Place;
         Span<byte> bytes = shard.Resting.At(block);
         if (!call.IsReading || RestingForm.DeadlineIn(bytes) <= call.Now)
         {
-            return shard.Wake(hash, block);
+            return shard.Wake(hash, slot);
         }
 
         if (!RestingForm.IsUsed(bytes))

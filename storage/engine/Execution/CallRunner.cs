@@ -213,7 +213,7 @@ internal sealed class CallRunner(
                 return Refuse(refusal, writer, ticket);
             }
 
-            data.Resident.Stage(mask, now.Now);
+            data.Packing.PackRecent(mask);
             bool grows = (work.Flags & CommandFlags.DenyOom) != 0 || (work.RunsCommands && !work.OnlyDeletes);
             if (waits.Backlog.IsExceeded && grows && waits.Backlog.Hold(ticket))
             {

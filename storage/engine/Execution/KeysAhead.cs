@@ -34,15 +34,18 @@ public ref struct KeysAhead
     /// <returns>Its partition.</returns>
     public ushort Add(scoped ReadOnlySpan<byte> name)
     {
-        if (_count == Together)
+        if (_count == Together || _leaseCount == Together)
         {
             Fetch();
         }
 
         KeyIdentity key = _data.Identify(name);
-        Shard shard = _data.ShardOf(key.Partition);
-        _addresses[_count++] = (key.Hash, shard.Index);
-        shard.Table.FetchBucket(key.Hash);
+        if (_data.Indexes.Find(StoredName.SpaceOf(name), key.Partition) is { } index)
+        {
+            _addresses[_count++] = (key.Hash, index, null);
+            CacheLines.Fetch(index, lines: 2);
+        }
+
         if (_areWritten)
         {
             _data.Partitions.Fetch(StoredName.SpaceOf(name), key.Partition, XxHash3.HashToUInt64(name));
@@ -60,25 +63,26 @@ public ref struct KeysAhead
     /// comes of it.</summary>
     public void Fetch()
     {
-        Shard[] shards = _data.Shards;
-        int notAwake = 0;
-        foreach ((ulong hash, int shard) in _addresses[.._count])
+        Span<(ulong Hash, SliceIndex Index, KeyEntry? Entry)> keys = _addresses[.._count];
+        foreach ((_, SliceIndex index, _) in keys)
         {
-            shards[shard].Table.FetchEntry(hash);
+            index.FetchDirectory();
         }
 
-        foreach ((ulong hash, int shard) in _addresses[.._count])
+        foreach ((ulong hash, SliceIndex index, _) in keys)
         {
-            if (!shards[shard].Table.FetchContent(hash))
-            {
-                shards[shard].Resting.FetchPage(hash);
-                _addresses[notAwake++] = (hash, shard);
-            }
+            index.PageOf(hash).Fetch();
         }
 
-        foreach ((ulong hash, int shard) in _addresses[..notAwake])
+        foreach (ref (ulong Hash, SliceIndex Index, KeyEntry? Entry) key in keys)
         {
-            shards[shard].Resting.FetchBlock(hash);
+            key.Entry = _data.ShardOf(key.Index.Partition).Table.Fetch(key.Index.PageOf(key.Hash), key.Hash);
+        }
+
+        foreach ((_, _, KeyEntry? entry) in keys)
+        {
+            CacheLines.Fetch(entry?.Name, lines: 1);
+            CacheLines.Fetch((object?)entry?.Value.Payload ?? entry?.Elements, lines: 3);
         }
 
         if (_leaseCount > 0)
@@ -92,7 +96,7 @@ public ref struct KeysAhead
     [InlineArray(Together)]
     private struct Addresses
     {
-        private (ulong Hash, int Shard) _first;
+        private (ulong Hash, SliceIndex Index, KeyEntry? Entry) _first;
     }
 
     [InlineArray(Together)]

@@ -181,10 +181,9 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     {
         _awake.Clear();
         _resting.Clear();
-        to = Math.Min(to, shard.Table.Collect(from, atLeast: 0, _awake) ?? End);
-        to = Math.Min(to, (withResting ? shard.Resting.Collect(from, atLeast: 0, _resting) : null) ?? End);
-        _awake.RemoveAll(entry => entry.Hash >= to || StoredName.SpaceOf(entry.Name) != space);
-        _resting.RemoveAll(key => key.Hash >= to || StoredName.SpaceOf(RestingForm.NameIn(shard.Resting.At(key.Block))) != space);
+        to = Math.Min(to, shard.Table.Collect(space, from, _awake, withResting ? _resting : null));
+        _awake.RemoveAll(entry => entry.Hash >= to);
+        _resting.RemoveAll(key => key.Hash >= to);
         return to;
     }
 

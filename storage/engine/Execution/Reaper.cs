@@ -84,11 +84,16 @@ internal sealed class Reaper(
             EngineCall call = calls[shard.Index];
             call.Begin(Moment.At(now), default, readOnly: false, _ticket);
             int left = BatchMax;
-            for (; left > 0 && shard.Deadlines.First is { } entry && entry.QueuedAttention <= now; left--)
+            for (; left > 0 && TryFindDue(shard, now, out KeyEntry? entry); left--)
             {
+                if (entry is null)
+                {
+                    continue;
+                }
+
                 shard.Deadlines.Remove(entry);
                 bool isComplete = TryReap(call, shard, entry, now);
-                if (entry.IsExpired(now) || !isComplete ||
+                if ((!entry.IsDropped && entry.IsExpired(now)) || !isComplete ||
                     (!entry.IsDropped && entry.Attention <= now && entry.Attention > context.ReapedThroughOf(entry)))
                 {
                     // It cannot go yet. In the queue, where the attempt may have put it, it would be looked at again and again.
@@ -104,6 +109,21 @@ internal sealed class Reaper(
             call.Notices.Tell(call.Session, call.Flushes.IsOfAll);
             return left == 0;
         }
+    }
+
+    /// <summary>Finds the next due key, and unpacks it if necessary. The entry is null for a stale hint.</summary>
+    private static bool TryFindDue(Shard shard, long now, out KeyEntry? entry)
+    {
+        entry = shard.Deadlines.First;
+        if (entry?.QueuedAttention <= now)
+        {
+            return true;
+        }
+
+        bool isDue = shard.BlockDeadlines.TryTakeDue(now, out ulong hash);
+        KeySlot slot = isDue ? shard.Table.Locate(hash) : default;
+        entry = slot.Block != 0 && RestingForm.DeadlineIn(shard.Resting.At(slot.Block)) <= now ? shard.Wake(hash, slot) : null;
+        return isDue;
     }
 
     /// <summary>Brings a batch of keys in that are due in the store, and reaps them before they can be dropped from memory

@@ -86,7 +86,7 @@ internal sealed class ChunkJoins(
             return null;
         }
 
-        data.Resident.Stage(mask, context.Times.Read().Now);
+        data.Packing.PackRecent(mask);
         bool mayScan = false;
         for (ChunkList rest = chunks; rest.TryTake(out KeyChunk chunk);)
         {

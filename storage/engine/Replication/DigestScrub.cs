@@ -328,7 +328,7 @@ internal sealed class DigestScrub(
         }
 
         sums.Clear();
-        shard.WakeStaged(partition);
+        shard.Table.UnsavedBlocksOf(partition).ToList().ForEach(name => shard.Find(data.HashOf(partition, name), name));
         foreach (KeyEntry entry in shard.Table.OfPartition(partition))
         {
             BucketOf(sums, entry) ^= _digests.Of(entry);

@@ -84,7 +84,7 @@ internal sealed class EntryApplier(
             return null;
         }
 
-        data.Resident.Stage(mask, entry.Stamp.UnixMilliseconds);
+        data.Packing.PackRecent(mask);
         bool mayScan = DeclareNeeds(entry);
         if (!Preload.IsComplete || (mayScan && !mayWait))
         {

@@ -94,7 +94,7 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
             return entry is { Elements: null or { IsBlank: true }, Doubt: null, Value.IsHiding: false };
         }
 
-        if (shard.Resting.Find(key.Hash, key.Name) is not (not 0 and uint block))
+        if (shard.Table.FindBlock(key.Hash, key.Name) is not (not 0 and uint block))
         {
             return !shard.MayHaveCold(key.Hash);
         }

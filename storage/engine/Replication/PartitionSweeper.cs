@@ -175,7 +175,7 @@ internal sealed class PartitionSweeper(
 
             if (next is null)
             {
-                Remove(shard, entry);
+                Remove(entry);
             }
 
             return next;
@@ -198,7 +198,7 @@ internal sealed class PartitionSweeper(
             if (!IsKept(entry, from: [], int.MaxValue, out _))
             {
                 data.Resident.Admit(shard, entry, mayEvict: false);
-                Remove(shard, entry);
+                Remove(entry);
             }
 
             return true;
@@ -209,9 +209,8 @@ internal sealed class PartitionSweeper(
     private KeyEntry? EntryOf(in ColdKey key, in PassedKey passed) =>
         passed.Form == PassedRows.None ? null : reader.Keys.Decode(key, passed.Head.Span);
 
-    private void Remove(Shard shard, KeyEntry entry)
+    private void Remove(KeyEntry entry)
     {
-        data.Resident.Stage(1UL << shard.Index, context.Times.Read().Now);
         _effects.Drop(entry);
         changes.Conclude(_effects, ChangeCause.Departure);
         Removed++;
@@ -228,7 +227,7 @@ internal sealed class PartitionSweeper(
         lock (shard.Lock)
         {
             // One at rest that stays is not woken for that.
-            uint? used = shard.Resting.Find(key.Hash, key.Name) is not 0 and uint block
+            uint? used = shard.Table.FindBlock(key.Hash, key.Name) is not 0 and uint block
                 ? RestingForm.LastUsedIn(shard.Resting.At(block))
                 : shard.Table.Find(key.Hash, key.Name)?.LastUsedSeconds;
             return (context.Times.Read().Now / 1000) - used <= kept / 1000;

@@ -204,8 +204,8 @@ internal sealed class RecordJoins(
         {
             lock (shard.Lock)
             {
-                shard.WakeAll();
-                shard.Table.Collect(0, int.MaxValue, all);
+                shard.Table.Slices.ForEach(shard.WakeAll);
+                all.AddRange(shard.Table.LiveEntries());
             }
         }
 

@@ -226,7 +226,7 @@ internal sealed class ColdReader : IDisposable
         long epoch;
         lock (shard.Lock)
         {
-            if (shard.Resting.Find(hash, name) is not 0 and uint block)
+            if (shard.Table.FindBlock(hash, name) is not 0 and uint block)
             {
                 return shard.Resting.Copy(hash, block);
             }

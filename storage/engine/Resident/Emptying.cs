@@ -1,3 +1,5 @@
+using Marekvs.Abstractions;
+
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Forgets all keys in one step, however many the store has: it is purged by the next checkpoint.</summary>
@@ -13,7 +15,7 @@ internal static class Emptying
         var awake = new List<KeyEntry>();
         foreach (Shard shard in data.Shards)
         {
-            shard.Table.Collect(0, int.MaxValue, awake);
+            awake.AddRange(shard.Table.LiveEntries());
             shard.Clear();
         }
 
@@ -30,7 +32,7 @@ internal static class Emptying
             shard.Watches.ChangeExisting();
         }
 
-        data.Purge.Request(refilled: [.. data.Shards.SelectMany(static shard => shard.DirtyPartitions)]);
+        data.Purge.Request(refilled: [.. Enumerable.Range(0, Limits.Partitions).Where(p => data.Partitions.IsQueued[p]).Select(static p => (ushort)p)]);
         data.Checkpoints.Ask();
     }
 }

@@ -32,16 +32,11 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Hash of the name that is the same on every node.</summary>
     public long DigestSeed { get; private set; }
 
-    /// <summary>Next in the table's chain.</summary>
-    public KeyEntry? Next;
+    /// <summary>The index that holds it; null for a private copy, and once it is dropped.</summary>
+    public SliceIndex? Index;
 
-    /// <summary>The neighbours among the resident keys of the partition.</summary>
-    public KeyEntry? NextInPartition;
-
-    public KeyEntry? PreviousInPartition;
-
-    /// <summary>Next in the partition's list of changed keys.</summary>
-    public KeyEntry? NextDirty;
+    /// <summary>Its position in the shard's <see cref="EntryList"/>.</summary>
+    public int Position;
 
     /// <summary>The record of the single-record type.</summary>
     public RecordState Value;
@@ -64,9 +59,6 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>The store has nothing of this key and never had: it was made since the last checkpoint.</summary>
     public bool IsUnwritten;
 
-    /// <summary>The store counts this key.</summary>
-    public bool IsStored;
-
     /// <summary>The store may have a row for this key under <see cref="StorageKeys.LargeValues"/>.</summary>
     public bool HasLargeValueRow;
 
@@ -80,11 +72,15 @@ internal sealed class KeyEntry : KeyHandle
     /// </summary>
     public bool IsHollow;
 
-    /// <summary>Listed in <see cref="Shard.Awake"/>.</summary>
+    /// <summary>Listed in <see cref="Shard.Recent"/> or <see cref="Shard.Awake"/>.</summary>
     public bool IsListed;
 
-    /// <summary>No longer in the table.</summary>
-    public bool IsDropped;
+    /// <summary>Whether it no longer stands for its key, which was packed, unloaded or flushed.</summary>
+    public bool IsDropped
+    {
+        get => field || Index is { IsDetached: true };
+        set;
+    }
 
     /// <summary>What a deadline ended that had passed when it was heard of, and does not count until it is certain that
     /// nobody cancelled it in time. Until then readers see only what came later.</summary>
@@ -116,7 +112,10 @@ internal sealed class KeyEntry : KeyHandle
     public long Version;
 
     /// <summary>Whether memory may let go of it: it is not ahead of the store, and not in use.</summary>
-    public bool MayGo => !IsDirty && !IsFlushing && !IsTouched && Volatile.Read(ref Pins) == 0;
+    public bool MayGo => !IsDirty && !IsHeld;
+
+    /// <summary>Whether a call or a checkpoint refers to this object.</summary>
+    public bool IsHeld => IsFlushing || IsTouched || Volatile.Read(ref Pins) != 0;
 
     public bool HasContent => Value.IsVisible || (Elements is not null && Elements.IsVisible);
 

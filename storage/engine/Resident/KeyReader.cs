@@ -99,7 +99,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
                 .. shard.Table.OfPartition(partition)
                     .Where(entry => withBlank || !entry.IsBlank)
                     .Select(entry => new ColdKey(entry.Hash, partition, entry.Name)),
-                .. shard.Staged.NamesOf(partition).Select(name => new ColdKey(data.HashOf(name), partition, name)),
+                .. shard.Table.UnsavedBlocksOf(partition).Select(name => new ColdKey(data.HashOf(name), partition, name)),
             ];
         }
 
@@ -146,8 +146,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
 
         // Content that was hidden when the row was written is visible now, but is counted only from the key's next change on.
-        entry.IsStored = head.TypeOrder is not null && entry.HasContent;
-        entry.StoredAttention = entry.IsStored ? entry.Attention : Cell.NoDeadline;
+        entry.IsCounted = head.TypeOrder is not null && entry.HasContent;
+        entry.StoredAttention = entry.IsCounted ? entry.Attention : Cell.NoDeadline;
         return true;
     }
 

@@ -24,12 +24,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     /// <returns>Whether it has a large value now.</returns>
     public bool WriteKey(KeyEntry entry)
     {
-        long attention = entry.HasContent ? entry.Attention : Cell.NoDeadline;
-        if (entry.StoredAttention != attention)
-        {
-            MoveDeadline(entry, attention);
-        }
-
+        MoveDeadline(entry.Partition, entry.Name, entry.StoredAttention, entry.HasContent ? entry.Attention : Cell.NoDeadline);
         var head = new HeadRow { TypeOrder = types.TypeOf(entry)?.Order, Deadline = entry.Deadline, Value = Encode(entry.Value, _value) };
         if (entry.Elements is { } elements)
         {
@@ -46,6 +41,26 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         entry.HasLargeValueRow |= isLarge;
         _value.Clear();
         return isLarge;
+    }
+
+    /// <summary>Writes the head row and the deadline row of a packed key.</summary>
+    public void WriteBlock(ulong hash, ReadOnlySpan<byte> block, RestingForm form)
+    {
+        ReadOnlySpan<byte> name = RestingForm.NameIn(block);
+        scoped var head = new HeadRow { TypeOrder = RestingForm.TypeIn(block), Deadline = RestingForm.DeadlineIn(block) };
+        MoveDeadline(KeyHash.PartitionOf(hash), name, RestingForm.StoredDeadlineIn(block), head.Deadline);
+        if (RestingForm.HasElements(block))
+        {
+            head.Bundle = form.ReadBundle(block, out RecordState register);
+            head.Register = Encode(register, _register);
+            head.HasCounters = RestingForm.HasCounters(block);
+        }
+        else
+        {
+            head.Value = RestingForm.CellIn(block, _value);
+        }
+
+        WriteHead(hash, name, head);
     }
 
     /// <summary>Writes a head row, or deletes it if it is empty.</summary>
@@ -162,17 +177,17 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         }
     }
 
-    private void MoveDeadline(KeyEntry entry, long attention)
+    private void MoveDeadline(ushort partition, ReadOnlySpan<byte> name, long from, long to)
     {
-        if (entry.StoredAttention != Cell.NoDeadline)
+        if (from != Cell.NoDeadline && from != to)
         {
-            StorageKeys.WriteDeadline(_key, entry.StoredAttention, entry.Partition, entry.Name);
+            StorageKeys.WriteDeadline(_key, from, partition, name);
             batch.Delete(_key.Written);
         }
 
-        if (attention != Cell.NoDeadline)
+        if (to != Cell.NoDeadline && from != to)
         {
-            StorageKeys.WriteDeadline(_key, attention, entry.Partition, entry.Name);
+            StorageKeys.WriteDeadline(_key, to, partition, name);
             batch.Put(_key.Written, default);
         }
     }

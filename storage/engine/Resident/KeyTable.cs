@@ -1,330 +1,309 @@
-using System.Numerics;
-using System.Runtime.CompilerServices;
-using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// The keys of a shard by hash: an extendible hash table. A directory over the leading hash bits points to pages that
-/// split one at a time, so growth never stops the shard for long, and pages stand in the order of their hashes, which
-/// makes SCAN a walk.
-/// <code>
-/// hash (63 bits):  [ directory index: depth bits ][ rest ][ bucket in page: 7 bits ]
-/// </code>
+/// The index of a shard's resident keys. Each key has one slot, which refers either to a packed block or to a <see cref="KeyEntry"/>,
+/// and says whether the key is dirty. Packing and unpacking only change that reference.
 /// </summary>
-internal sealed class KeyTable
+internal sealed class KeyTable(SliceIndexes slices, RestingKeys blocks)
 {
-    private const int HashBits = 63;
-    private const int BucketBits = 7;
-    private const int SplitAbove = 64;
-    private const int DepthMax = 30;
-    private const int ShrinkFrom = 64;
-    private const int LeftPerPage = 4;
+    private readonly EntryList _entries = new();
+    private KeyCounts _counts;
 
-    private readonly KeyEntry?[] _byPartition = new KeyEntry?[Limits.Partitions];
-    private Page[] _directory = [new Page(0, 0)];
-    private ulong _hand;
+    /// <summary>The sums over the slices; may be read without the lock.</summary>
+    public ref readonly KeyCounts Counts => ref _counts;
 
-    public int Count { get; private set; }
+    /// <summary>The number of entries.</summary>
+    public int Count => _counts.Entries;
 
-    /// <summary>How many steps the eviction hand needs to come round.</summary>
-    public int Pages { get; private set; } = 1;
+    /// <summary>All entries, unordered. Those of detached slices are included until they are freed.</summary>
+    public ReadOnlySpan<KeyEntry> Entries => _entries.All;
 
-    private int Depth => DepthOf(_directory);
+    /// <summary>The shard's slices, unordered. Detached ones are included until they are freed.</summary>
+    public List<SliceIndex> Slices { get; } = [];
 
-    public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name)
+    public KeySlot Locate(ulong hash, ReadOnlySpan<byte> name)
     {
-        for (KeyEntry? entry = PageOf(hash)?.BucketOf(hash); entry is not null; entry = entry.Next)
+        if (slices.Find(StoredName.SpaceOf(name), KeyHash.PartitionOf(hash)) is not { } index)
         {
-            if (entry.Hash == hash && name.SequenceEqual(entry.Name))
+            return default;
+        }
+
+        IndexPage page = index.PageOf(hash);
+        ReadOnlySpan<byte> tags = page.Tags;
+        for (int at = 0; tags[at..].IndexOf((byte)hash) is >= 0 and int distance; at++)
+        {
+            var slot = new KeySlot(index, page, at += distance);
+            if (name.SequenceEqual(NameAt(slot)))
             {
-                return entry;
+                return slot;
             }
         }
 
-        return null;
+        return default;
     }
 
-    /// <summary>Has the processor fetch what <see cref="Find"/> reads first. The lock need not be held: what is seen may be
-    /// out of date, and nothing comes of it.</summary>
-    public void FetchBucket(ulong hash)
+    /// <summary>The entry of a key; null if it is packed or not resident.</summary>
+    public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name) => EntryAt(Locate(hash, name));
+
+    /// <summary>The block of a key; 0 unless it is packed.</summary>
+    public uint FindBlock(ulong hash, ReadOnlySpan<byte> name) => Locate(hash, name).Block;
+
+    public KeyEntry? EntryAt(in KeySlot slot) => slot.Has(SlotMarks.Entry) ? _entries.Peek(slot.Place) : null;
+
+    public ReadOnlySpan<byte> NameAt(in KeySlot slot) => EntryAt(slot) is { } entry ? entry.Name : RestingForm.NameIn(blocks.At(slot.Place));
+
+    public ulong HashAt(in KeySlot slot) => EntryAt(slot)?.Hash ?? blocks.HashOf(slot.Place);
+
+    public static KeySlot SlotOf(KeyEntry entry)
     {
-        // Else the page itself would be read, to see that it is there.
-        if (PageOf(hash) is { } page)
-        {
-            CacheLines.Fetch(ref page.BucketOf(hash));
-        }
+        IndexPage page = entry.Index!.PageOf(entry.Hash);
+        return new KeySlot(entry.Index, page, page.SlotOf((uint)entry.Position, isEntry: true));
     }
 
-    /// <summary>And what it reads then.</summary>
-    public void FetchEntry(ulong hash) => CacheLines.Fetch(PageOf(hash)?.BucketOf(hash), lines: 4);
-
-    /// <summary>And what a command reads of the key.</summary>
-    /// <returns>False when there is no such key.</returns>
-    public bool FetchContent(ulong hash)
+    /// <summary>A key with this hash in any space, for callers that keep no names.</summary>
+    public KeySlot Locate(ulong hash)
     {
-        KeyEntry? entry = FirstWith(hash);
-        CacheLines.Fetch(entry?.Name, lines: 1);
-        CacheLines.Fetch((object?)entry?.Value.Payload ?? entry?.Elements, lines: 3);
-        return entry is not null;
-    }
-
-    public void Add(KeyEntry entry)
-    {
-        Page page = PageOf(entry.Hash);
-        while (page.Count >= SplitAbove && page.Depth < DepthMax)
+        foreach (int space in slices.Spaces)
         {
-            Split(page);
-            page = PageOf(entry.Hash);
-        }
-
-        page.Add(entry);
-        Count++;
-        ref KeyEntry? first = ref _byPartition[entry.Partition];
-        entry.NextInPartition = first;
-        if (first is not null)
-        {
-            first.PreviousInPartition = entry;
-        }
-
-        first = entry;
-    }
-
-    /// <summary>The keys of a partition.</summary>
-    public IEnumerable<KeyEntry> OfPartition(ushort partition)
-    {
-        for (KeyEntry? entry = _byPartition[partition]; entry is not null; entry = entry.NextInPartition)
-        {
-            yield return entry;
-        }
-    }
-
-    public void Remove(KeyEntry entry)
-    {
-        Page page = PageOf(entry.Hash);
-        ref KeyEntry? link = ref page.BucketOf(entry.Hash);
-        while (!ReferenceEquals(link, entry))
-        {
-            link = ref link!.Next;
-        }
-
-        link = entry.Next;
-        entry.Next = null;
-        entry.IsDropped = true;
-        page.Count--;
-        Count--;
-        if (entry.PreviousInPartition is { } previous)
-        {
-            previous.NextInPartition = entry.NextInPartition;
-        }
-        else
-        {
-            _byPartition[entry.Partition] = entry.NextInPartition;
-        }
-
-        if (entry.NextInPartition is { } next)
-        {
-            next.PreviousInPartition = entry.PreviousInPartition;
-        }
-
-        entry.NextInPartition = entry.PreviousInPartition = null;
-    }
-
-    /// <summary>The name of a key that has a hash, or null.</summary>
-    public byte[]? NameOf(ulong hash) => FirstWith(hash)?.Name;
-
-    /// <summary>Collects entries of whole pages, in hash order within the result, from a hash on.</summary>
-    /// <returns>The first hash not looked at, or null at the end.</returns>
-    public ulong? Collect(ulong from, int atLeast, List<KeyEntry> found)
-    {
-        int start = found.Count;
-        ulong at = from;
-        while (true)
-        {
-            Page page = PageOf(at);
-            foreach (KeyEntry? head in page.Buckets)
+            if (slices.Find(space, KeyHash.PartitionOf(hash)) is not { } index)
             {
-                for (KeyEntry? entry = head; entry is not null; entry = entry.Next)
+                continue;
+            }
+
+            IndexPage page = index.PageOf(hash);
+            ReadOnlySpan<byte> tags = page.Tags;
+            for (int at = 0; at < tags.Length; at++)
+            {
+                if (tags[at] == (byte)hash && new KeySlot(index, page, at) is var slot && HashAt(slot) == hash)
                 {
-                    if (entry.Hash >= from)
-                    {
-                        found.Add(entry);
-                    }
+                    return slot;
                 }
             }
+        }
 
-            if (page.End > ulong.MaxValue >> 1)
+        return default;
+    }
+
+    public byte[]? NameOf(ulong hash) => Locate(hash) is { Exists: true } slot ? NameAt(slot).ToArray() : null;
+
+    /// <summary>A copy of the list of entries, without those of detached slices.</summary>
+    public KeyEntry[] LiveEntries() => Array.FindAll(Entries.ToArray(), static entry => !entry.IsDropped);
+
+    /// <summary>The entries of a partition.</summary>
+    public IEnumerable<KeyEntry> OfPartition(ushort partition) => slices.Of(partition).Where(static index => index.Counts.Entries > 0)
+        .SelectMany(static index => KeySlot.In(index, index.Pages, SlotMarks.Entry)).Select(slot => EntryAt(slot)!);
+
+    /// <summary>The names of the packed keys of a partition that the store may not have as they are.</summary>
+    public IEnumerable<byte[]> UnsavedBlocksOf(ushort partition) => slices.Of(partition)
+        .SelectMany(KeySlot.UnsavedIn).Where(static slot => slot.Block != 0).Select(slot => NameAt(slot).ToArray());
+
+    /// <summary>Collects the keys of a space from a hash to the end of its page, unordered.</summary>
+    /// <returns>The first hash that was not looked at; at most the start of the next partition.</returns>
+    public ulong Collect(int space, ulong from, List<KeyEntry> entries, List<(ulong Hash, uint Block)>? packed)
+    {
+        ushort partition = KeyHash.PartitionOf(from);
+        if (slices.Find(space, partition) is not { } index)
+        {
+            return KeyHash.FirstOf(partition + 1);
+        }
+
+        IndexPage page = index.PageOf(from);
+        FetchBlocks(page);
+        for (int at = 0; at < page.Count; at++)
+        {
+            var slot = new KeySlot(index, page, at);
+            ulong hash = HashAt(slot);
+            if (hash >= from && EntryAt(slot) is { } entry)
             {
-                return null;
+                entries.Add(entry);
             }
-
-            at = page.End;
-            if (found.Count - start >= atLeast)
+            else if (hash >= from)
             {
-                return at;
+                packed?.Add((hash, slot.Place));
+            }
+        }
+
+        return page.End;
+    }
+
+    /// <summary>Prefetches the headers and names of a page's blocks.</summary>
+    public void FetchBlocks(IndexPage page)
+    {
+        for (int at = 0; at < page.Count; at++)
+        {
+            if (!page.Has(at, SlotMarks.Entry))
+            {
+                blocks.Fetch(page.Places[at], lines: 2);
             }
         }
     }
 
-    /// <summary>An entry chosen at random, every one with the same chance; null when the draw hits nothing.</summary>
-    public KeyEntry? Draw(Random random)
+    /// <summary>Prefetches a key. Safe without the lock, where it may fetch the wrong one.</summary>
+    /// <returns>Its entry, if it seems to have one.</returns>
+    public KeyEntry? Fetch(IndexPage page, ulong hash)
     {
-        // A page fills as many directory slots as its range is wide; only the first stands for it. Accepting by fill
-        // then gives every entry the same chance.
-        int slot = random.Next(_directory.Length);
-        Page page = _directory[slot];
-        if (slot != (int)(page.Prefix << (Depth - page.Depth)))
+        int at = page.Tags.IndexOf((byte)hash);
+        if (at < 0)
         {
             return null;
         }
 
-        int pick = random.Next(Math.Max(SplitAbove, page.Count));
-        foreach (KeyEntry? head in page.Buckets)
+        uint place = page.Places[at];
+        if (!page.Has(at, SlotMarks.Entry))
         {
-            for (KeyEntry? entry = head; entry is not null; entry = entry.Next)
-            {
-                if (pick-- == 0)
-                {
-                    return entry;
-                }
-            }
+            blocks.Fetch(place, lines: 3);
+            return null;
         }
 
-        return null;
+        KeyEntry? entry = _entries.Peek(place);
+        CacheLines.Fetch(entry, lines: 4);
+        return entry;
     }
 
-    /// <summary>The next page under the eviction hand.</summary>
-    public void NextUnderHand(List<KeyEntry> entries)
+    public SliceIndex SliceOf(int space, ushort partition)
     {
-        Page page = PageOf(_hand);
-        _hand = page.End > ulong.MaxValue >> 1 ? 0 : page.End;
-        foreach (KeyEntry? head in page.Buckets)
+        if (slices.Find(space, partition) is not { } index)
         {
-            for (KeyEntry? entry = head; entry is not null; entry = entry.Next)
-            {
-                entries.Add(entry);
-            }
+            Slices.Add(index = new SliceIndex(space, partition));
+            slices.Set(space, partition, index);
         }
+
+        return index;
     }
 
-    /// <summary>Begins anew with fewer pages when nearly all keys have gone: looking for one that is not here would
-    /// wait for memory for nothing.</summary>
-    public void Shrink()
+    public void Add(KeyEntry entry)
     {
-        if (Pages < ShrinkFrom || Count > Pages * LeftPerPage)
+        SliceIndex index = SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition);
+        IndexPage page = index.PageOf(entry.Hash);
+        for (; page.Count == page.Capacity; page = index.PageOf(entry.Hash))
+        {
+            MakeRoom(index, page);
+        }
+
+        page.Add((byte)entry.Hash, SlotMarks.Entry, Enlist(index, entry));
+        index.Counts.Resident++;
+        _counts.Resident++;
+    }
+
+    /// <summary>Points the slot of a block to an entry.</summary>
+    public void Replace(in KeySlot slot, KeyEntry entry)
+    {
+        slot.Place = Enlist(slot.Index, entry);
+        slot.Marks = (slot.Marks & SlotMarks.Unsaved) | SlotMarks.Entry;
+    }
+
+    /// <summary>Points the slot of an entry to a block.</summary>
+    public void Replace(KeyEntry entry, uint block)
+    {
+        KeySlot slot = SlotOf(entry);
+        slot.Place = block;
+        slot.Marks = (slot.Marks & SlotMarks.Unsaved) | (entry.IsUnwritten ? SlotMarks.Unwritten : SlotMarks.None);
+        Delist(entry);
+    }
+
+    /// <summary>Follows a block that was moved. No slice may be waiting to be freed.</summary>
+    public void Move(uint from, uint to) => Locate(blocks.HashOf(from), RestingForm.NameIn(blocks.At(from))).Place = to;
+
+    /// <summary>Removes a key. The last slot of its page moves into its place.</summary>
+    public void Remove(in KeySlot slot)
+    {
+        KeyEntry? entry = EntryAt(slot);
+        SetDirty(slot, isDirty: false);
+        slot.Page.RemoveAt(slot.At);
+        slot.Index.Counts.Resident--;
+        _counts.Resident -= ShareOf(slot.Index);
+        if (entry is not null)
+        {
+            Delist(entry);
+        }
+
+        slot.Index.ShrinkIfEmpty();
+    }
+
+    public void SetDirty(in KeySlot slot, bool isDirty)
+    {
+        if (slot.Has(SlotMarks.Dirty) == isDirty)
         {
             return;
         }
 
-        var left = new List<KeyEntry>(Count);
-        Collect(0, int.MaxValue, left);
-        ulong hand = _hand;
-        Clear();
-        _hand = hand;
-        left.ForEach(Add);
+        slot.Index.List(slot.Page);
+        slot.Marks ^= SlotMarks.Dirty;
+        int change = isDirty ? 1 : -1;
+        slot.Index.Counts.Dirty += change;
+        _counts.Dirty += change * ShareOf(slot.Index);
     }
 
-    public void Clear()
+    public void CountBytes(SliceIndex index, long change)
     {
-        foreach (KeyEntry? first in _byPartition)
+        index.Counts.Bytes += change;
+        _counts.Bytes += change * ShareOf(index);
+    }
+
+    public void CountCold(SliceIndex index, long change)
+    {
+        index.Counts.Cold += change;
+        _counts.Cold += change * ShareOf(index);
+    }
+
+    /// <summary>Makes a slice unreachable and uncounts it, in constant time.</summary>
+    /// <returns>The slice, whose keys still have to be removed; null if there was none.</returns>
+    public SliceIndex? Detach(int space, ushort partition)
+    {
+        if (slices.Find(space, partition) is not { } index)
         {
-            for (KeyEntry? entry = first; entry is not null;)
-            {
-                KeyEntry? next = entry.NextInPartition;
-                entry.NextInPartition = entry.PreviousInPartition = null;
-                entry = next;
-            }
+            return null;
         }
 
-        Array.Clear(_byPartition);
-        _directory = [new Page(0, 0)];
-        _hand = 0;
-        Count = 0;
-        Pages = 1;
+        slices.Set(space, partition, index: null);
+        index.IsDetached = true;
+        _counts.Subtract(index.Counts);
+        return index;
     }
 
-    private KeyEntry? FirstWith(ulong hash)
+    private static int ShareOf(SliceIndex index) => index.IsDetached ? 0 : 1;
+
+    private uint Enlist(SliceIndex index, KeyEntry entry)
     {
-        KeyEntry? entry = PageOf(hash)?.BucketOf(hash);
-        while (entry is not null && entry.Hash != hash)
+        _entries.Add(entry);
+        entry.Index = index;
+        index.Counts.Entries++;
+        _counts.Entries++;
+        return (uint)entry.Position;
+    }
+
+    /// <summary>Forgets an entry that no slot refers to any more.</summary>
+    private void Delist(KeyEntry entry)
+    {
+        KeyEntry last = Entries[^1];
+        if (last != entry)
         {
-            entry = entry.Next;
+            SlotOf(last).Place = (uint)entry.Position;
         }
 
-        return entry;
+        _entries.Remove(entry);
+        entry.Index!.Counts.Entries--;
+        _counts.Entries -= ShareOf(entry.Index);
+        (entry.Index, entry.IsDropped) = (null, true);
     }
 
-    /// <summary>The page of a hash, by the directory alone: <see cref="FetchBucket"/> may see it while it
-    /// doubles.</summary>
-    private Page PageOf(ulong hash)
+    private void MakeRoom(SliceIndex index, IndexPage page)
     {
-        Page[] directory = _directory;
-        return directory[hash >> (HashBits - DepthOf(directory))];
-    }
-
-    private static int DepthOf(Page[] directory) => BitOperations.Log2((uint)directory.Length);
-
-    private void Split(Page page)
-    {
-        if (page.Depth == Depth)
+        if (!SliceIndex.CanSplit(page))
         {
-            var doubled = new Page[_directory.Length * 2];
-            for (int i = 0; i < _directory.Length; i++)
-            {
-                doubled[2 * i] = doubled[(2 * i) + 1] = _directory[i];
-            }
-
-            _directory = doubled;
+            index.Grow(page);
+            return;
         }
 
-        var low = new Page(page.Prefix << 1, page.Depth + 1);
-        var high = new Page((page.Prefix << 1) | 1, page.Depth + 1);
-        foreach (KeyEntry? head in page.Buckets)
+        FetchBlocks(page);
+        Span<ulong> hashes = stackalloc ulong[SliceIndex.PageKeys];
+        for (int at = 0; at < hashes.Length; at++)
         {
-            for (KeyEntry? entry = head; entry is not null;)
-            {
-                KeyEntry? next = entry.Next;
-                bool upper = ((entry.Hash >> (HashBits - 1 - page.Depth)) & 1) == 1;
-                (upper ? high : low).Add(entry);
-                entry = next;
-            }
+            hashes[at] = HashAt(new KeySlot(index, page, at));
         }
 
-        int span = 1 << (Depth - low.Depth);
-        int first = (int)(low.Prefix << (Depth - low.Depth));
-        Array.Fill(_directory, low, first, span);
-        Array.Fill(_directory, high, first + span, span);
-        Pages++;
-    }
-
-    /// <summary>Twice as many as a page has keys at most: each step along a chain waits for memory.</summary>
-    [InlineArray(1 << BucketBits)]
-    private struct Chains
-    {
-        private KeyEntry? _first;
-    }
-
-    private sealed class Page(ulong prefix, int depth)
-    {
-        public Chains Buckets;
-
-        public int Count;
-
-        public ulong Prefix => prefix;
-
-        public int Depth => depth;
-
-        /// <summary>The first hash beyond the page.</summary>
-        public ulong End => (prefix + 1) << (HashBits - depth);
-
-        public ref KeyEntry? BucketOf(ulong hash) => ref Buckets[(int)hash & ((1 << BucketBits) - 1)];
-
-        public void Add(KeyEntry entry)
-        {
-            ref KeyEntry? head = ref BucketOf(entry.Hash);
-            entry.Next = head;
-            head = entry;
-            Count++;
-        }
+        index.Split(page, hashes);
     }
 }

@@ -29,8 +29,9 @@ internal sealed class KeyspaceData
         Types = types;
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
-        Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, types, _hashSeed, residentElementsMax))];
+        Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
         Memory = new MemoryBound(this, memoryMax);
+        Packing = new KeyPacking(this);
         Resident = new ResidentKeys(this, clock, times);
     }
 
@@ -45,6 +46,10 @@ internal sealed class KeyspaceData
     public Databases Databases { get; init; } = new(count: 1);
 
     public Shard[] Shards { get; }
+
+    public SliceIndexes Indexes { get; } = new();
+
+    public KeyPacking Packing { get; }
 
     /// <summary>How keys come into memory, and what follows from a change of one.</summary>
     public ResidentKeys Resident { get; }
@@ -116,7 +121,7 @@ internal sealed class KeyspaceData
     /// <summary>Existing keys, copies of others included.</summary>
     public long Keys => Shards.Sum(static shard => Volatile.Read(ref shard.Keys));
 
-    /// <summary>New keys that were laid to rest.</summary>
+    /// <summary>How often an entry was packed.</summary>
     public long Rested => Shards.Sum(static shard => Volatile.Read(ref shard.Rested));
 
     /// <summary>Keys that commands have read, or looked for in vain.</summary>
@@ -130,20 +135,10 @@ internal sealed class KeyspaceData
     }
 
     /// <summary>About what the keys take that are objects.</summary>
-    public long AwakeBytes =>
-        Shards.Sum(static shard => Volatile.Read(ref shard.ResidentBytes) - shard.Resting.Bytes - shard.Staged.Bytes - shard.Removed.Bytes);
+    public long AwakeBytes => Shards.Sum(static shard => Math.Max(0, shard.ResidentBytes - shard.Resting.Bytes));
 
     /// <summary>Changed keys that the store does not have yet.</summary>
-    public long DirtyKeys => Shards.Sum(shard => Volatile.Read(ref shard.DirtyKeys) + shard.Staged.Keys);
-
-    /// <summary>Those of them that are staged.</summary>
-    public long StagedKeys => Shards.Sum(static shard => shard.Staged.Keys);
-
-    /// <summary>What the rows of these take.</summary>
-    public long StagedBytes => Shards.Sum(static shard => shard.Staged.Bytes);
-
-    /// <summary>The earliest deadline among them, which nobody looks after until the store has it.</summary>
-    public long FirstStagedDeadline => Shards.Min(static shard => shard.Staging.FirstDeadline);
+    public long DirtyKeys => Shards.Sum(static shard => (long)shard.Table.Counts.Dirty);
 
     public bool HasColdKeys => Array.Exists(Shards, shard => shard.HasColdKeys);
 
@@ -161,7 +156,7 @@ internal sealed class KeyspaceData
         Databases.Add(space, partition, added);
         Shard shard = ShardOf(partition);
         shard.Keys += added.Keys;
-        shard.StoredKeys += added.Keys;
+        shard.AddCold(space, partition, added.Keys);
         shard.KeysWithDeadline += added.KeysWithDeadline;
     }
 
@@ -176,6 +171,35 @@ internal sealed class KeyspaceData
                 : Partitions.KeysWithDeadline[partition] - Databases.Counts.Sum(counts => counts.KeysWithDeadline[partition]);
             slice.Write(row);
             batch.Put(StorageKeys.Slice(space, partition), row.Written);
+        }
+    }
+
+    /// <summary>Visits all index pages, each under its shard's lock, which is released in between.</summary>
+    public void VisitPages(Action<Shard, SliceIndex, IndexPage> visit)
+    {
+        foreach (Shard shard in Shards)
+        {
+            SliceIndex[] slices;
+            lock (shard.Lock)
+            {
+                slices = [.. shard.Table.Slices];
+            }
+
+            foreach (SliceIndex index in slices)
+            {
+                for (ulong from = index.Start; from < index.End;)
+                {
+                    lock (shard.Lock)
+                    {
+                        IndexPage page = index.PageOf(from);
+                        from = page.End;
+                        if (!index.IsDetached)
+                        {
+                            visit(shard, index, page);
+                        }
+                    }
+                }
+            }
         }
     }
 

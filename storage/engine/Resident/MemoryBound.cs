@@ -4,31 +4,21 @@ namespace Marekvs.Storage.Engine.Resident;
 /// Keeps resident data within its bound: clean data that nobody used lately is dropped a little at every call, and
 /// writes that would outgrow the bound wait for a checkpoint, after which there is clean data to drop.
 /// </summary>
+/// <remarks>Each shard is entitled to an equal share. It may borrow what the others leave unused, up to half of the bound.</remarks>
 internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
 {
-    private const int PagesPerCall = 4;
+    private const int StepsPerCall = 4;
 
     /// <summary>Steps of the hand within a very large collection, as long as they lead to something.</summary>
     private const int TrimsPerVisitMax = 16;
 
-    /// <summary>A key that was woken, or read from the store, stays awake so long after its last use: to wake it costs
-    /// about as much as to write it.</summary>
-    private const int AwakeSeconds = 60;
-
-    /// <summary>The same where a shard has more than <see cref="AwakeMax"/>.</summary>
-    private const int AwakeSecondsOfMany = 2;
-
-    /// <summary>So many take some 25 MB.</summary>
-    public const int AwakeMax = 64 * 1024;
-
-    /// <summary>Keys that are laid to rest while a lock is held.</summary>
-    private const int RestedAtOnce = 500;
-
-    /// <summary>Steps of giving back in one round; each takes a lock for about a millisecond.</summary>
-    private const int ShrinksMax = 10;
-
     /// <summary>Elements for each of them: those of a smaller one would be gone before they are used again.</summary>
     private const int ElementsPerTrim = 2048;
+
+    /// <summary>A shard updates the shared total when its own size has changed by this much.</summary>
+    private const int PublishBytes = 32 * 1024;
+
+    private long _publishedBytes;
 
     /// <summary>Bytes that resident data may take; CONFIG SET maxmemory.</summary>
     public long BytesMax { get; set; } = bytesMax;
@@ -52,10 +42,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         foreach (Shard shard in data.Shards)
         {
             // Two turns of the hand: the first finds out what is in use.
-            long resident = Volatile.Read(ref shard.ResidentBytes);
-            long turns = 2 * (shard.Table.Pages + shard.Resting.Pages + (resident / Collection.TrimBytesAtLeast));
-            bool isExceeded = resident / 5 * 4 > LimitOf(shard);
-            for (long pages = 0; pages <= turns && isExceeded; pages += PagesPerCall)
+            long resident = shard.ResidentBytes;
+            long steps = 2 * (shard.Hand.Steps + (resident / Collection.TrimBytesAtLeast));
+            for (bool isExceeded = resident / 5 * 4 > LimitOf(shard); steps >= 0 && isExceeded; steps -= StepsPerCall)
             {
                 lock (shard.Lock)
                 {
@@ -66,14 +55,26 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         }
     }
 
-    /// <summary>Whether a shard holds more than it may.</summary>
-    public bool IsFull(Shard shard) => shard.ResidentBytes > LimitOf(shard);
-
-    /// <summary>What a shard's resident data may take: its part, less what knowing the stored keys takes.</summary>
-    private long LimitOf(Shard shard)
+    /// <summary>Takes borrowed memory back, also from shards that no call uses.</summary>
+    public void Rebalance()
     {
-        long part = Math.Min(Ceiling, data.Ledger?.MemoryFor(BytesMax) ?? BytesMax) / data.Shards.Length;
-        return Math.Max(part / 4, part - shard.StoredFilter.Bytes);
+        if (data.Shards.Length > 2)
+        {
+            Relieve();
+        }
+    }
+
+    /// <summary>Whether a shard holds more than it may. Its lock is held.</summary>
+    public bool IsFull(Shard shard)
+    {
+        long change = shard.ResidentBytes - shard.PublishedBytes;
+        if (Math.Abs(change) >= PublishBytes)
+        {
+            shard.PublishedBytes += change;
+            Interlocked.Add(ref _publishedBytes, change);
+        }
+
+        return shard.ResidentBytes > LimitOf(shard);
     }
 
     /// <summary>Whether a shard holds so much that a write must wait until a checkpoint lets clean data go.</summary>
@@ -90,142 +91,98 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     }
 
     /// <summary>Drops all data that the store has, used lately or not.</summary>
-    public void DropClean()
+    public void DropClean() => data.VisitPages(static (shard, index, page) =>
     {
-        foreach (Shard shard in data.Shards)
+        for (int at = page.Count - 1; at >= 0; at--)
         {
-            List<KeyEntry> entries = [];
-            for (ulong? from = 0; from is { } at;)
+            var slot = new KeySlot(index, page, at);
+            if (shard.Table.EntryAt(slot)?.MayGo ?? !slot.Has(SlotMarks.Unsaved))
             {
-                lock (shard.Lock)
-                {
-                    entries.Clear();
-                    from = shard.Table.Collect(at, 1, entries);
-                    entries.ForEach(entry => TryDrop(shard, entry));
-                }
-            }
-
-            List<(ulong Hash, uint Block)> resting = [];
-            for (ulong? from = 0; from is { } at;)
-            {
-                lock (shard.Lock)
-                {
-                    resting.Clear();
-                    from = shard.Resting.Collect(at, 1, resting);
-                    Drop(shard, resting);
-                }
+                Drop(shard, slot);
             }
         }
-    }
+    });
 
-    /// <summary>Lays keys to rest that nobody uses any more, and gives back what others have left behind.</summary>
-    /// <param name="now">Unix seconds.</param>
-    public void LayToRest(long now)
+    /// <summary>What a shard's resident data may take: its part, less its filter of cold keys.</summary>
+    private long LimitOf(Shard shard)
     {
-        foreach (Shard shard in data.Shards)
-        {
-            int left;
-            lock (shard.Lock)
-            {
-                // A look at each key waits for memory: it is taken when one may be due, or when most have left the table.
-                bool isDue = shard.AwakeUsedSince <= now - AwakeSecondsIn(shard) || shard.Awake.Count > 2 * shard.Table.Count;
-                (left, shard.AwakeUsedSince) = isDue ? (shard.Awake.Count, uint.MaxValue) : (0, shard.AwakeUsedSince);
-            }
-
-            while (left > 0)
-            {
-                lock (shard.Lock)
-                {
-                    // From the end, which others may have moved meanwhile.
-                    int end = Math.Min(left, shard.Awake.Count);
-                    int from = Math.Max(0, end - RestedAtOnce);
-                    LayToRest(shard, from, end, now);
-                    left = from;
-                }
-            }
-
-            lock (shard.Lock)
-            {
-                shard.Table.Shrink();
-            }
-
-            bool hasMore = true;
-            for (int i = 0; i < ShrinksMax && hasMore; i++)
-            {
-                lock (shard.Lock)
-                {
-                    hasMore = shard.Resting.TryShrink();
-                }
-            }
-        }
+        long all = Math.Min(Ceiling, data.Ledger?.MemoryFor(BytesMax) ?? BytesMax);
+        long others = Volatile.Read(ref _publishedBytes) - shard.PublishedBytes +
+            ((data.Shards.Length - 1) * (shard.StoredFilter.Bytes + PublishBytes));
+        long part = Math.Max(all / data.Shards.Length, Math.Min(all / 2, all - others));
+        return Math.Max(part / 4, part - shard.StoredFilter.Bytes);
     }
 
-    private static int AwakeSecondsIn(Shard shard) => shard.Table.Count > AwakeMax ? AwakeSecondsOfMany : AwakeSeconds;
-
-    private static void LayToRest(Shard shard, int from, int end, long now)
-    {
-        List<KeyEntry> awake = shard.Awake;
-        long usedBefore = now - AwakeSecondsIn(shard);
-        int kept = from;
-        for (int i = from; i < end; i++)
-        {
-            KeyEntry entry = awake[i];
-            if (!entry.IsDropped && !entry.IsDirty && entry.LastUsedSeconds > usedBefore)
-            {
-                awake[kept++] = entry;
-                shard.AwakeUsedSince = Math.Min(shard.AwakeUsedSince, entry.LastUsedSeconds);
-                continue;
-            }
-
-            // One that has changed is listed again once the store has it.
-            entry.IsListed = false;
-            shard.TryRest(entry);
-        }
-
-        awake.RemoveRange(kept, end - kept);
-    }
-
-    /// <summary>Drops clean keys the clock hand has not seen used, until the shard fits: first those at rest. Awake
-    /// ones are laid to rest if they can be. Large collections give up elements instead, used or not, so that a hot one
-    /// cannot outgrow the bound.</summary>
+    /// <summary>Advances the clock hand until the shard fits. Of clean, unused keys, blocks are unloaded and entries are
+    /// packed if they can be. Large collections give up elements instead, used or not, so that a hot one cannot outgrow the bound.</summary>
     private void Evict(Shard shard)
     {
         long limit = LimitOf(shard);
-        List<KeyEntry> page = shard.EvictionPage;
-        for (int i = 0; i < PagesPerCall && shard.ResidentBytes > limit; i++)
+        for (int i = 0; i < StepsPerCall && shard.ResidentBytes > limit; i++)
         {
-            shard.EvictionBlocks.Clear();
-            shard.Resting.NextUnderHand(shard.EvictionBlocks);
-            Drop(shard, shard.EvictionBlocks);
-            page.Clear();
-            shard.Table.NextUnderHand(page);
-            foreach (KeyEntry entry in page)
+            EvictBlocks(shard);
+            foreach (KeyEntry entry in shard.Hand.NextEntries())
             {
-                if (entry.Elements is { IsBundled: false } elements && !entry.IsFlushing && !entry.IsTouched &&
-                    (elements.IsPaged || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes)))
+                if (!entry.IsDropped)
                 {
-                    Trim(shard, entry, elements, limit);
-                    if (data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes))
-                    {
-                        // It would be read again from the first element on.
-                        continue;
-                    }
-                }
-
-                if (entry.IsUsed)
-                {
-                    entry.IsUsed = false;
-                }
-                else if (!shard.TryRest(entry))
-                {
-                    TryDrop(shard, entry);
+                    Evict(shard, entry, limit);
                 }
             }
         }
 
-        if (shard.ResidentBytes > limit && shard.DirtyKeys + shard.Staged.Keys > shard.ResidentKeys / 2)
+        if (shard.ResidentBytes > limit && shard.Table.Counts.Dirty > shard.ResidentKeys / 2)
         {
             data.Checkpoints.Ask();
+        }
+    }
+
+    private static void EvictBlocks(Shard shard)
+    {
+        for (int left = Math.Min(ClockHand.StepKeys, shard.ResidentKeys + shard.Table.Slices.Count); left > 0 && shard.RestingKeys > 0;)
+        {
+            (SliceIndex index, IndexPage page) = shard.Hand.NextPage();
+            left -= 1 + page.Count;
+            shard.Table.FetchBlocks(page);
+            for (int at = page.Count - 1; at >= 0; at--)
+            {
+                if (page.Has(at, SlotMarks.Entry))
+                {
+                    continue;
+                }
+
+                Span<byte> block = shard.Resting.At(page.Places[at]);
+                if (RestingForm.IsUsed(block))
+                {
+                    RestingForm.SetUsed(block, isUsed: false);
+                }
+                else if (!page.Has(at, SlotMarks.Unsaved))
+                {
+                    Drop(shard, new KeySlot(index, page, at));
+                }
+            }
+        }
+    }
+
+    private void Evict(Shard shard, KeyEntry entry, long limit)
+    {
+        if (entry.Elements is { IsBundled: false } elements && !entry.IsFlushing && !entry.IsTouched &&
+            (elements.IsPaged || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes)))
+        {
+            Trim(shard, entry, elements, limit);
+            if (data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes))
+            {
+                // It would be read again from the first element on.
+                return;
+            }
+        }
+
+        if (entry.IsUsed)
+        {
+            entry.IsUsed = false;
+        }
+        else if (entry.MayGo && !shard.TryRest(entry))
+        {
+            Drop(shard, KeyTable.SlotOf(entry));
         }
     }
 
@@ -240,25 +197,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         }
     }
 
-    /// <summary>Drops an entry unless it is ahead of the store or in use.</summary>
-    private static void TryDrop(Shard shard, KeyEntry entry)
+    private static void Drop(Shard shard, in KeySlot slot)
     {
-        if (entry.MayGo)
-        {
-            shard.Drop(entry);
-            shard.Dropped++;
-        }
-    }
-
-    private static void Drop(Shard shard, List<(ulong Hash, uint Block)> resting)
-    {
-        foreach ((ulong hash, uint block) in resting)
-        {
-            if (!shard.IsStaged(block))
-            {
-                shard.Drop(hash, block);
-                shard.Dropped++;
-            }
-        }
+        shard.Drop(slot);
+        shard.Dropped++;
     }
 }

@@ -99,13 +99,13 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
                 return entry.HasContent && !now.IsPast(entry.Deadline) && !entry.IsAllDue(now) ? data.Types.TypeOf(entry)!.Order : null;
             }
 
-            if (shard.Resting.Find(key.Hash, key.Name) is not 0 and uint block)
+            if (shard.Table.FindBlock(key.Hash, key.Name) is not 0 and uint block)
             {
                 ReadOnlySpan<byte> resting = shard.Resting.At(block);
                 return now.IsPast(RestingForm.DeadlineIn(resting)) ? null : RestingForm.TypeIn(resting);
             }
 
-            if (!shard.MayHaveCold(key.Hash) || shard.Removed.Has(key.Hash, key.Name))
+            if (!shard.MayHaveCold(key.Hash))
             {
                 return null;
             }

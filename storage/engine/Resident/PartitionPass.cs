@@ -51,7 +51,7 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
         spare.Enqueue(rows);
     }
 
-    /// <summary>Offers the names of all keys that are awake or staged.</summary>
+    /// <summary>Offers the names of all keys that are entries or unsaved blocks.</summary>
     /// <returns>Those that were taken and may have records.</returns>
     private List<byte[]> NamesAhead(Func<byte[], bool> take)
     {
@@ -60,7 +60,7 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
             return
             [
                 .. _shard.Table.OfPartition(partition).Where(entry => take(entry.Name) && !entry.IsBlank).Select(entry => entry.Name),
-                .. _shard.Staged.NamesOf(partition).Where(take),
+                .. _shard.Table.UnsavedBlocksOf(partition).Where(take),
             ];
         }
     }

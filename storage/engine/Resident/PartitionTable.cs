@@ -15,7 +15,6 @@ internal sealed class PartitionTable
     /// <summary>By space and partition; null where nothing has ever been.</summary>
     private volatile Slice?[]?[] _slices = [];
 
-    public readonly KeyEntry?[] DirtyKeys = new KeyEntry?[Limits.Partitions];
     public readonly bool[] IsQueued = new bool[Limits.Partitions];
     public readonly long[] Keys = new long[Limits.Partitions];
     public readonly long[] KeysWithDeadline = new long[Limits.Partitions];
@@ -72,7 +71,6 @@ internal sealed class PartitionTable
             _versions[p]++;
         }
 
-        Array.Clear(DirtyKeys);
         Array.Clear(IsQueued);
         Array.Clear(Keys);
         Array.Clear(KeysWithDeadline);

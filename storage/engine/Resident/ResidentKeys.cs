@@ -1,4 +1,3 @@
-using System.Numerics;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -8,6 +7,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// held.</summary>
 internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, DeadlineClock times)
 {
+    /// <summary>So many dirty keys in one slice start a checkpoint, because they have to fit into one batch.</summary>
+    private const int SliceDirtyKeysMax = 128 * 1024;
+
     /// <summary>The entry of a key, made if there is none; the store has nothing of a key that is not
     /// resident.</summary>
     public KeyEntry GetOrAdd(ushort partition, ReadOnlySpan<byte> name)
@@ -28,13 +30,11 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     /// <summary>Takes a key in that was read from the store.</summary>
     public void Admit(Shard shard, KeyEntry entry, bool mayEvict = true)
     {
-        entry.IsCounted = entry.IsStored;
         entry.HasCountedDeadline = entry.IsCounted && entry.GivenDeadline != Cell.NoDeadline;
         MarkUsed(entry);
 
         // The store does not say when this node wrote, but it was before now.
         entry.WrittenThrough = clock.Last;
-        shard.ResidentStoredKeys += entry.IsStored ? 1 : 0;
         shard.Add(entry);
         shard.QueueDeadline(entry);
         shard.RestLater(entry);
@@ -85,35 +85,21 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             data.Tombstones.Add(new Tombstone(entry, [StorageKeys.RegisterTag]));
         }
 
-        if (entry is { IsUnwritten: true, IsBlank: true } && Volatile.Read(ref entry.Pins) == 0)
+        if (entry is { IsUnwritten: true, IsBlank: true, IsDropped: false } && Volatile.Read(ref entry.Pins) == 0)
         {
             // Locks and the like come and go between two checkpoints, which need not hear of them.
-            shard.DropChanged(entry);
+            shard.Drop(entry);
             return;
         }
 
         shard.QueueDeadline(entry);
-        shard.Staging.Offer(shard, entry);
+        shard.RestLater(entry);
+        shard.Deleted += wasCounted && !counted ? 1 : 0;
         shard.MarkDirty(entry);
         shard.Account(entry);
-        if (entry is { IsFlushing: false, Elements.IsFarAhead: true })
+        if (entry is { IsFlushing: false, Elements.IsFarAhead: true } or { Index.Counts.Dirty: SliceDirtyKeysMax })
         {
             data.Checkpoints.Ask();
-        }
-    }
-
-    /// <summary>Stages keys that earlier changes wrote, before the next begins.</summary>
-    /// <param name="mask">Shards whose locks are held.</param>
-    /// <param name="now">Unix milliseconds.</param>
-    public void Stage(ulong mask, long now)
-    {
-        for (; mask != 0; mask &= mask - 1)
-        {
-            Shard shard = data.Shards[BitOperations.TrailingZeroCount(mask)];
-            if (shard.Staging.IsDue)
-            {
-                shard.Staging.Stage(shard, now);
-            }
         }
     }
 
@@ -141,7 +127,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
                     .Where(entry => StoredName.SpaceOf(entry.Name) == space)
                     .Select(entry => entry.Deadline)
                     .Where(deadline => deadline != Cell.NoDeadline)
-                    .Concat(shard.Resting.SampleDeadlines(SamplesPerShard, space))
+                    .Concat(SampleBlocks(shard, space).Take(SamplesPerShard))
                     .Where(deadline => deadline > now)
                     .Select(deadline => deadline - now));
             }
@@ -153,6 +139,13 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
 
         return left.Count == 0 ? 0 : (long)left.Average();
     }
+
+    /// <summary>The deadlines of packed keys in the first pages of a space.</summary>
+    private static IEnumerable<long> SampleBlocks(Shard shard, int space) => shard.Table.Slices
+        .Where(index => index.Space == space && !index.IsDetached && index.Counts.Resident > 0).Take(SliceIndex.PageKeys)
+        .SelectMany(static index => Enumerable.Range(0, index.PageOf(0).Count).Select(at => new KeySlot(index, index.PageOf(0), at).Block))
+        .Where(static block => block != 0).Select(block => RestingForm.DeadlineIn(shard.Resting.At(block)))
+        .Where(static deadline => deadline != Cell.NoDeadline);
 
     private void MarkUsed(KeyEntry entry)
     {

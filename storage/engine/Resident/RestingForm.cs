@@ -4,12 +4,12 @@ using Marekvs.Abstractions.Crdt;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// How a small key lies in one block while it is at rest: the store has it as it is or it is staged, and nobody
-/// holds it.
+/// The layout of a packed key, in memory only.
 /// <code>
-/// block:     elements are bundled 1 bit, length 15 | flags u8 | name length u8 | last used, unix seconds, u32
-///            | lot 4 bits, partition 12 | order of its type u8 | name
+/// block:     length up to the end of the content u16 | flags u8 | name length u8 | last used, unix seconds, u32
+///            | deadline row 4 bits, partition 12 | order of its type u8 | name
 ///            | under flag 08: deadline i64 | under flag 20: written through, stamp u64 | content
+///            | if the store has a row for another deadline: that deadline i64
 /// value:     stamp u64 | origin u32 | under flag 08: stamp of the deadline u64 | payload
 /// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64
 ///            | signed varints: how much older its generation is, total
@@ -26,7 +26,6 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public const int NameBytesMax = byte.MaxValue;
 
     private const int PartitionBits = 12;
-    private const int BundledBit = 0x8000;
     private const Flags ContentBits = Flags.Counter | Flags.Row;
 
     private const int FlagsAt = 2;
@@ -59,6 +58,14 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         Verbatim = 0x80,
     }
 
+    /// <summary>What the store's deadline index has for the key.</summary>
+    private enum DeadlineRow
+    {
+        Current,
+        None,
+        Other,
+    }
+
     /// <summary>The bytes that a key takes at rest, or 0 when it is too large or too rich.</summary>
     public int LengthOf(KeyEntry entry)
     {
@@ -75,7 +82,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         }
 
         Flags flags = FlagsOf(entry);
-        int length = NameAt + entry.Name.Length + content +
+        int length = NameAt + entry.Name.Length + content + (RowOf(entry) == DeadlineRow.Other ? sizeof(long) : 0) +
             ((flags & Flags.HasDeadline) != 0 ? sizeof(long) : 0) +
             ((flags & Flags.WrittenLater) != 0 ? sizeof(ulong) : 0);
         return length <= BlockSlabs.BlockBytesMax ? length : 0;
@@ -86,11 +93,20 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     /// <param name="entry">The key.</param>
     /// <param name="length">The answer.</param>
     /// <param name="typeOrder">The order of the type that it shows.</param>
-    /// <param name="lot">See <see cref="LotIn"/>.</param>
-    public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder, int lot)
+    public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder)
     {
         Flags flags = FlagsOf(entry) | (_isVerbatim ? Flags.Verbatim : 0);
-        WriteName(block, entry, length, lot);
+        DeadlineRow row = RowOf(entry);
+        if (row == DeadlineRow.Other)
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(block[(length -= sizeof(long))..], entry.StoredAttention);
+        }
+
+        BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)length);
+        block[NameLengthAt] = (byte)entry.Name.Length;
+        SetLastUsed(block, entry.LastUsedSeconds);
+        WritePartition(block, entry.Partition, row);
+        entry.Name.CopyTo(block[NameAt..]);
         (block[FlagsAt], block[TypeAt]) = ((byte)flags, typeOrder);
         Span<byte> rest = block[(NameAt + entry.Name.Length)..length];
         if ((flags & Flags.HasDeadline) != 0)
@@ -117,19 +133,6 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         }
     }
 
-    /// <summary>The bytes of a block that ends behind the name.</summary>
-    public static int LengthOfName(KeyEntry entry) => NameAt + entry.Name.Length;
-
-    /// <summary>Writes a block up to the end of the name, without flags and type.</summary>
-    public static void WriteName(Span<byte> block, KeyEntry entry, int length, int lot)
-    {
-        BinaryPrimitives.WriteUInt16LittleEndian(block, (ushort)(length | (entry.Elements is { IsBundled: true } ? BundledBit : 0)));
-        block[NameLengthAt] = (byte)entry.Name.Length;
-        BinaryPrimitives.WriteUInt32LittleEndian(block[LastUsedAt..], entry.LastUsedSeconds);
-        BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)((lot << PartitionBits) | entry.Partition));
-        entry.Name.CopyTo(block[NameAt..]);
-    }
-
     /// <summary>Reads a key into a new entry of its name.</summary>
     public void Read(ReadOnlySpan<byte> block, KeyEntry entry)
     {
@@ -152,6 +155,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
             : (flags & Flags.WrittenLater) != 0 ? writtenLater
             : NewestOf(entry);
         entry.LastUsedSeconds = LastUsedIn(block);
+        entry.StoredAttention = StoredDeadlineIn(block);
         entry.IsUsed = true;
     }
 
@@ -186,23 +190,49 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         block[..LengthIn(block)][^length..];
 
     /// <summary>The elements of a key that has some.</summary>
-    public Collection ReadElements(ReadOnlySpan<byte> block)
+    public Collection ReadElements(ReadOnlySpan<byte> block) =>
+        Collection.Packed(ReadBundle(block, out RecordState register), register, HasCounters(block), isBundled: true);
+
+    /// <summary>The same as an <see cref="ElementBundle"/>.</summary>
+    public byte[] ReadBundle(ReadOnlySpan<byte> block, out RecordState register)
     {
         ReadOnlySpan<byte> content = ContentOf(block, out long deadline, out _);
-        RecordState register = default;
+        register = default;
         if (deadline != Cell.NoDeadline)
         {
             var stamp = new Stamp(ReadUInt64(ref content));
             register = RecordState.Register(new CellDeadline(new Origin(ReadUInt32(ref content)), stamp, deadline));
         }
 
-        Flags flags = FlagsIn(block);
-        byte[] packed = (flags & Flags.Verbatim) != 0 ? content.ToArray() : _elements.Read(content);
-        return Collection.Packed(packed, register, (flags & Flags.HasCounters) != 0, IsBundled(block));
+        return (FlagsIn(block) & Flags.Verbatim) != 0 ? content.ToArray() : _elements.Read(content);
     }
 
-    /// <summary>See <see cref="Collection.IsBundled"/>.</summary>
-    public static bool IsBundled(ReadOnlySpan<byte> block) => (BinaryPrimitives.ReadUInt16LittleEndian(block) & BundledBit) != 0;
+    /// <summary>The value of a key without elements, encoded as a cell.</summary>
+    /// <param name="block">The key.</param>
+    /// <param name="buffer">May be overwritten with the result.</param>
+    public static ReadOnlySpan<byte> CellIn(ReadOnlySpan<byte> block, RecordWriter buffer)
+    {
+        if ((FlagsIn(block) & ContentBits) == Flags.Row)
+        {
+            return ContentOf(block, out _, out _);
+        }
+
+        buffer.Clear();
+        RecordState value = ReadValue(block, out ReadOnlySpan<byte> payload);
+        if (!value.IsCounter && (value.Deadline == Cell.NoDeadline || value.DeadlineStamp == value.Stamp))
+        {
+            CellCodec.WriteSimple(buffer, value.Dot, value.Deadline, payload);
+        }
+        else
+        {
+            (value.IsCounter ? value : value with { Payload = payload.ToArray(), Length = payload.Length }).Write(buffer);
+        }
+
+        return buffer.Written;
+    }
+
+    /// <summary>See <see cref="Collection.HasCounters"/>.</summary>
+    public static bool HasCounters(ReadOnlySpan<byte> block) => (FlagsIn(block) & Flags.HasCounters) != 0;
 
     /// <summary>Whether it is one plain value, whose payload lies in the block.</summary>
     public static bool IsPlain(ReadOnlySpan<byte> block) => (FlagsIn(block) & ContentBits) == Flags.Value;
@@ -214,9 +244,17 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public static ushort PartitionIn(ReadOnlySpan<byte> block) =>
         (ushort)(BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) & ((1 << PartitionBits) - 1));
 
-    /// <summary>The lot of <see cref="StagedRows"/> that the key came into, or 0.</summary>
-    public static int LotIn(ReadOnlySpan<byte> block) =>
-        BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) >> PartitionBits;
+    /// <summary>See <see cref="KeyEntry.StoredAttention"/>.</summary>
+    public static long StoredDeadlineIn(ReadOnlySpan<byte> block) =>
+        (DeadlineRow)(BinaryPrimitives.ReadUInt16LittleEndian(block[PartitionAt..]) >> PartitionBits) switch
+        {
+            DeadlineRow.Current => DeadlineIn(block),
+            DeadlineRow.Other => BinaryPrimitives.ReadInt64LittleEndian(block[LengthIn(block)..]),
+            _ => Cell.NoDeadline,
+        };
+
+    public static void SetDeadlineStored(Span<byte> block, bool isStored) =>
+        WritePartition(block, PartitionIn(block), isStored ? DeadlineRow.Current : DeadlineRow.None);
 
     /// <summary>The order of the type that the key shows.</summary>
     public static byte TypeIn(ReadOnlySpan<byte> block) => block[TypeAt];
@@ -238,7 +276,14 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public static void SetUsed(Span<byte> block, bool isUsed) =>
         block[FlagsAt] = (byte)(isUsed ? FlagsIn(block) | Flags.IsUsed : FlagsIn(block) & ~Flags.IsUsed);
 
-    private static int LengthIn(ReadOnlySpan<byte> block) => BinaryPrimitives.ReadUInt16LittleEndian(block) & ~BundledBit;
+    private static int LengthIn(ReadOnlySpan<byte> block) => BinaryPrimitives.ReadUInt16LittleEndian(block);
+
+    private static void WritePartition(Span<byte> block, ushort partition, DeadlineRow row) =>
+        BinaryPrimitives.WriteUInt16LittleEndian(block[PartitionAt..], (ushort)(((int)row << PartitionBits) | partition));
+
+    private static DeadlineRow RowOf(KeyEntry entry) => entry.StoredAttention == entry.GivenDeadline ? DeadlineRow.Current
+        : entry.StoredAttention == Cell.NoDeadline ? DeadlineRow.None
+        : DeadlineRow.Other;
 
     private static Flags FlagsIn(ReadOnlySpan<byte> block) => (Flags)block[FlagsAt];
 

@@ -1,39 +1,31 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
-using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// The resident part of the partitions dealt to one writer. Everything in it, in its partitions and in their keys is
-/// guarded by <see cref="Lock"/>; whoever holds it is the writer.
+/// The resident keys of the partitions that share one lock, and the transitions between their forms. <see cref="Lock"/> guards
+/// everything in the shard, its partitions and their keys.
 /// </summary>
 internal sealed class Shard
 {
-    /// <summary>How far back in a list a key is looked for that has just gone. One that is not found stays there until
-    /// its turn, which only costs its memory.</summary>
-    private const int LookBackMax = 4 * KeyStaging.Delay;
-
-    private readonly long _hashSeed;
     private readonly PartitionTable _partitions;
     private readonly KeyTypeCatalog _types;
     private readonly RecordDigests _digests;
+    private readonly int _bundledMax;
+    private readonly Queue<SliceIndex> _detached = new();
+    private ulong _freedThrough;
+    private long _dirtyBlockBytes;
     private StoredKeyFilter? _nextFilter;
 
-    /// <summary>Changed partitions in the order they changed first.</summary>
-    public readonly Queue<ushort> DirtyPartitions = new();
-
-    /// <summary>Resident keys in which something expires.</summary>
+    /// <summary>Entries in which something expires.</summary>
     public readonly DeadlineQueue Deadlines = new();
 
-    /// <summary>Scratch of eviction.</summary>
-    public readonly List<KeyEntry> EvictionPage = [];
+    /// <summary>Entries that were just created, unpacked or loaded; see <see cref="KeyPacking"/>.</summary>
+    public readonly Queue<KeyEntry> Recent = new();
 
-    /// <summary>The same for keys at rest.</summary>
-    public readonly List<(ulong Hash, uint Block)> EvictionBlocks = [];
-
-    /// <summary>Keys that are to rest once nobody uses them any more.</summary>
+    /// <summary>Entries that are packed once they are idle.</summary>
     public readonly List<KeyEntry> Awake = [];
 
     /// <summary>All of them were used at this time or later: unix seconds.</summary>
@@ -42,35 +34,33 @@ internal sealed class Shard
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
 
-    /// <summary>Rows of keys the store has for this shard, staged ones included.</summary>
-    public long StoredKeys;
-
-    /// <summary>Resident keys that also have a row in the store.</summary>
-    public long ResidentStoredKeys;
-
     /// <summary>Changes when a checkpoint batch of this shard reached the store: what was read before may be old.
     /// </summary>
     public long StoreVersion;
 
     public long Keys;
     public long KeysWithDeadline;
-    public long ResidentBytes;
-    public long DirtyKeys;
     public long Hits;
     public long Misses;
     public long Expired;
     public long Dropped;
 
-    /// <summary>New keys that were laid to rest.</summary>
+    /// <summary>How often an entry was packed.</summary>
     public long Rested;
 
-    public Shard(int index, PartitionTable partitions, KeyTypeCatalog types, long hashSeed, int bundledMax)
+    /// <summary>Stored keys deleted since the last checkpoint began. Each remains an entry until the next one.</summary>
+    public long Deleted;
+
+    /// <summary>What <see cref="MemoryBound"/> has in its total for this shard.</summary>
+    public long PublishedBytes;
+
+    public Shard(int index, PartitionTable partitions, SliceIndexes slices, KeyTypeCatalog types, long hashSeed, int bundledMax)
     {
-        (Index, _hashSeed) = (index, hashSeed);
+        (Index, _bundledMax) = (index, bundledMax);
         (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
         Resting = new RestingKeys(types, hashSeed);
-        Removed = new StagedRemovals(new RestingKeys(types, hashSeed));
-        Staging = new KeyStaging(types, bundledMax);
+        Table = new KeyTable(slices, Resting);
+        Hand = new ClockHand(Table);
         Waiters = new KeyWaiters(Lock);
     }
 
@@ -84,278 +74,176 @@ internal sealed class Shard
     /// <summary>Calls that wait until a script leaves the shard.</summary>
     public ShardQueue Queue { get; } = new();
 
-    /// <summary>The keys in memory that are awake.</summary>
-    public KeyTable Table { get; } = new();
+    public KeyTable Table { get; }
 
-    /// <summary>Those that are at rest.</summary>
     public RestingKeys Resting { get; }
 
-    /// <summary>Lays keys to rest before the store has them.</summary>
-    public KeyStaging Staging { get; }
+    public ClockHand Hand { get; }
 
-    /// <summary>What the store is to be told of these.</summary>
-    public StagedRows Staged { get; } = new();
-
-    /// <summary>Deleted keys whose rows are among them.</summary>
-    public StagedRemovals Removed { get; }
-
-    /// <summary>All keys in memory.</summary>
-    public int ResidentKeys => Table.Count + Resting.Count;
+    public UnsavedDeadlines BlockDeadlines { get; } = new();
 
     public KeyWaiters Waiters { get; }
 
     public KeyWatches Watches { get; } = new();
 
-    /// <summary>The keys the store has.</summary>
+    /// <summary>Contains at least the cold keys.</summary>
     public StoredKeyFilter StoredFilter { get; private set; } = new();
 
-    /// <summary>Whether the store may have keys that are not in memory.</summary>
-    public bool HasColdKeys => StoredKeys > ResidentStoredKeys;
+    public int ResidentKeys => Table.Counts.Resident;
 
-    /// <summary>Whether it may have keys that are not awake.</summary>
-    public bool HasKeysAsleep => HasColdKeys || Resting.Count > 0;
+    public long ResidentBytes => Table.Counts.Bytes;
 
-    /// <summary>The entry of a key in memory; a key at rest is woken for it.</summary>
+    public int RestingKeys => Table.Counts.Resident - Table.Counts.Entries;
+
+    /// <summary>The memory of packed keys that cannot be unloaded before a checkpoint.</summary>
+    public long DirtyBlockBytes => _dirtyBlockBytes + BlockDeadlines.Bytes;
+
+    /// <summary>Whether the store has keys that are not in memory.</summary>
+    public bool HasColdKeys => Table.Counts.Cold > 0;
+
+    /// <summary>Whether there are keys without an entry.</summary>
+    public bool HasKeysAsleep => HasColdKeys || RestingKeys > 0;
+
+    /// <summary>The entry of a resident key, which is unpacked if necessary.</summary>
     public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name) =>
-        Table.Find(hash, name) ?? (Resting.Find(hash, name) is not 0 and uint block ? Wake(hash, block) : WakeRemoved(hash, name));
+        Table.Locate(hash, name) is var slot && slot.Block != 0 ? Wake(hash, slot) : Table.EntryAt(slot);
 
-    /// <summary>The entry of a key of which the store may not know all; a staged key is woken for it.</summary>
-    public KeyEntry? FindAhead(ulong hash, ReadOnlySpan<byte> name) => Table.Find(hash, name) ??
-        (Resting.Find(hash, name) is not 0 and uint block && IsStaged(block) ? Wake(hash, block) : WakeRemoved(hash, name));
+    /// <summary>The same, but null for a packed key that the store has as it is.</summary>
+    public KeyEntry? FindAhead(ulong hash, ReadOnlySpan<byte> name) =>
+        Table.Locate(hash, name).Has(SlotMarks.Entry | SlotMarks.Unsaved) ? Find(hash, name) : null;
 
     /// <summary>Whether memory tells what a key is, be it that it was deleted.</summary>
-    public bool Has(ulong hash, ReadOnlySpan<byte> name) =>
-        Table.Find(hash, name) is not null || Resting.Find(hash, name) != 0 || Removed.Has(hash, name);
+    public bool Has(ulong hash, ReadOnlySpan<byte> name) => Table.Locate(hash, name).Exists;
 
-    /// <summary>Makes an entry of a key at rest, as if it had been read from the store. Nothing is dropped for it,
-    /// since a call may be under way that has opened others.</summary>
-    public KeyEntry Wake(ulong hash, uint block)
+    /// <summary>Whether a key that is not in memory may be in the store.</summary>
+    public bool MayHaveCold(ulong hash) => HasColdKeys && StoredFilter.MayContain(hash);
+
+    /// <summary>Whether only the store can tell what a key is.</summary>
+    public bool IsCold(ulong hash, ReadOnlySpan<byte> name) => MayHaveCold(hash) && !Has(hash, name);
+
+    /// <summary>Unpacks a key. Nothing is unloaded for it, since a running call may have opened other keys.</summary>
+    public KeyEntry Wake(ulong hash, in KeySlot slot)
     {
-        CountBytes(-Resting.CostOf(block));
-        bool isStaged = IsStaged(block);
-        KeyEntry entry = Resting.Take(hash, block);
-        entry.IsStored = entry.IsCounted = true;
+        (uint block, SlotMarks marks) = (slot.Place, slot.Marks);
+        KeyEntry entry = Resting.Copy(hash, block);
+        entry.IsCounted = true;
         entry.HasCountedDeadline = entry.GivenDeadline != Cell.NoDeadline;
-        entry.StoredAttention = entry.Attention;
-        if (entry.Elements is { } elements)
+        entry.IsDirty = (marks & SlotMarks.Dirty) != 0;
+        entry.IsUnwritten = (marks & SlotMarks.Unwritten) != 0;
+        entry.Elements?.DigestSum = _digests.SumOf(entry);
+        Table.Replace(slot, entry);
+        entry.AccountedCost = Resting.Free(block);
+        _dirtyBlockBytes -= entry.IsDirty ? entry.AccountedCost : 0;
+        if ((marks & SlotMarks.Flushing) != 0)
         {
-            elements.DigestSum = _digests.SumOf(entry);
-        }
-
-        Add(entry);
-        QueueDeadline(entry);
-        RestLater(entry);
-        if (isStaged)
-        {
-            // As a changed key it stays in memory, whole, until a checkpoint has written its staged rows and then itself.
-            entry.Elements?.MarkAllChanged();
+            // That keeps it in memory until the store has it.
             MarkDirty(entry);
         }
 
+        Account(entry);
+        QueueDeadline(entry);
+        RestLater(entry);
         return entry;
     }
 
-    /// <summary>Makes an entry of a key if its removal is staged. As a changed one it stays until the store knows.</summary>
-    public KeyEntry? WakeRemoved(ulong hash, ReadOnlySpan<byte> name)
+    /// <summary>Unpacks all keys of a slice.</summary>
+    public void WakeAll(SliceIndex index)
     {
-        long before = Removed.Bytes;
-        if (Removed.Take(hash, name) is not { } entry)
+        foreach (IndexPage page in index.IsDetached ? [] : index.Pages)
         {
-            return null;
-        }
-
-        CountBytes(Removed.Bytes - before);
-        Add(entry);
-        MarkDirty(entry);
-        return entry;
-    }
-
-    /// <summary>Makes entries of the staged keys of a partition.</summary>
-    public void WakeStaged(ushort partition)
-    {
-        foreach (byte[] name in Staged.NamesOf(partition))
-        {
-            Find(KeyHash.Of(partition, name, _hashSeed), name);
+            for (int at = 0; at < page.Count; at++)
+            {
+                if (new KeySlot(index, page, at) is { Block: not 0 } slot)
+                {
+                    Wake(Table.HashAt(slot), slot);
+                }
+            }
         }
     }
 
-    /// <summary>Makes entries of all keys at rest.</summary>
-    public void WakeAll()
-    {
-        var resting = new List<(ulong Hash, uint Block)>();
-        Resting.Collect(0, int.MaxValue, resting);
-        resting.ForEach(key => Wake(key.Hash, key.Block));
-    }
-
-    /// <summary>Makes a block of a key that the store has as it is, if it is small and nobody holds it. What still
-    /// refers to the entry finds that it was dropped.</summary>
-    /// <returns>False when it stays awake.</returns>
+    /// <summary>Packs a small key that nobody holds, dirty or not. Its entry then counts as dropped.</summary>
+    /// <returns>False if it stays an entry.</returns>
     public bool TryRest(KeyEntry entry)
     {
-        int cost = entry.MayGo && entry.IsStored && _types.TypeOf(entry) is { } type
+        uint block = entry is { IsDropped: false, IsHeld: false, IsCounted: true, HasLargeValueRow: false } &&
+            !(entry.Elements?.Tree.Count > _bundledMax) && _types.TypeOf(entry) is { } type
             ? Resting.TryAdd(entry, type.Order)
             : 0;
-        if (cost == 0)
+        if (block == 0)
         {
             return false;
         }
 
-        Drop(entry);
-        ResidentStoredKeys++;
-        CountBytes(cost);
+        if (entry.Attention is not Cell.NoDeadline and long deadline && deadline != entry.StoredAttention)
+        {
+            BlockDeadlines.Add(entry.Hash, deadline);
+        }
+
+        int cost = Resting.CostOf(block);
+        _dirtyBlockBytes += entry.IsDirty ? cost : 0;
+        CountBytes(entry.Index!, cost - entry.AccountedCost);
+        Table.Replace(entry, block);
+        Release(entry);
+        Rested++;
         return true;
     }
 
-    /// <summary>Makes a block of a changed key, if it is small. From now on it counts as stored.</summary>
-    /// <param name="entry">The key, which nobody holds.</param>
-    /// <param name="rows">What the store has to be told of it.</param>
-    public void TryStage(KeyEntry entry, WriteBatch rows)
-    {
-        long before = Staged.Bytes;
-        int cost = Resting.TryAdd(entry, _types.TypeOf(entry)!.Order, Staged.NextLotOf(entry.Partition));
-        if (cost == 0)
-        {
-            return;
-        }
-
-        if (!Staged.TryAdd(entry.Partition, rows))
-        {
-            Resting.Remove(entry.Hash, Resting.Find(entry.Hash, entry.Name));
-            return;
-        }
-
-        if (!entry.IsStored)
-        {
-            StoredKeys++;
-            Rested++;
-            NoteStored(entry.Hash);
-        }
-
-        DropChanged(entry);
-        ResidentStoredKeys++;
-        CountBytes(cost + Staged.Bytes - before);
-    }
-
-    /// <summary>Keeps only the name of a deleted key. From now on it does not count as stored.</summary>
-    /// <param name="entry">The key, which nobody holds.</param>
-    /// <param name="rows">What removes it from the store.</param>
-    public void TryStageRemoval(KeyEntry entry, WriteBatch rows)
-    {
-        long before = Staged.Bytes + Removed.Bytes;
-        if (!Removed.TryAdd(entry, Staged.NextLotOf(entry.Partition)))
-        {
-            return;
-        }
-
-        if (!Staged.TryAdd(entry.Partition, rows))
-        {
-            Removed.Take(entry.Hash, entry.Name);
-            return;
-        }
-
-        StoredKeys--;
-        DropChanged(entry);
-        CountBytes(Staged.Bytes + Removed.Bytes - before);
-    }
-
-    /// <summary>The store has the staged rows that a checkpoint took; the lock is not held.</summary>
-    public void ConfirmStaged()
-    {
-        for (bool hasMore = true; hasMore;)
-        {
-            lock (Lock)
-            {
-                long before = Staged.Bytes;
-                hasMore = Staged.ConfirmSome();
-                StoreVersion += hasMore ? 1 : 0;
-                ResidentBytes += Staged.Bytes - before;
-            }
-        }
-
-        for (ulong? from = 0; from is { } at;)
-        {
-            lock (Lock)
-            {
-                long before = Removed.Bytes;
-                from = Removed.Forget(at, Staged);
-                ResidentBytes += Removed.Bytes - before;
-            }
-        }
-    }
-
-    /// <summary>Whether the store may not have a key at rest as it is.</summary>
-    public bool IsStaged(uint block) =>
-        Staged.Has(RestingForm.PartitionIn(Resting.At(block)), RestingForm.LotIn(Resting.At(block)));
-
-    /// <summary>Sees to it that a key rests once it is not used any more.</summary>
+    /// <summary>Queues an entry for <see cref="KeyPacking"/>.</summary>
     public void RestLater(KeyEntry entry)
     {
-        if (!entry.IsListed)
+        if (!entry.IsListed && entry.Value.Length < BlockSlabs.BlockBytesMax)
         {
             entry.IsListed = true;
-            Awake.Add(entry);
-            AwakeUsedSince = Math.Min(AwakeUsedSince, entry.LastUsedSeconds);
+            Recent.Enqueue(entry);
         }
     }
 
-    /// <summary>Lets go of a key at rest; the store has it.</summary>
-    public void Drop(ulong hash, uint block)
-    {
-        CountBytes(-Resting.CostOf(block));
-        Resting.Remove(hash, block);
-        ResidentStoredKeys--;
-    }
-
-    /// <summary>Makes a key resident.</summary>
+    /// <summary>Makes a key resident. One that is counted comes from the store.</summary>
     public void Add(KeyEntry entry)
     {
         Table.Add(entry);
+        Table.CountCold(entry.Index!, entry.IsCounted ? -1 : 0);
         Account(entry);
     }
 
-    /// <summary>Lets go of a key; the store has it.</summary>
-    public void Drop(KeyEntry entry)
+    /// <summary>Counts keys that only the store has.</summary>
+    public void AddCold(int space, ushort partition, long keys) => Table.CountCold(Table.SliceOf(space, partition), keys);
+
+    /// <summary>Unloads a key that the store has as it is, or need not hear of.</summary>
+    public void Drop(KeyEntry entry) => Drop(KeyTable.SlotOf(entry));
+
+    /// <inheritdoc cref="Drop(KeyEntry)"/>
+    public void Drop(in KeySlot slot)
     {
-        Table.Remove(entry);
-        Deadlines.Remove(entry);
-        CountBytes(-entry.AccountedCost);
-        ResidentStoredKeys -= entry.IsStored ? 1 : 0;
-        entry.Value = default;
-        entry.Elements = null;
-    }
-
-    /// <summary>Lets go of a key of which no checkpoint need hear. If it changed lately, no list keeps it alive.</summary>
-    public void DropChanged(KeyEntry entry)
-    {
-        Drop(entry);
-        ref KeyEntry? link = ref _partitions.DirtyKeys[entry.Partition];
-        for (int i = 0; entry.IsDirty && i < LookBackMax && link is not null && link != entry; i++)
+        KeyEntry? entry = Table.EntryAt(slot);
+        if (entry is null or { IsCounted: true } && !slot.Index.IsDetached)
         {
-            link = ref link.NextDirty;
+            NoteStored(Table.HashAt(slot));
+            Table.CountCold(slot.Index, 1);
         }
 
-        if (link == entry)
+        if (entry is null)
         {
-            (link, entry.NextDirty) = (entry.NextDirty, null);
-            DirtyKeys--;
+            SetBlockDirty(slot, isDirty: false);
+        }
+        else
+        {
+            Release(entry);
         }
 
-        for (int at = Awake.Count - 1; entry.IsListed && at >= Math.Max(0, Awake.Count - LookBackMax); at--)
-        {
-            if (Awake[at] == entry)
-            {
-                Awake.RemoveAt(at);
-                entry.IsListed = false;
-            }
-        }
+        CountBytes(slot.Index, -(entry?.AccountedCost ?? Resting.Free(slot.Place)));
+        Table.Remove(slot);
     }
 
     /// <summary>Brings the bytes in use up to date with what a key costs now.</summary>
     public void Account(KeyEntry entry)
     {
         long cost = entry.Cost;
-        CountBytes(cost - entry.AccountedCost);
-        entry.AccountedCost = cost;
+        if (cost != entry.AccountedCost && entry.Index is { } index)
+        {
+            CountBytes(index, cost - entry.AccountedCost);
+            entry.AccountedCost = cost;
+        }
     }
 
     /// <summary>Sees to it that a key is looked at when something in it expires.</summary>
@@ -370,47 +258,73 @@ internal sealed class Shard
     /// <summary>Sees to it that the next checkpoint writes a key.</summary>
     public void MarkDirty(KeyEntry entry)
     {
-        if (entry.IsDirty)
+        if (!entry.IsDirty && !entry.IsDropped)
         {
-            return;
+            Table.SetDirty(KeyTable.SlotOf(entry), isDirty: true);
+            entry.IsDirty = true;
+            QueuePartition(entry.Partition);
         }
-
-        entry.IsDirty = true;
-        DirtyKeys++;
-        entry.NextDirty = _partitions.DirtyKeys[entry.Partition];
-        _partitions.DirtyKeys[entry.Partition] = entry;
-        QueuePartition(entry.Partition);
     }
 
-    /// <summary>The next checkpoint writes the row of a partition.</summary>
-    public void QueuePartition(ushort partition)
+    public void SetBlockDirty(in KeySlot slot, bool isDirty)
     {
-        if (!_partitions.IsQueued[partition])
+        if (slot.Has(SlotMarks.Dirty) != isDirty)
         {
-            _partitions.IsQueued[partition] = true;
-            DirtyPartitions.Enqueue(partition);
+            Table.SetDirty(slot, isDirty);
+            _dirtyBlockBytes += (isDirty ? 1 : -1) * Resting.CostOf(slot.Place);
         }
     }
 
-    /// <summary>The store has a key that it had not.</summary>
+    /// <summary>The next checkpoint writes a partition.</summary>
+    public void QueuePartition(ushort partition) => _partitions.IsQueued[partition] = true;
+
+    /// <summary>Forgets the resident and cold keys of a slice in constant time. <see cref="FreeDetached"/> frees their memory.</summary>
+    public void Detach(int space, ushort partition)
+    {
+        StoreVersion++;
+        if (Table.Detach(space, partition) is { } index)
+        {
+            _detached.Enqueue(index);
+        }
+    }
+
+    /// <summary>Frees about so many keys of detached slices.</summary>
+    /// <returns>Whether more are left.</returns>
+    public bool FreeDetached(int keys)
+    {
+        while (keys > 0 && _detached.TryPeek(out SliceIndex? index))
+        {
+            IndexPage page = index.PageOf(_freedThrough);
+            Table.FetchBlocks(page);
+            keys -= 1 + page.Count;
+            while (page.Count > 0)
+            {
+                Drop(new KeySlot(index, page, page.Count - 1));
+            }
+
+            _freedThrough = index.Counts.Resident > 0 ? page.End : 0;
+            if (index.Counts.Resident == 0 && _detached.TryDequeue(out _) && _detached.Count == 0)
+            {
+                Table.Slices.RemoveAll(static slice => slice.IsDetached);
+            }
+        }
+
+        return _detached.Count > 0;
+    }
+
+    /// <summary>Moves blocks together, so that a slab can be freed.</summary>
+    /// <returns>Whether one was.</returns>
+    public bool TryCompact() => _detached.Count == 0 && Resting.TryCompact(Table.Move);
+
+    /// <summary>Adds a key that has become cold to the filter.</summary>
     public void NoteStored(ulong hash)
     {
-        StoredFilter.Add(hash);
-        _nextFilter?.Add(hash);
+        StoredFilter.AddOnce(hash);
+        _nextFilter?.AddOnce(hash);
     }
 
     /// <summary>From now on the keys of the store are listed to <see cref="Learn"/>.</summary>
-    public void BeginLearning()
-    {
-        _nextFilter = StoredKeyFilter.For(StoredKeys + Staged.Keys);
-        for (ushort partition = 0; partition < Limits.Partitions && Staged.Keys > 0; partition++)
-        {
-            foreach (byte[] name in Staged.NamesOf(partition))
-            {
-                _nextFilter.Add(KeyHash.Of(partition, name, _hashSeed));
-            }
-        }
-    }
+    public void BeginLearning() => _nextFilter = StoredKeyFilter.For(HasColdKeys ? Keys : 0);
 
     /// <summary>Some of the keys that the store has.</summary>
     /// <param name="hashes">Their hashes.</param>
@@ -444,34 +358,30 @@ internal sealed class Shard
     /// <summary>Forgets all keys, those in the store too.</summary>
     public void Clear()
     {
-        Table.Clear();
-        Resting.Clear();
-        Staging.Clear();
-        Staged.Clear();
-        Removed.Clear();
-        Awake.Clear();
-        Deadlines.Clear();
-        Keys = KeysWithDeadline = StoredKeys = ResidentStoredKeys = 0;
-        CountBytes(-ResidentBytes);
-        DirtyKeys = 0;
+        foreach (SliceIndex index in Table.Slices.Where(static index => !index.IsDetached))
+        {
+            Detach(index.Space, index.Partition);
+        }
+
+        Keys = KeysWithDeadline = 0;
         StoredFilter = new StoredKeyFilter { IsComplete = true };
         _nextFilter = null;
         StoreVersion++;
-        DirtyPartitions.Clear();
     }
 
-    private void CountBytes(long change)
+    private void Release(KeyEntry entry)
     {
-        ResidentBytes += change;
+        Deadlines.Remove(entry);
+        entry.Value = default;
+        entry.Elements = null;
+    }
+
+    private void CountBytes(SliceIndex index, long change)
+    {
+        Table.CountBytes(index, change);
         if (change <= -HeapRoom.AskFrom)
         {
             HeapRoom.OfProcess.NoteGarbage();
         }
     }
-
-    /// <summary>Whether a key that is not in memory may be in the store.</summary>
-    public bool MayHaveCold(ulong hash) => HasColdKeys && StoredFilter.MayContain(hash);
-
-    /// <summary>Whether only the store can tell what a key is.</summary>
-    public bool IsCold(ulong hash, ReadOnlySpan<byte> name) => MayHaveCold(hash) && !Has(hash, name);
 }

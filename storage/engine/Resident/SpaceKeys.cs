@@ -17,7 +17,7 @@ internal sealed class SpaceKeys(KeyspaceData data, int space)
 
     /// <summary>The rows of the store among which they are; null when memory has them all.</summary>
     public KeyPageRequest? FindStored() =>
-        data.HasColdKeys && Awake().Count(static entry => entry.IsCounted) + data.Shards.Sum(shard => Resting(shard).Count) != Count
+        Slices.Any(static index => index.Counts.Cold > 0)
             ? new KeyPageRequest(space, From: 0, int.MaxValue)
             : null;
 
@@ -30,30 +30,17 @@ internal sealed class SpaceKeys(KeyspaceData data, int space)
     public void Wake(HeapRoom? room = null)
     {
         var meter = new HeapMeter(room);
-        foreach (Shard shard in data.Shards)
+        foreach (SliceIndex index in Slices)
         {
-            Resting(shard).ForEach(key => meter.Add(shard.Wake(key.Hash, key.Block).AccountedCost));
+            data.ShardOf(index.Partition).WakeAll(index);
+            meter.Add(index.Counts.Bytes);
         }
     }
 
-    public List<KeyEntry> Awake() =>
-        [.. data.Shards.SelectMany(shard => Collect<KeyEntry>(shard.Table.Collect, entry => Has(entry.Name)))];
+    public List<KeyEntry> Awake() => [.. data.Shards.SelectMany(static shard => shard.Table.LiveEntries()).Where(entry => Has(entry.Name))];
 
-    private List<(ulong Hash, uint Block)> Resting(Shard shard) =>
-        Collect<(ulong Hash, uint Block)>(shard.Resting.Collect, key => Has(RestingForm.NameIn(shard.Resting.At(key.Block))));
+    private IEnumerable<SliceIndex> Slices =>
+        data.Shards.SelectMany(static shard => shard.Table.Slices).Where(index => index.Space == space && !index.IsDetached);
 
     private bool Has(ReadOnlySpan<byte> stored) => StoredName.SpaceOf(stored) == space;
-
-    private List<T> Collect<T>(Func<ulong, int, List<T>, ulong?> collectPage, Func<T, bool> belongs)
-    {
-        List<T> found = [];
-        List<T> page = [];
-        for (ulong? from = 0; from is not null; page.Clear())
-        {
-            from = collectPage(from.Value, 1, page);
-            found.AddRange(page.Where(belongs));
-        }
-
-        return found;
-    }
 }

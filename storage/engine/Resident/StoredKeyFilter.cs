@@ -70,24 +70,19 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
         }
     }
 
-    /// <summary>Has the processor fetch where a key is going to be added.</summary>
-    public void Fetch(ulong hash)
+    /// <summary>Adds a key that may have been added before, without wearing the filter out.</summary>
+    public void AddOnce(ulong hash)
     {
-        if (_stages is [.., ulong[] words])
+        if (!Matches(hash))
         {
-            int block = Place(hash, words).Block;
-            CacheLines.Fetch(ref words[block]);
-            CacheLines.Fetch(ref words[block + WordsPerBlock - 1]);
+            Add(hash);
         }
     }
 
-    public bool MayContain(ulong hash)
-    {
-        if (!IsComplete)
-        {
-            return true;
-        }
+    public bool MayContain(ulong hash) => !IsComplete || Matches(hash);
 
+    private bool Matches(ulong hash)
+    {
         foreach (ulong[] words in _stages)
         {
             (int block, ulong bits) = Place(hash, words);

@@ -55,13 +55,13 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
     {
         lock (shard.Lock)
         {
-            if (shard.StoredKeys == 0 && !shard.StoredFilter.IsComplete)
+            if (!shard.HasColdKeys && !shard.StoredFilter.IsComplete)
             {
                 shard.BeginLearning();
                 shard.Learn([], isLast: true);
             }
 
-            return !shard.StoredFilter.IsComplete || shard.StoredFilter.IsWorn(shard.StoredKeys);
+            return !shard.StoredFilter.IsComplete || shard.StoredFilter.IsWorn(shard.Keys);
         }
     }
 

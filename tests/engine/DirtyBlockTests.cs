@@ -9,9 +9,9 @@ using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
-/// <summary>Keys that rest before the store has them are lost by nobody.</summary>
+/// <summary>Keys that are packed before their checkpoint are never lost.</summary>
 [TestClass]
-public sealed class StagingTests : IAsyncDisposable
+public sealed class DirtyBlockTests : IAsyncDisposable
 {
     private readonly KeyspaceRunner _runner = new(
         new RunnerSettings(Shards: 1, ResidentElementsMax: 2, ScrubRecordsPerSecond: 1000, StagesEagerly: true), new SortedStore(),
@@ -26,8 +26,8 @@ public sealed class StagingTests : IAsyncDisposable
     [TestMethod]
     public async Task NewKeys_ByTheThousand_RestBeforeTheCheckpoint()
     {
-        const int Keys = 5_000;
-        Shard.Staging.IsEager = false;
+        const int Keys = 10_000;
+        _runner.Keyspace.Data.Packing.IsEager = false;
         for (int i = 0; i < Keys; i++)
         {
             _runner.Run($"SET k{i} {i}");
@@ -36,7 +36,7 @@ public sealed class StagingTests : IAsyncDisposable
         Assert.IsLessThan(Keys / 2, Shard.Table.Count);
         Assert.AreEqual(Keys, _runner.Keyspace.Statistics.DirtyKeys);
         await LeaveToTheStoreAsync();
-        Assert.AreEqual("$4\r\n4000\r\n", _runner.Run("GET k4000"));
+        Assert.AreEqual("$4\r\n8000\r\n", _runner.Run("GET k8000"));
         Assert.AreEqual($":{Keys}\r\n", _runner.Run("DBSIZE"));
     }
 
@@ -46,9 +46,9 @@ public sealed class StagingTests : IAsyncDisposable
     [DataRow("SET k 2 NX", "$1\r\n1\r\n")]
     [DataRow("DEL k", "$-1\r\n")]
     [DataRow("FLUSHALL", "$-1\r\n")]
-    public async Task StagedKey_ThatIsUsedAgain_ReachesTheStoreAsItIsThen(string command, string expected)
+    public async Task DirtyBlock_ThatIsUsedAgain_ReachesTheStoreAsItIsThen(string command, string expected)
     {
-        Stage("SET k 1 EX 100");
+        WriteAndPack("SET k 1 EX 100");
         _runner.Run(command);
         _runner.Keyspace.Data.Memory.DropClean();
         Assert.AreEqual(expected, _runner.Run("GET k"));
@@ -58,16 +58,16 @@ public sealed class StagingTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task StagedKeys_WhileTheStoreRefuses_StayInMemory()
+    public async Task DirtyBlocks_WhileTheStoreRefuses_StayInMemory()
     {
-        const int Rounds = StagedRows.LotMax + 2;
+        const int Rounds = 3;
         Store.FailsCommits = true;
         for (int i = 0; i < Rounds; i++)
         {
-            Stage($"SET {{same}}{i} 1");
+            WriteAndPack($"SET {{same}}{i} 1");
             await Assert.ThrowsExactlyAsync<StorageException>(() => _runner.Keyspace.CheckpointAsync());
             _runner.Keyspace.Data.Memory.DropClean();
-            Assert.AreEqual(i + 1, Shard.Resting.Count);
+            Assert.AreEqual(i + 1, Shard.RestingKeys);
         }
 
         Store.FailsCommits = false;
@@ -77,13 +77,13 @@ public sealed class StagingTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task Key_StagedWhileABatchIsOnItsWay_WaitsForTheNext()
+    public async Task Key_PackedWhileABatchIsOnItsWay_WaitsForTheNext()
     {
-        Stage("SET {same}1 1");
+        WriteAndPack("SET {same}1 1");
         Store.HoldsCommits = true;
         Task checkpoint = _runner.Keyspace.CheckpointAsync();
         Assert.IsTrue(SpinWait.SpinUntil(() => Store.IsHoldingCommit, TimeSpan.FromMinutes(1)));
-        Stage("SET {same}2 2");
+        WriteAndPack("SET {same}2 2");
         Store.HoldsCommits = false;
         await checkpoint;
         _runner.Keyspace.Data.Memory.DropClean();
@@ -93,9 +93,9 @@ public sealed class StagingTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public void StagedCollection_WokenAndTrimmed_KeepsItsElements()
+    public void PackedCollection_WokenAndTrimmed_KeepsItsElements()
     {
-        Stage("HSET k a 1 b 2");
+        WriteAndPack("HSET k a 1 b 2");
         _runner.Run("HSET k c 3");
         KeyspaceData data = _runner.Keyspace.Data;
         KeyEntry entry = Shard.Find(data.HashOf("k"u8), "k"u8)!;
@@ -104,9 +104,9 @@ public sealed class StagingTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task StagedKey_WhileStoredKeysAreLearnt_IsAmongThem()
+    public async Task DirtyBlock_WhileStoredKeysAreLearnt_IsAmongThem()
     {
-        Stage("SET k 1");
+        WriteAndPack("SET k 1");
         Shard.BeginLearning();
         Shard.Learn([], isLast: true);
         await LeaveToTheStoreAsync();
@@ -114,42 +114,84 @@ public sealed class StagingTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public void StagedKey_IsListedToPeers()
+    public void DirtyBlock_IsListedToPeers()
     {
-        Stage("SET k 1");
+        WriteAndPack("SET k 1");
         byte[] all = [.. Enumerable.Repeat(byte.MaxValue, Abstractions.Limits.DigestBuckets / 8)];
         Assert.HasCount(1, ((IReplica)_runner.Keyspace).Partitions.ListKeys(KeyAddress.PartitionOf("k"u8), all));
     }
 
     [TestMethod]
-    public async Task StagedKey_IsSummedUpByTheScrub()
+    public async Task DirtyBlock_IsSummedUpByTheScrub()
     {
-        Stage("SET k 1");
+        WriteAndPack("SET k 1");
         _runner.Time.Advance(TimeSpan.FromMilliseconds(500));
         await _runner.Keyspace.TickAsync();
         Assert.AreEqual((1, 0), (_runner.Keyspace.Statistics.ScrubRounds, _runner.Keyspace.Statistics.DigestMismatches));
     }
 
     [TestMethod]
-    public void Key_ThatEndsSoon_IsNotStaged()
+    [DataRow("SET k 1 PX 500", "GET other")]
+    [DataRow("SET k 1", "PEXPIRE k 500")]
+    [DataRow("SET k 1", "DEL k")]
+    [DataRow("HSET k a 1", "DEL k")]
+    public async Task Key_ThatGoesBeforeItsCheckpoint_LeavesNothingToWrite(string write, string later)
     {
-        _runner.Run("SET k 1 PX 500");
+        WriteAndPack(write);
+        _runner.Run(later);
         _runner.Run("DEL other");
-        Assert.AreEqual(0, Shard.Staged.Keys);
+        long checkpoints = _runner.Keyspace.Statistics.Checkpoints;
+        _runner.Advance(600);
+        await _runner.Keyspace.TickAsync();
+        Assert.AreEqual((0, 0, checkpoints), (Shard.Keys, Shard.ResidentKeys, _runner.Keyspace.Statistics.Checkpoints));
     }
 
     [TestMethod]
-    public async Task DeletedKeys_ByTheThousand_LeaveNoEntries()
+    [DataRow("EXPIRE k 200", 1)]
+    [DataRow("INCR k", 1)]
+    [DataRow("PERSIST k", 0)]
+    public async Task DirtyBlock_OfAStoredKey_ReplacesItsDeadlineRow(string write, int expectedRows)
     {
-        const int Keys = 5_000;
-        Shard.Staging.IsEager = false;
-        Enumerable.Range(0, Keys).ToList().ForEach(i => _runner.Run($"HSET k{i} a 1"));
+        WriteAndPack("SET k 1 EX 100");
         await _runner.Keyspace.CheckpointAsync();
-        Enumerable.Range(0, Keys).ToList().ForEach(i => _runner.Run($"DEL k{i}"));
-
-        Assert.IsLessThan(Keys / 2, Shard.Table.Count);
+        WriteAndPack(write);
+        WriteAndPack("APPEND k 1");
         await LeaveToTheStoreAsync();
-        Assert.AreEqual((0, 0, "*0\r\n"), (Shard.Removed.Count, Shard.StoredKeys, _runner.Run("KEYS *")));
+        int rows = 0;
+        using (IStoreScan scan = Store.Scan([StorageKeys.DeadlineSpace], [StorageKeys.DeadlineSpace + 1]))
+        {
+            for (; scan.MoveNext(); rows++)
+            {
+            }
+        }
+
+        _runner.Advance(201_000);
+        await _runner.Keyspace.TickAsync();
+        Assert.AreEqual((expectedRows, 1 - expectedRows), (rows, Shard.Keys));
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task DirtyBlock_ChangedWhileItsBatchIsWritten_KeepsValueAndExpiry(bool fails)
+    {
+        WriteAndPack("SET k 1 EX 100");
+        Store.HoldsCommits = true;
+        Task checkpoint = _runner.Keyspace.CheckpointAsync();
+        Assert.IsTrue(SpinWait.SpinUntil(() => Store.IsHoldingCommit, TimeSpan.FromMinutes(1)));
+        _runner.Keyspace.Data.Memory.DropClean();
+        WriteAndPack("APPEND k 2");
+        (Store.FailsCommits, Store.HoldsCommits) = (fails, false);
+        await Task.WhenAny(checkpoint);
+        Assert.AreEqual(fails, checkpoint.IsFaulted);
+        Store.FailsCommits = false;
+        await LeaveToTheStoreAsync();
+        Assert.AreEqual("$2\r\n12\r\n", _runner.Run("GET k"));
+
+        await LeaveToTheStoreAsync();
+        _runner.Advance(101_000);
+        await _runner.Keyspace.TickAsync();
+        Assert.AreEqual(0, Shard.Keys);
     }
 
     /// <summary>Another key is in the store alone, so that the store is asked for what memory does not know.</summary>
@@ -165,7 +207,7 @@ public sealed class StagingTests : IAsyncDisposable
     [DataRow("HSET k a 1", "FLUSHALL", "DBSIZE", ":0\r\n")]
     public async Task DeletedKey_ThatTheStoreStillHas_DoesNotComeBack(string write, string later, string read, string expected)
     {
-        await StageRemovalAsync(write);
+        await DeleteStoredAsync(write);
         Store.FailsCommits = true;
         await Assert.ThrowsExactlyAsync<StorageException>(() => _runner.Keyspace.CheckpointAsync());
         Store.FailsCommits = false;
@@ -179,7 +221,7 @@ public sealed class StagingTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task Removal_StagedWhileABatchIsOnItsWay_WaitsForTheNext()
+    public async Task Removal_WhileABatchIsOnItsWay_WaitsForTheNext()
     {
         _runner.Run("MSET k 1 cold 1");
         await LeaveToTheStoreAsync();
@@ -187,7 +229,7 @@ public sealed class StagingTests : IAsyncDisposable
         Store.HoldsCommits = true;
         Task checkpoint = _runner.Keyspace.CheckpointAsync();
         Assert.IsTrue(SpinWait.SpinUntil(() => Store.IsHoldingCommit, TimeSpan.FromMinutes(1)));
-        Stage("DEL k");
+        _runner.Run("DEL k");
         Store.HoldsCommits = false;
         await checkpoint;
         Assert.AreEqual(":0\r\n", _runner.Run("EXISTS k"));
@@ -196,27 +238,26 @@ public sealed class StagingTests : IAsyncDisposable
     [TestMethod]
     public async Task DeletedKey_ThatTheStoreStillHas_IsNoMismatchToTheScrub()
     {
-        await StageRemovalAsync("HSET k a 1");
+        await DeleteStoredAsync("HSET k a 1");
         _runner.Time.Advance(TimeSpan.FromMilliseconds(500));
         await _runner.Keyspace.TickAsync();
         Assert.AreEqual((1, 0), (_runner.Keyspace.Statistics.ScrubRounds, _runner.Keyspace.Statistics.DigestMismatches));
     }
 
-    private async Task StageRemovalAsync(string write)
+    private async Task DeleteStoredAsync(string write)
     {
         _runner.Run(write);
         _runner.Run("SET cold 1");
         await LeaveToTheStoreAsync();
-        Stage("DEL k");
-        Assert.AreEqual(1, Shard.Removed.Count);
+        _runner.Run("DEL k");
     }
 
-    private void Stage(string write)
+    private void WriteAndPack(string write)
     {
-        long before = Shard.Staged.Keys;
         _runner.Run(write);
         _runner.Run("DEL other");
-        Assert.AreEqual(before + 1, Shard.Staged.Keys);
+        byte[] name = CommandLine.ToBytes(write.Split(' '))[1];
+        Assert.Contains(unsaved => unsaved.SequenceEqual(name), Shard.Table.UnsavedBlocksOf(KeyAddress.PartitionOf(name)));
     }
 
     private async Task LeaveToTheStoreAsync()

@@ -1,0 +1,153 @@
+using System.Numerics;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>
+/// Decides when entries are packed. Most are packed a few commands after they were created or unpacked, so their objects die young.
+/// Hot keys stay unpacked until they are idle, and so do all keys while there are few.
+/// </summary>
+internal sealed class KeyPacking(KeyspaceData data)
+{
+    /// <summary>Entries that wait before they are packed, because the next command often sets a TTL.</summary>
+    private const int RecentKeys = 64;
+
+    /// <summary>Up to this many entries, every key counts as hot.</summary>
+    private const int FewEntries = 4096;
+
+    /// <summary>Beyond this many, none does.</summary>
+    private const int HotEntriesMax = 128 * 1024;
+
+    /// <summary>Unpacking a collection of this many records costs more than a write.</summary>
+    private const int CostlyRecords = 8;
+
+    private const int IdleSeconds = 60;
+
+    /// <summary>The same where the hot entries have reached their limit.</summary>
+    private const int IdleSecondsOfMany = 2;
+
+    /// <summary>Keys that are packed or freed in one step under the lock.</summary>
+    private const int StepKeys = 2000;
+
+    /// <summary>Slabs that are compacted per shard and second; each takes about a millisecond.</summary>
+    private const int CompactionsMax = 10;
+
+    private readonly int _recentKeys = Math.Max(8, RecentKeys / data.Shards.Length);
+    private readonly int _fewEntries = Math.Max(256, FewEntries / data.Shards.Length);
+    private readonly int _hotEntriesMax = HotEntriesMax / data.Shards.Length;
+
+    /// <summary>Whether every write first packs all recent entries, so that tests with few keys meet dirty blocks.</summary>
+    public bool IsEager { get; set; }
+
+    /// <summary>Packs recent entries. The caller holds the shards' locks, and no entry that is not pinned.</summary>
+    public void PackRecent(ulong shards)
+    {
+        for (; shards != 0; shards &= shards - 1)
+        {
+            PackRecent(data.Shards[BitOperations.TrailingZeroCount(shards)]);
+        }
+    }
+
+    /// <inheritdoc cref="PackRecent(ulong)"/>
+    public void PackRecent(Shard shard)
+    {
+        // New keys reuse the memory of flushed ones, however fast they come.
+        shard.FreeDetached(SliceIndex.PageKeys);
+        PackRecent(shard, keep: IsEager ? 0 : _recentKeys);
+    }
+
+    /// <summary>Packs idle entries and returns unused memory. Runs once a second, without locks held.</summary>
+    /// <param name="now">Unix seconds.</param>
+    public void PackIdle(long now)
+    {
+        foreach (Shard shard in data.Shards)
+        {
+            Repeat(shard, int.MaxValue, () => shard.FreeDetached(StepKeys));
+            Repeat(shard, 1 + (shard.Recent.Count / StepKeys), () => PackRecent(shard, keep: 0));
+            PackIdle(shard, now);
+            Repeat(shard, CompactionsMax, shard.TryCompact);
+        }
+    }
+
+    private static void Repeat(Shard shard, int times, Func<bool> step)
+    {
+        for (bool hasMore = true; hasMore && times > 0; times--)
+        {
+            lock (shard.Lock)
+            {
+                hasMore = step();
+            }
+
+            if (hasMore)
+            {
+                // The lock is not fair.
+                Thread.Yield();
+            }
+        }
+    }
+
+    /// <returns>Whether more are left.</returns>
+    private bool PackRecent(Shard shard, int keep)
+    {
+        for (int left = StepKeys; shard.Recent.Count > keep && left > 0; left--)
+        {
+            KeyEntry entry = shard.Recent.Dequeue();
+            if (!entry.IsDropped && (IsHot(shard, entry) || !shard.TryRest(entry)))
+            {
+                shard.Awake.Add(entry);
+                shard.AwakeUsedSince = Math.Min(shard.AwakeUsedSince, entry.LastUsedSeconds);
+            }
+        }
+
+        return shard.Recent.Count > keep;
+    }
+
+    private bool IsHot(Shard shard, KeyEntry entry) => !IsEager && shard.Awake.Count < _hotEntriesMax &&
+        (shard.Awake.Count < _fewEntries || entry.Version > 2 || entry is { Version: > 0, Elements: { IsBundled: true, Tree.Count: >= CostlyRecords } });
+
+    private void PackIdle(Shard shard, long now)
+    {
+        int left;
+        long usedBefore;
+        lock (shard.Lock)
+        {
+            // Each entry is a cache miss, so they are visited only if one may be due, or most have been dropped.
+            usedBefore = now - (shard.Awake.Count >= _hotEntriesMax ? IdleSecondsOfMany : IdleSeconds);
+            if (shard.AwakeUsedSince > usedBefore && shard.Awake.Count <= 2 * shard.Table.Counts.Entries)
+            {
+                return;
+            }
+
+            (left, shard.AwakeUsedSince) = (shard.Awake.Count, uint.MaxValue);
+        }
+
+        Repeat(shard, int.MaxValue, () =>
+        {
+            int end = Math.Min(left, shard.Awake.Count);
+            left = Math.Max(0, end - StepKeys);
+            PackIdle(shard, left, end, usedBefore);
+            return left > 0;
+        });
+    }
+
+    private static void PackIdle(Shard shard, int from, int end, long usedBefore)
+    {
+        List<KeyEntry> awake = shard.Awake;
+        int kept = from;
+        for (int i = from; i < end; i++)
+        {
+            KeyEntry entry = awake[i];
+            if (!entry.IsDropped && entry.LastUsedSeconds > usedBefore)
+            {
+                awake[kept++] = entry;
+                shard.AwakeUsedSince = Math.Min(shard.AwakeUsedSince, entry.LastUsedSeconds);
+                continue;
+            }
+
+            // One that cannot be packed is listed again by its next write or checkpoint.
+            entry.IsListed = false;
+            shard.TryRest(entry);
+        }
+
+        awake.RemoveRange(kept, end - kept);
+    }
+}
