@@ -95,6 +95,21 @@ public interface IKeyCopies
     /// <param name="partition">0 to 4095.</param>
     IDisposable? Freeze(ushort partition) => null;
 
+    /// <summary>Locks a partition for the provider's protocol thread, unless another thread keeps it locked, as while reading the
+    /// disk. Locks may nest. Peers' writes must not be joined inside one.</summary>
+    /// <param name="partition">0 to 4095, or null for all.</param>
+    /// <returns>Whether <see cref="Unlock"/> has to follow.</returns>
+    bool TryLock(ushort? partition) => true;
+
+    /// <summary>Releases what <see cref="TryLock"/> has locked.</summary>
+    /// <param name="partition">The same argument.</param>
+    void Unlock(ushort? partition)
+    {
+    }
+
+    /// <summary>The number of locks refused so far. While it grows, postponed work should be retried soon.</summary>
+    long LockRefusals => 0;
+
     /// <summary>A hash of what is live in a key, the same on every node; 0 for nothing.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="name">The key; it need not exist.</param>
@@ -104,7 +119,7 @@ public interface IKeyCopies
     /// <param name="key">The key.</param>
     bool IsLarge(KeyName key) => false;
 
-    /// <summary>Whether somebody waits for a key or watches it.</summary>
+    /// <summary>Whether somebody waits for a key or watches it; also true if its partition cannot be locked.</summary>
     /// <param name="partition">0 to 4095.</param>
     /// <param name="name">The key.</param>
     bool IsAwaited(ushort partition, ReadOnlySpan<byte> name);
@@ -156,10 +171,12 @@ public interface IKeyCopies
     /// that comes or goes as a whole.</returns>
     bool TryDrop(ushort partition, ReadOnlySpan<byte> name);
 
-    /// <summary>Drops the elements that all owners have from a copy that is in memory and not leased.</summary>
-    /// <param name="key">The key.</param>
+    /// <summary>Drops the elements that all owners have from a copy that is not leased; on another thread if some are on disk.</summary>
+    /// <param name="key">The key. It must not be fetched or dropped meanwhile.</param>
+    /// <param name="isWanted">Called with the partition locked, on any thread; false cancels.</param>
+    /// <param name="done">Called if another thread has completed the task.</param>
     /// <returns>Whether there were any.</returns>
-    bool TryTrim(KeyName key) => false;
+    Task<bool> TrimAsync(KeyName key, Func<bool> isWanted, Action done) => Task.FromResult(false);
 
     /// <summary>Whether it is worth bringing a copy into memory for <see cref="TryDrop"/>; no disk is waited for.</summary>
     /// <param name="partition">0 to 4095.</param>

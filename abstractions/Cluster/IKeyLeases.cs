@@ -123,7 +123,8 @@ public interface IKeyLeases
 
     /// <summary>A call has written here; it still has the partition to itself.</summary>
     /// <param name="partition">0 to 4095.</param>
-    /// <param name="position">Where the write ends in this node's journal.</param>
+    /// <param name="position">Where the write ends in this node's journal. <see cref="long.MaxValue"/> stands for the end of the
+    /// journal when the partition is next locked, and is passed without that lock.</param>
     void NoteWritten(ushort partition, long position)
     {
     }

@@ -73,7 +73,12 @@ public interface IReplica
     /// <see cref="IsSavingIncarnation"/> is true.</summary>
     /// <param name="incarnation">The incarnation.</param>
     /// <param name="isComplete">Whether all that was ever written under the number given up is here.</param>
-    void StartIncarnation(ushort incarnation, bool isComplete) => TakeIncarnation(incarnation, isComplete);
+    /// <returns>False if the partitions cannot be locked now; nothing has changed then.</returns>
+    bool TryStartIncarnation(ushort incarnation, bool isComplete)
+    {
+        TakeIncarnation(incarnation, isComplete);
+        return true;
+    }
 
     /// <summary>Whether the checkpoint that records a new incarnation is still running.</summary>
     bool IsSavingIncarnation => false;

@@ -543,20 +543,33 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public void TakeIncarnation(ushort incarnation, bool isComplete) => TakeIncarnationAsync(incarnation, isComplete).GetAwaiter().GetResult();
+    public void TakeIncarnation(ushort incarnation, bool isComplete) =>
+        (TryTakeIncarnation(incarnation, isComplete) ? CheckpointAsync() : Task.CompletedTask).GetAwaiter().GetResult();
 
-    void IReplica.StartIncarnation(ushort incarnation, bool isComplete) =>
-        _incarnationSaved = Task.WhenAll(_incarnationSaved, TakeIncarnationAsync(incarnation, isComplete));
+    bool IReplica.TryStartIncarnation(ushort incarnation, bool isComplete)
+    {
+        bool isTaken;
+        using (var all = new PartitionLock(_copies, partition: null))
+        {
+            if (!all.IsHeld)
+            {
+                return false;
+            }
+
+            isTaken = TryTakeIncarnation(incarnation, isComplete);
+        }
+
+        _incarnationSaved = isTaken ? Task.WhenAll(_incarnationSaved, CheckpointAsync()) : _incarnationSaved;
+        return true;
+    }
 
     bool IReplica.TryPauseApplies() => ApplyLock.TryEnterExclusive();
 
     void IReplica.ResumeApplies() => ApplyLock.ExitExclusive();
 
     /// <summary>No peer may learn of the new number before a checkpoint ensures that it is never taken again.</summary>
-    private Task TakeIncarnationAsync(ushort incarnation, bool isComplete) =>
-        !_context.Faults.HasFlag(ReplicationFault.KeepIncarnation) && _incarnations.TryTake(incarnation, isComplete)
-            ? CheckpointAsync()
-            : Task.CompletedTask;
+    private bool TryTakeIncarnation(ushort incarnation, bool isComplete) =>
+        !_context.Faults.HasFlag(ReplicationFault.KeepIncarnation) && _incarnations.TryTake(incarnation, isComplete);
 
     /// <summary>Checkpoints and closes journal and store.</summary>
     public async ValueTask DisposeAsync()

@@ -158,7 +158,7 @@ public sealed class KeyspaceConnection : ISession
             ValueTask ready = Ticket.WhenReady();
             bool hasWaited = !ready.IsCompleted;
             await ready;
-            if (hasWaited)
+            if (hasWaited || Ticket is { TakesLong: true, MustNotBlock: true })
             {
                 // A call may be resumed on one of the keyspace's own threads, which a test must not go on to close.
                 await Task.Yield();

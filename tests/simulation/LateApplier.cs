@@ -3,6 +3,7 @@ using Marekvs.Abstractions;
 using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Storage.Engine;
+using Marekvs.Storage.Engine.Replication;
 
 namespace Marekvs.Simulation.Tests;
 
@@ -27,6 +28,9 @@ internal sealed class LateApplier
 
     public ApplyQueues Queues { get; }
 
+    /// <summary>Whether shards are now and then unavailable to the protocols, as while their holder reads the store.</summary>
+    public bool StallsShards { get; init; }
+
     public void Attach(Conversations conversations) => _inbox = conversations.DeferApplies(
         Queues, static (node, reason) => throw new InvalidOperationException($"a message of n{node} was refused: {reason}"));
 
@@ -36,6 +40,11 @@ internal sealed class LateApplier
         if (_keyspace.ApplyLock.IsScanning)
         {
             _keyspace.ApplyLock.EndScan();
+        }
+
+        if (StallsShards)
+        {
+            Stall(shards: 0);
         }
 
         for (int left = _random?.Next(4) == 0 ? _random.Next(8) : int.MaxValue; left > 0 && !_inbox.IsIdle; left--)
@@ -55,7 +64,14 @@ internal sealed class LateApplier
         {
             _keyspace.ApplyLock.BeginScan();
         }
+
+        if (StallsShards && _random?.Next(10) == 0)
+        {
+            Stall((ulong)_random.NextInt64());
+        }
     }
+
+    private void Stall(ulong shards) => ((KeyCopies)_keyspace.Copies).Locks.SimulatedStalls = shards;
 
     private void Schedule(ApplyQueue queue)
     {

@@ -60,6 +60,9 @@ internal sealed record SimulationOptions
     /// <summary>See <see cref="StoreGuard"/>.</summary>
     public bool GuardsStore { get; init; }
 
+    /// <summary>See <see cref="LateApplier.StallsShards"/>; needs <see cref="DefersApplies"/>.</summary>
+    public bool StallsShards { get; init; }
+
     public ReplicationOptions Replication { get; init; } = new();
 
     /// <summary>Records whose digests are checked in a second; enough for some rounds in most runs.</summary>
@@ -165,6 +168,7 @@ internal sealed record SimulationOptions
         {
             IsCold = seed % 5 == 2,
             DefersApplies = seed % 7 < 4,
+            StallsShards = seed % 7 < 2,
             GuardsStore = StoreGuard.Covers(seed),
             Replication = Pace.VaryLoads(pace.Vary(options.Replication), seed),
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 200 : options.CheckpointMilliseconds),

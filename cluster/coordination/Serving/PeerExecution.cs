@@ -31,6 +31,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
             // At a replica this makes cached remote keys include the client's writes.
             IsRouted = call.Destination is { } to && (to.Role != Role.Replica || call.Partitions.IsSeveral),
             CanForward = call.Request.RaisesFence && context.Rules.TakesLock(call.Call),
+            MustNotBlock = call.IsFast,
             JournalPosition = call.Request.LastWrite,
             LastPartition = call.Request.LastPartition,
             WaitedMilliseconds = call.Request.WaitedMilliseconds,
@@ -154,6 +155,10 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
                 }
 
                 await Ticket.WhenReady();
+                if (Ticket is { MustNotBlock: true, TakesLong: true })
+                {
+                    await Task.Yield();
+                }
             }
             else if (Guard.HasEscaped)
             {

@@ -180,6 +180,14 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             if (isAll || isSuspect || isHollow || isGivenUp ||
                 (_partitions.VersionOf(partition) != _agreed[partition] && _candidates.IsWorthAsking(partition)))
             {
+                using var locked = new PartitionLock(replica.Copies, partition);
+                if (!locked.IsHeld)
+                {
+                    // A later round asks.
+                    _agreed[partition] = -1;
+                    continue;
+                }
+
                 // The peer takes the first that differ: many urgent ones have come by now, from it or another.
                 bool looksCloser = isInTurn && (isBehind || isSuspect);
                 closer += looksCloser ? 1 : 0;
@@ -228,7 +236,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         Func<bool>? step = verdict.Flushes.Count > 0 ? joinFlushes : null;
-        Applies.Post(new ApplyJob(at => Conclude(verdict, hasFlushes, at)) { Step = step, NeedsPause = true }, now);
+        Applies.Post(
+            new ApplyJob(at => Conclude(verdict, hasFlushes, at)) { Step = step, NeedsPause = true, LocksAll = verdict.Same.Count > 0 }, now);
     }
 
     /// <summary>Applies are paused: a partition found unchanged stays so until it has adopted the vector.</summary>
@@ -307,7 +316,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     {
         while (_listing is null && _unopened.Count > 0)
         {
-            using var pause = new ApplyPause(replica);
+            using var pause = new ApplyPause(replica, locksAll: true);
             if (!pause.IsHeld)
             {
                 _progressAt = now;
@@ -356,7 +365,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         var join = new RecordsJoin(
             _partitions, records.Partition, Applies.Retain(chunks), open.Applied, () => shared.DropsOf(records.Partition) == drops);
         Applies.Post(
-            new ApplyJob(at => Conclude(records, open, join, at)) { Inline = join.Inline, Step = join.Step, NeedsPause = records.IsLast }, now);
+            new ApplyJob(at => Conclude(records, open, join, at)) { Inline = join.Inline, Step = join.Step, NeedsPause = records.IsLast, LocksAll = true },
+            now);
     }
 
     private void Conclude(RecordsMessage records, OpenPartition open, RecordsJoin join, long now)

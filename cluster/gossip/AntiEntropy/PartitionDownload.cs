@@ -107,8 +107,7 @@ internal sealed class PartitionDownload(
         }
 
         // What is here is not named, so the donor would not say that it has seen it deleted.
-        replica.ReadDigest(buckets.Partition, _sums);
-        _open[buckets.Partition] = new OpenPartition(buckets.Applied, WasEmpty: !_sums.AsSpan().ContainsAnyExcept(0UL));
+        _open[buckets.Partition] = new OpenPartition(buckets.Applied, IsKnownEmpty(buckets.Partition));
         _progressAt = now;
         _message.Clear();
         new KeysMessage(_round, buckets.Partition, AllBuckets, []).Write(_message);
@@ -137,13 +136,26 @@ internal sealed class PartitionDownload(
         }
     }
 
+    private bool IsKnownEmpty(ushort partition)
+    {
+        using var locked = new PartitionLock(replica.Copies, partition);
+        if (!locked.IsHeld)
+        {
+            return replica.Partitions.VersionOf(partition) == 0;
+        }
+
+        replica.ReadDigest(partition, _sums);
+        return !_sums.AsSpan().ContainsAnyExcept(0UL);
+    }
+
     private RootsMessage BeginRound()
     {
         List<RootRow> rows = [];
         while (rows.Count < options.CloserPartitions && _unasked.TryDequeue(out ushort partition))
         {
             _open.Add(partition, null);
-            rows.Add(new RootRow(partition, replica.Partitions.RootOf(partition), LooksCloser: true));
+            using var locked = new PartitionLock(replica.Copies, partition);
+            rows.Add(new RootRow(partition, locked.IsHeld ? replica.Partitions.RootOf(partition) : 0, LooksCloser: true));
         }
 
         _hasVerdict = false;

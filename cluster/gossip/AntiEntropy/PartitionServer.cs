@@ -46,7 +46,14 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return true;
         }
 
-        return new ApplyJob(answer) { Step = closer.Length > 0 ? load : null, NeedsPause = true, Release = () => removals?.Dispose() };
+        // Only a probe: clients must not wait while all roots are hashed.
+        bool canLock()
+        {
+            using var all = new PartitionLock(replica.Copies, partition: null);
+            return all.IsHeld;
+        }
+
+        return new ApplyJob(answer) { Step = closer.Length > 0 ? load : null, IsReady = canLock, NeedsPause = true, Release = () => removals?.Dispose() };
     }
 
     /// <summary>Compares roots.</summary>
@@ -73,9 +80,10 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         var closer = new List<byte[]>();
         foreach (RootRow row in roots.Rows)
         {
-            if (!shared.Serves(row.Partition))
+            using var locked = new PartitionLock(replica.Copies, row.Partition);
+            if (!locked.IsHeld || !shared.Serves(row.Partition))
             {
-                // What is not complete here would look like deletes.
+                // What is not complete here would look like deletes. The peer asks again in its next round.
                 refused.Add(row.Partition);
                 continue;
             }

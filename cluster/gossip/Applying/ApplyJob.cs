@@ -13,6 +13,9 @@ internal sealed record ApplyJob(Action<long> Complete)
     /// <summary>Whether <see cref="Complete"/> runs inside an <see cref="ApplyPause"/>.</summary>
     public bool NeedsPause { get; init; }
 
+    /// <summary>Whether that pause also locks all partitions.</summary>
+    public bool LocksAll { get; init; }
+
     /// <summary>A further condition for completing it, checked on the protocol thread in every turn.</summary>
     public Func<bool>? IsReady { get; init; }
 

@@ -6,11 +6,23 @@ namespace Marekvs.Cluster.Gossip.Applying;
 internal readonly ref struct ApplyPause
 {
     private readonly IReplica? _paused;
+    private readonly PartitionLock _partitions;
 
-    public ApplyPause(IReplica replica) => _paused = replica.TryPauseApplies() ? replica : null;
+    /// <param name="replica">This node.</param>
+    /// <param name="locksAll">Whether all partitions are locked too, as adopting a vector requires. Clients wait meanwhile.</param>
+    public ApplyPause(IReplica replica, bool locksAll = false)
+    {
+        _paused = replica.TryPauseApplies() ? replica : null;
+        _partitions = locksAll && _paused is not null ? new PartitionLock(replica.Copies, partition: null) : default;
+        IsHeld = locksAll ? _partitions.IsHeld : _paused is not null;
+    }
 
     /// <summary>False if pausing would have waited for the disk: try again in a later turn.</summary>
-    public bool IsHeld => _paused is not null;
+    public bool IsHeld { get; }
 
-    public void Dispose() => _paused?.ResumeApplies();
+    public void Dispose()
+    {
+        _partitions.Dispose();
+        _paused?.ResumeApplies();
+    }
 }

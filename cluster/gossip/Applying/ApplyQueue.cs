@@ -78,7 +78,7 @@ internal sealed class ApplyQueue(IReplica replica, Action<ApplyQueue>? schedule 
     {
         while (_posted.TryPeek(out Posted? posted) && posted.IsDone && posted.Job.IsReady?.Invoke() != false)
         {
-            using ApplyPause pause = posted.Job.NeedsPause ? new ApplyPause(replica) : default;
+            using ApplyPause pause = posted.Job.NeedsPause ? new ApplyPause(replica, posted.Job.LocksAll) : default;
             if (posted.Job.NeedsPause && !pause.IsHeld)
             {
                 return;

@@ -30,9 +30,8 @@ internal sealed class FreshStarts(IReplica replica, OwnershipOptions options)
         }
 
         _since ??= now;
-        if (now - _since >= _pause)
+        if (now - _since >= _pause && TryTake())
         {
-            Take();
             _takenAt = now;
             _since = now;
             _pause = Math.Min(2 * _pause, PauseMax);
@@ -41,14 +40,10 @@ internal sealed class FreshStarts(IReplica replica, OwnershipOptions options)
 
     /// <summary>Partitions are about to be held. Where one has come without what this node wrote there and let go of, its
     /// share of a counter would begin anew, and replace the old one.</summary>
-    public void BeforeHolding(List<ushort> partitions)
-    {
-        if (options.Fault != OwnershipFault.CountAnew && partitions.Exists(partition =>
-            replica.Copies.DroppedThrough(partition) > Stamp.Zero && !replica.Holdings.IsWhole(partition, [])))
-        {
-            Take();
-        }
-    }
+    /// <returns>False if they cannot be held yet.</returns>
+    public bool TryPrepareHolding(List<ushort> partitions) => options.Fault == OwnershipFault.CountAnew ||
+        !partitions.Exists(partition => replica.Copies.DroppedThrough(partition) > Stamp.Zero && !replica.Holdings.IsWhole(partition, [])) ||
+        TryTake();
 
-    private void Take() => replica.StartIncarnation(checked((ushort)(replica.Origin.Incarnation + 1)), isComplete: true);
+    private bool TryTake() => replica.TryStartIncarnation(checked((ushort)(replica.Origin.Incarnation + 1)), isComplete: true);
 }

@@ -171,7 +171,8 @@ internal sealed class HandOver(IReplica replica, OwnershipOptions options)
                 isAllWith ? now : WrittenIn(applied!), isAllCovered ? null : version);
         }
 
-        if (!parting.Wait.IsOver || !_holdings.Drop([partition], parting.Written))
+        using PartitionLock locked = parting.Wait.IsOver ? new PartitionLock(replica.Copies, partition) : default;
+        if (!locked.IsHeld || !_holdings.Drop([partition], parting.Written))
         {
             return false;
         }

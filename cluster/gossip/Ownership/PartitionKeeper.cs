@@ -671,14 +671,20 @@ internal sealed class PartitionKeeper : IPeerProtocol
         List<ushort> complete = _takeOver.TakeComplete(_wanted, _peers.All, now, abandoned);
         PartitionSet attached = _holdings.Attached;
         _handOver.Add(abandoned.Where(partition => !attached.Contains(partition)));
-        _freshStarts.BeforeHolding(complete);
-        if (!_holdings.Hold(complete))
+        if (complete.Count > 0 && !TryHold(complete))
         {
             _takeOver.Add(PartitionSet.Of(complete), now);
             return;
         }
 
         TakenOver += complete.Count;
+    }
+
+    /// <summary>The lock excludes a cached key that is still being trimmed.</summary>
+    private bool TryHold(List<ushort> partitions)
+    {
+        using var all = new PartitionLock(_replica.Copies, partition: null);
+        return all.IsHeld && _freshStarts.TryPrepareHolding(partitions) && _holdings.Hold(partitions);
     }
 
     private void GiveUp(PartitionSet withOwners, long now)
@@ -692,11 +698,17 @@ internal sealed class PartitionKeeper : IPeerProtocol
         PartitionSet due = _holdings.Held.Except(_wanted).Intersect(withOwners).Filter(partition => MayGo(partition, now));
         PartitionSet neverHeld = _holdings.Attached.Except(_holdings.Held).Except(_wanted).Except(_takeOver.Partitions);
         ushort[] unwanted = [.. due.Union(neverHeld).Members];
-        if (unwanted.Length > 0 && _holdings.Detach(unwanted))
+        if (unwanted.Length > 0 && TryDetach(unwanted))
         {
             _handOver.Add(due.Members);
             _handOver.Add(neverHeld.Members, wereNeverHeld: true);
         }
+    }
+
+    private bool TryDetach(ushort[] partitions)
+    {
+        using var all = new PartitionLock(_replica.Copies, partition: null);
+        return all.IsHeld && _holdings.Detach(partitions);
     }
 
     /// <summary>Whether a partition that is held may be given up: all who shall keep it have it, its time has passed, and

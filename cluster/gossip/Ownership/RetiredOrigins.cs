@@ -36,9 +36,10 @@ internal sealed class RetiredOrigins(IReplica replica)
             _level = FindLevel(held, peers);
             Array.ForEach(_level is null ? [] : peers, peer => peer.CompareAnew());
         }
-        else if (Array.TrueForAll(peers, peer => peer.IsCompared(held)) && replica.Partitions.Adopt([.. held.Members], _level))
+        else if (Array.TrueForAll(peers, peer => peer.IsCompared(held)))
         {
-            _level = null;
+            using var all = new PartitionLock(replica.Copies, partition: null);
+            _level = all.IsHeld && replica.Partitions.Adopt([.. held.Members], _level) ? null : _level;
         }
     }
 

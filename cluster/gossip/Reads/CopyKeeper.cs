@@ -73,6 +73,13 @@ internal sealed class CopyKeeper(
             return;
         }
 
+        using var locked = new PartitionLock(replica.Copies, partition);
+        if (!locked.IsHeld || lease.Trim is { IsCompleted: false })
+        {
+            LookAt(lease, now + options.NextOwnerMilliseconds);
+            return;
+        }
+
         Grant? grant = lease.Grant;
         bool isValid = table.IsValid(lease, now);
         long end = grant is null ? now : table.EndOf(partition, grant);
@@ -110,7 +117,13 @@ internal sealed class CopyKeeper(
             _coming.Enqueue((next, replica.Copies.Keep(next.Lease.Key.Partition, next.Lease.Key.Name, wake)));
         }
 
-        if (!_coming.TryPeek(out (IdleCopy Copy, KeptKey Kept) first) || !first.Kept.IsHere)
+        if (!_coming.TryPeek(out (IdleCopy Copy, KeptKey Kept) first))
+        {
+            return false;
+        }
+
+        using var locked = new PartitionLock(replica.Copies, first.Copy.Lease.Key.Partition);
+        if (!locked.IsHeld || !first.Kept.IsHere)
         {
             return false;
         }
@@ -121,11 +134,20 @@ internal sealed class CopyKeeper(
         {
             // A collection under constant blind writes can never be dropped whole, and never learns of removals.
             bool isTrimmed = lease is { HasBlindWrite: true, IsFetching: false, IsUpdating: false } && partitions.HasCopies(lease.Key.Partition) &&
-                replica.Copies.TryTrim(lease.Key);
+                Trim(lease);
             LookAt(lease, now + (isTrimmed ? options.DropBlindAfterMilliseconds : options.RenewBeforeMilliseconds));
         }
 
         return true;
+    }
+
+    /// <returns>Whether elements were dropped; while that is unknown, whether the previous trim dropped any.</returns>
+    private bool Trim(KeyLease lease)
+    {
+        // Once the partition is migrating here, a dropped element would look deleted.
+        (Task<bool>? previous, PartitionSet wanted) = (lease.Trim, partitions.Wanted);
+        lease.Trim = replica.Copies.TrimAsync(lease.Key, () => ReferenceEquals(wanted, partitions.Wanted) && partitions.HasCopies(lease.Key.Partition), wake);
+        return (lease.Trim.IsCompleted ? lease.Trim : previous) is not { IsCompleted: true, Result: false };
     }
 
     /// <summary>The lease ends first: a call that found it without its copy would answer that the key does not exist.</summary>

@@ -63,7 +63,9 @@ internal sealed class DistributedLocks(
         if (request.IsBarrier)
         {
             barrier.Observe(request.Barrier);
-            Grant(request, ReferralsFor(request));
+
+            // The requester repeats a barrier that is not granted.
+            _ = TryGrant(request, ReferralsFor(request));
         }
         else if (Find(request.Node, request.Number) is null)
         {
@@ -100,13 +102,14 @@ internal sealed class DistributedLocks(
         _now = now;
         _participants.Tick(now);
         TakeRequests();
-        while (_own is [{ } oldest, ..] && now >= oldest.Until)
+        for (int i = 0; i < _own.Count && now >= _own[i].Until; i++)
         {
-            Lapsed++;
-            oldest.Calls.ForEach(static call => call.Lapse());
-            Release(oldest);
+            Lapsed += _own[i].Calls.Count > 0 ? 1 : 0;
+            _own[i].Calls.ForEach(static call => call.Lapse());
+            _own[i].Calls.Clear();
         }
 
+        _own.RemoveAll(own => own.Calls.Count == 0 && TryRelease(own));
         for (int i = _others.Count - 1; i >= 0; i--)
         {
             Advance(_others[i]);
@@ -137,9 +140,9 @@ internal sealed class DistributedLocks(
 
     private void Leave(Fence call)
     {
-        if (_own.Find(own => own.Calls.Remove(call)) is { Calls: [] } left)
+        if (_own.Find(own => own.Calls.Remove(call)) is { Calls: [] } left && TryRelease(left))
         {
-            Release(left);
+            _own.Remove(left);
         }
     }
 
@@ -230,17 +233,20 @@ internal sealed class DistributedLocks(
             other.Referrals = ReferralsFor(request);
         }
 
-        if (other.Referrals is { } referrals && _now >= other.AnswerAt)
+        if (other.Referrals is { } referrals && _now >= other.AnswerAt && TryGrant(request, referrals))
         {
             other.AnswerAt = _now + options.NextOwnerMilliseconds;
-            Grant(request, referrals);
         }
     }
 
-    private void Grant(LockRequest request, HashSet<ushort> referrals)
+    private bool TryGrant(LockRequest request, HashSet<ushort> referrals)
     {
+        if (table.WrittenIn(request.Partitions) is not { } written)
+        {
+            return false;
+        }
+
         // Writes of nodes that no longer take part are applied here, but may not have reached the requester's cache.
-        long written = table.WrittenIn(request.Partitions);
         written = HasUnpushed(request.Node, request.Partitions) ? replica.Copies.End : written;
         var grant = new LockSignal(request.Number, written) { Clock = replica.History.Clock.Last, Referrals = referrals };
         Send(request.Node, grant.Write(MessageKind.Fenced));
@@ -248,18 +254,23 @@ internal sealed class DistributedLocks(
         {
             barrier.HurryTo(request.Node);
         }
+
+        return true;
     }
 
-    private void Release(OwnLock own)
+    private bool TryRelease(OwnLock own)
     {
-        _own.Remove(own);
         if (!own.Excludes)
         {
-            return;
+            return true;
         }
 
         // Also waits for a call that began to run just before its lock timed out.
-        long written = table.WrittenIn(own.Request.Partitions);
+        if (table.WrittenIn(own.Request.Partitions) is not { } written)
+        {
+            return false;
+        }
+
         table.Contend(own.Request.Partitions, -1);
         byte[] message = new LockSignal(own.Request.Number, own.Request.IsExclusive ? written : 0).Write(MessageKind.Lift);
         foreach (ushort node in own.Participants)
@@ -270,6 +281,8 @@ internal sealed class DistributedLocks(
                 barrier.HurryTo(node);
             }
         }
+
+        return true;
     }
 
     private void Remove(PeerLock other)

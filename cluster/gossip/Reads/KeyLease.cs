@@ -58,6 +58,9 @@ internal sealed class KeyLease(KeyName key, long now)
     /// <summary>Whether a <see cref="CacheUpdate"/> of it is unfinished.</summary>
     public bool IsUpdating { get; set; }
 
+    /// <summary>The last <see cref="IKeyCopies.TrimAsync"/> of it. While that runs, the key is neither fetched nor dropped.</summary>
+    public Task<bool>? Trim { get; set; }
+
     /// <summary>Whether owners are being asked for it.</summary>
     public bool IsFetching { get; set; }
 

@@ -33,7 +33,7 @@ internal sealed class LeaseHolder
         (_replica, _options, _outbox, _table, _partitions) = (replica, options, outbox, table, partitions);
         (_barrier, _large) = (barrier, large);
         _sources = new LeaseSources(replica, options, replicas, partitions);
-        _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, barrier, wake) { GiveUp = GoOnAlone };
+        _questions = new OwnerQuestions(replica, options, outbox, _sources, partitions, barrier, wake) { TryGiveUp = TryGoOnAlone };
         _wholes = new WholeLeases(replica, options, table, _questions);
         _keeper = new CopyKeeper(replica, options, table, partitions, strays, wake);
         Refreshes = new CacheRefreshes(table, options, outbox);
@@ -288,12 +288,13 @@ internal sealed class LeaseHolder
         (long at, long position) = fetch.Doubt ??= (now, _replica.Copies.End);
         if (fetch.Waiting.Count > 0 && now - at >= _options.HoleMilliseconds && _barrier.IsWith(source.Node, position))
         {
-            TakeIncarnation();
+            // If it fails, the next answer leads here again.
+            _ = TryTakeIncarnation();
         }
     }
 
-    private void TakeIncarnation() =>
-        _replica.StartIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
+    private bool TryTakeIncarnation() =>
+        _replica.TryStartIncarnation(checked((ushort)(_replica.Origin.Incarnation + 1)), isComplete: true);
 
     /// <summary>An owner has nothing to send.</summary>
     private void TakeFresh(LeaseSource source, uint id, LeaseNotes notes, long now)
@@ -361,8 +362,14 @@ internal sealed class LeaseHolder
                 lease.Use(now);
             }
 
-            using (_replica.Copies.Freeze(lease.Key.Partition))
+            using (var locked = new PartitionLock(_replica.Copies, lease.Key.Partition))
             {
+                if (!locked.IsHeld)
+                {
+                    _questions.AskAgain(source, id, now);
+                    return;
+                }
+
                 (lease.Grant, lease.PushedBy, lease.WritableThrough) = (grant, source, notes.WritableThrough);
                 lease.HasBlindWrite = false;
                 Describe(lease, source, notes, group: 0);
@@ -383,16 +390,16 @@ internal sealed class LeaseHolder
     /// <summary>No owner can be reached: for a moment what is here counts, or the key is only written. This node may
     /// have dropped what it wrote of the key, and must not add to sums it does not know: it goes on under a new
     /// incarnation.</summary>
-    private void GoOnAlone(KeyFetch fetch, long now)
+    private bool TryGoOnAlone(KeyFetch fetch, long now)
     {
         if (fetch is { Lease: { } lease, Waiting.Count: > 0 })
         {
-            AnsweredAlone += fetch.Waiting.Count;
-            if (_replica.Copies.DroppedThrough(lease.Key.Partition) > Stamp.Zero)
+            if (_replica.Copies.DroppedThrough(lease.Key.Partition) > Stamp.Zero && !TryTakeIncarnation())
             {
-                TakeIncarnation();
+                return false;
             }
 
+            AnsweredAlone += fetch.Waiting.Count;
             lease.Grant = new Grant(Source: null, Epoch: 0, now, now + _options.AloneMilliseconds)
             {
                 IsBlind = _partitions.AwaitsOwners,
@@ -405,6 +412,7 @@ internal sealed class LeaseHolder
         }
 
         _questions.Finish(fetch);
+        return true;
     }
 
     // ---- what is told unasked -------------------------------------------------------------------------------

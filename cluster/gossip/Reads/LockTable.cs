@@ -49,15 +49,20 @@ internal sealed class LockTable(IKeyCopies copies, ReadOptions options, Action w
     public void Contend(ushort[] partitions, int change) => Array.ForEach(partitions, partition => Interlocked.Add(ref _ownLocks[partition], change));
 
     /// <summary>The end of this node's last write to some partitions, once the calls that run there have ended.</summary>
-    public long WrittenIn(ushort[] partitions)
+    /// <returns>Null if one of them is still running.</returns>
+    public long? WrittenIn(ushort[] partitions)
     {
         long written = 0;
         foreach (ushort partition in partitions)
         {
-            using (copies.Freeze(partition))
+            using var locked = new PartitionLock(copies, partition);
+            if (!locked.IsHeld)
             {
-                written = Math.Max(written, _written[partition]);
+                return null;
             }
+
+            _written[partition] = Math.Min(_written[partition], copies.End);
+            written = Math.Max(written, _written[partition]);
         }
 
         return written;

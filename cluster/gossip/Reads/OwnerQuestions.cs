@@ -26,8 +26,8 @@ internal sealed class OwnerQuestions(
     /// <summary>Keys that calls wait for.</summary>
     public int Waiting => _keys.Values.Sum(fetch => fetch.Waiting.Count);
 
-    /// <summary>Told of what no owner could answer; <see cref="Finish"/> has to follow.</summary>
-    public required Action<KeyFetch, long> GiveUp { private get; init; }
+    /// <summary>Told of what no owner could answer; <see cref="Finish"/> has to follow, unless it returns false.</summary>
+    public required Func<KeyFetch, long, bool> TryGiveUp { private get; init; }
 
     /// <summary>Asks for a key, unless that is under way.</summary>
     /// <param name="lease">The key.</param>
@@ -185,6 +185,20 @@ internal sealed class OwnerQuestions(
     /// <summary>Asks the next owner, waits a last time for those that were asked, or looks for owners anew.</summary>
     private void AskNext(KeyFetch fetch, long now)
     {
+        if (fetch.IsOver)
+        {
+            return;
+        }
+
+        using var locked = new PartitionLock(replica.Copies, fetch.Key.Partition);
+        if (!locked.IsHeld || fetch.Lease?.Trim is { IsCompleted: false })
+        {
+            // The owners are not to blame for this delay.
+            fetch.HopefulUntil = Math.Max(fetch.HopefulUntil, now + options.PatienceMilliseconds);
+            _awaitingStore.Enqueue(fetch);
+            return;
+        }
+
         if (now >= Math.Max(fetch.HopefulUntil, fetch.PatientUntil) && options.Fault != ReadFault.WaitForEver)
         {
             GiveUp(fetch, now);
@@ -226,6 +240,14 @@ internal sealed class OwnerQuestions(
         else
         {
             GiveUp(fetch, now);
+        }
+    }
+
+    private void GiveUp(KeyFetch fetch, long now)
+    {
+        if (!TryGiveUp(fetch, now))
+        {
+            _awaitingStore.Enqueue(fetch);
         }
     }
 

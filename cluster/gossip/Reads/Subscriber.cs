@@ -31,6 +31,7 @@ internal sealed class Subscriber(
     private long _bytesUnderWay;
     private long _beatAt;
     private bool _isBehind;
+    private bool _isPushPostponed;
 
     public ushort Node => node;
 
@@ -44,7 +45,9 @@ internal sealed class Subscriber(
 
     /// <summary>Whether there is more to send than one turn allows.</summary>
     public bool HasMore => !_changed.IsWaiting && _bytesUnderWay < options.WindowBytes &&
-        (_changes.Count > 0 || _served.Count > 0 || (HasRoom && _asked.Count > 0));
+        (CanPush || _served.Count > 0 || (HasRoom && _asked.Count > 0));
+
+    private bool CanPush => _changes.Count > 0 && !_isPushPostponed;
 
     private bool HasRoom => _coming.Count + _served.Count < options.MessagesPerTurn;
 
@@ -139,14 +142,13 @@ internal sealed class Subscriber(
     /// <param name="progress">How far changes have been noted; null if nobody has a lease.</param>
     public void Tick(long now, PushProgress? progress)
     {
-        _unsentProgress = progress;
+        (_unsentProgress, _isPushPostponed) = (progress, false);
         Refreshes.Enqueue(behind: _changes.Served + _changes.Count);
         BringIn();
         for (int i = 0; i < options.MessagesPerTurn && HasMore; i++)
         {
-            if (_changes.Count > 0)
+            if (CanPush && TryTellChanges())
             {
-                TellChanges();
                 _beatAt = now + options.BeatMilliseconds;
             }
 
@@ -229,13 +231,19 @@ internal sealed class Subscriber(
 
     private bool IsReady(ServedFetch fetch) => fetch.IsHere && fetch.Pieces - fetch.PiecesTaken < options.PiecesUnderWayMax;
 
-    private void TellChanges()
+    private bool TryTellChanges()
     {
         _told.Clear();
         while (!_told.IsFull && _changes.Count > 0)
         {
             ushort partition = _changes.Peek();
-            using IDisposable? frozen = replica.Copies.Freeze(partition);
+            using var locked = new PartitionLock(replica.Copies, partition);
+            if (!locked.IsHeld)
+            {
+                _isPushPostponed = true;
+                break;
+            }
+
             readChanges();
             if (!_changed.TryLoad(partition, _changes.PartsOf(partition)))
             {
@@ -246,7 +254,13 @@ internal sealed class Subscriber(
             _changed.Release(partition);
         }
 
+        if (_isPushPostponed && _told.Notes.Count == 0)
+        {
+            return false;
+        }
+
         SendGathered();
+        return true;
     }
 
     /// <summary>Tells the changes of a frozen partition before their turn.</summary>
@@ -301,6 +315,13 @@ internal sealed class Subscriber(
             return;
         }
 
+        using var locked = new PartitionLock(replica.Copies, partition);
+        if (!locked.IsHeld || !fetch.IsHere)
+        {
+            _coming.Add(fetch);
+            return;
+        }
+
         if (fetch is { Pieces: 0, Asked.SkipsLarge: true } && replica.Copies.IsLarge(fetch.Asked.Key))
         {
             fetch.Release();
@@ -308,7 +329,6 @@ internal sealed class Subscriber(
             return;
         }
 
-        using IDisposable? frozen = replica.Copies.Freeze(partition);
         if (!TryTellChangesOf(partition))
         {
             _served.Enqueue(fetch);

@@ -471,9 +471,12 @@ internal sealed class Replicator(
                 break;
             case MessageKind.Buckets:
                 BucketsMessage buckets = BucketsMessage.Read(ref reader, message);
-                NoticeOwnPast(buckets.Applied);
-                Send(session, Lane.Bulk, Load.DownloadFrom(session.Node)?.Take(buckets, now));
-                session.Comparison.Take(buckets, now);
+                if (TryNoticeOwnPast(buckets.Applied))
+                {
+                    Send(session, Lane.Bulk, Load.DownloadFrom(session.Node)?.Take(buckets, now));
+                    session.Comparison.Take(buckets, now);
+                }
+
                 break;
             case MessageKind.Keys:
                 session.Server.Take(KeysMessage.Read(ref reader));
@@ -507,7 +510,7 @@ internal sealed class Replicator(
         });
 
         // A bulk load has stopped the streams, and its download would wait behind this message.
-        session.Comparison.Applies.Post(job with { NeedsPause = !keeper.IsLoading }, now);
+        session.Comparison.Applies.Post(keeper.IsLoading ? job with { NeedsPause = false, IsReady = null } : job, now);
     }
 
     private void TakeBegin(PeerSession session, BeginMessage begin, long now) =>
@@ -539,7 +542,11 @@ internal sealed class Replicator(
             return;
         }
 
-        NoticeOwnPast(status.Applied);
+        if (!TryNoticeOwnPast(status.Applied))
+        {
+            return;
+        }
+
         bool isNewWriter = !session.HasReported || session.Status?.Origin != status.Origin;
         session.Status = status;
         session.FirstEnd = session.FirstEnd < 0 ? status.End.Position : session.FirstEnd;
@@ -558,7 +565,8 @@ internal sealed class Replicator(
 
     /// <summary>A peer has of this node what this node has not: data is missing here, and what is written from now on
     /// must not be taken for what was written then.</summary>
-    private void NoticeOwnPast(VersionVector applied)
+    /// <returns>False if the new incarnation has to wait. The message is then treated as lost.</returns>
+    private bool TryNoticeOwnPast(VersionVector applied)
     {
         Origin self = replica.Origin;
         int newest = 0;
@@ -578,11 +586,13 @@ internal sealed class Replicator(
             throw new RecordFormatException($"this node was never in incarnation {newest}");
         }
 
-        if (newest > 0)
+        if (newest > 0 && replica.TryStartIncarnation((ushort)(newest + random.Next(1, LostStepMax)), isComplete: !isReused))
         {
-            replica.StartIncarnation((ushort)(newest + random.Next(1, LostStepMax)), isComplete: !isReused);
             _untold = replica.Origin;
+            return true;
         }
+
+        return newest == 0;
     }
 
     private void UpdateWriters() => ConnectedWriters =

@@ -73,6 +73,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private long _progressAt = ProgressEvery;
     private long _busyAt;
     private long _seenEnd;
+    private long _lockRefusals;
     private Drain? _drain;
     private int _isWoken;
 
@@ -510,6 +511,12 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         _conversations.Tick(now);
+        if (_lockRefusals != _context.Replica.Copies.LockRefusals)
+        {
+            // No event reports that a shard is free again.
+            (_lockRefusals, _busyAt) = (_context.Replica.Copies.LockRefusals, now);
+        }
+
         _acknowledgements.Look(_replicator.Sessions);
         Send(now);
         if (now >= _figuresAt || _membersInStep != _routed.Protocol.MembersInStep)

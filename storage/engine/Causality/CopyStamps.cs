@@ -20,13 +20,8 @@ internal sealed class CopyStamps(KeyspaceData data, Stamp opened)
     /// <summary>What was written in a partition; the lock of its shard is held.</summary>
     public CopyWrites WrittenIn(ushort partition) => new(_written[partition], _writtenEarlier[partition]);
 
-    public Stamp DroppedThrough(ushort partition)
-    {
-        lock (data.ShardOf(partition).Lock)
-        {
-            return _droppedThrough[partition];
-        }
-    }
+    /// <summary>Needs no lock, but can grow at any time without it.</summary>
+    public Stamp DroppedThrough(ushort partition) => _droppedThrough[partition];
 
     /// <summary>What this node wrote in a partition up to a stamp may be here no more.</summary>
     public void NoteDropped(ushort partition, Stamp written)

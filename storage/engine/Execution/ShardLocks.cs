@@ -84,22 +84,26 @@ internal sealed class ShardLocks(Shard[] shards)
     }
 
     /// <summary>Enters a shard for a client's call.</summary>
-    /// <returns>False when a script runs there that takes its time: the call is parked until it has ended.</returns>
+    /// <returns>False if the call is parked: until a long script has ended, or to move to a thread that may block.</returns>
     public static bool TryEnter(Shard shard, CallTicket ticket)
     {
-        if (shard.Lock.TryEnter())
-        {
-            return true;
-        }
-
         while (!shard.Lock.TryEnter(PatienceMilliseconds))
         {
             if (shard.Queue.TryWait(ticket))
             {
                 return false;
             }
+
+            if (ticket is { MustNotBlock: true, TakesLong: false })
+            {
+                ticket.TakesLong = true;
+                ticket.Park();
+                ticket.Resume();
+                return false;
+            }
         }
 
+        shard.Queue.Acquisitions++;
         return true;
     }
 
@@ -129,6 +133,7 @@ internal sealed class ShardLocks(Shard[] shards)
         {
             if (shard.Lock.TryEnter())
             {
+                shard.Queue.Acquisitions++;
                 mask = 1UL << shard.Index;
                 return true;
             }

@@ -11,9 +11,11 @@ internal sealed class ApplyLock
 #pragma warning restore CA1001
 {
     private const int PollMilliseconds = 1;
+    private const int PollsMax = 10;
 
     private readonly ReaderWriterLockSlim _lock = new(LockRecursionPolicy.SupportsRecursion);
     private int _scans;
+    private bool _hasTimedOut;
 
     public bool IsScanning => Volatile.Read(ref _scans) > 0;
 
@@ -28,12 +30,14 @@ internal sealed class ApplyLock
         return new ExclusiveScope(_lock);
     }
 
-    /// <summary>Waits for the current holders, unless one of them scans.</summary>
+    /// <summary>Waits for the current holders, unless one of them scans. The wait is bounded, because a holder may itself wait for a
+    /// shard whose holder reads the store.</summary>
     public bool TryEnterExclusive()
     {
-        while (!IsScanning)
+        for (int polls = _hasTimedOut ? 1 : PollsMax; polls > 0 && !IsScanning; polls--)
         {
-            if (_lock.TryEnterWriteLock(PollMilliseconds))
+            _hasTimedOut = !_lock.TryEnterWriteLock(PollMilliseconds);
+            if (!_hasTimedOut)
             {
                 return true;
             }

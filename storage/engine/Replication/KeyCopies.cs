@@ -22,7 +22,15 @@ internal sealed class KeyCopies(
     private readonly GlancedRecords _glanced = new(data, context);
     private readonly RecordWriter _record = new();
 
+    public TimedShardLocks Locks { get; } = new(data.Shards);
+
+    public long LockRefusals => Locks.Refusals;
+
     public long End => journal.End;
+
+    public bool TryLock(ushort? partition) => Locks.TryEnter(partition);
+
+    public void Unlock(ushort? partition) => Locks.Exit(partition);
 
     public long ReadChanges(long from, long bytesMax, ChangeTaker take) => journal.ReadWhile(from, bytesMax, entry =>
     {
@@ -60,7 +68,8 @@ internal sealed class KeyCopies(
         // A pin only prevents eviction: a key that is absent or was dropped can need the store again.
         bool poll()
         {
-            if (Volatile.Read(ref loaded) == loads && loads < LoadsMax && !reader.TryKeep(partition, name, supplies))
+            using var locked = new PartitionLock(this, partition);
+            if (locked.IsHeld && Volatile.Read(ref loaded) == loads && loads < LoadsMax && !reader.TryKeep(partition, name, supplies))
             {
                 Interlocked.Increment(ref loads);
                 reader.Ask(new ColdKey(data.HashOf(name), partition, name), supplies, () =>
@@ -70,7 +79,7 @@ internal sealed class KeyCopies(
                 });
             }
 
-            return Volatile.Read(ref loaded) == loads;
+            return locked.IsHeld && Volatile.Read(ref loaded) == loads;
         }
 
         poll();
@@ -162,11 +171,8 @@ internal sealed class KeyCopies(
 
     public bool IsAwaited(ushort partition, ReadOnlySpan<byte> name)
     {
-        Shard shard = data.ShardOf(partition);
-        lock (shard.Lock)
-        {
-            return IsAwaited(shard, name);
-        }
+        using var locked = new PartitionLock(this, partition);
+        return !locked.IsHeld || IsAwaited(data.ShardOf(partition), name);
     }
 
     public Task<KeyListing?> ListAsync(KeyQuery query, Action arrived)
@@ -196,10 +202,8 @@ internal sealed class KeyCopies(
         // What was written so far was not noted, and calls that run now may not note it either.
         for (ushort partition = 0; fences is not null && partition < Limits.Partitions; partition++)
         {
-            lock (data.ShardOf(partition).Lock)
-            {
-                fences.NoteWritten(partition, journal.End);
-            }
+            using var locked = new PartitionLock(this, partition);
+            fences.NoteWritten(partition, locked.IsHeld ? journal.End : long.MaxValue);
         }
     }
 
@@ -243,32 +247,24 @@ internal sealed class KeyCopies(
         }
     }
 
-    public bool TryTrim(KeyName key)
+    public Task<bool> TrimAsync(KeyName key, Func<bool> isWanted, Action done)
     {
         Shard shard = data.ShardOf(key.Partition);
         lock (shard.Lock)
         {
-            if (context.Presence.IsWhole(key.Partition) || IsAwaited(shard, key.Name) ||
-                shard.Find(data.HashOf(key.Name), key.Name) is not { Elements: not null } entry)
+            if (shard.Find(data.HashOf(key.Name), key.Name) is not { Elements.IsPaged: true })
             {
-                return false;
+                return Task.FromResult(TryTrim(key, isWanted, _effects));
             }
-
-            Stamp seen = context.Cluster.Leases!.SeenThrough(key.Partition);
-            bool isDelivered(StoredElement record) => record.State is { Cell: null } state && state.LastDot.Stamp <= seen;
-            if (!_ranges.ElementsOf(entry).Any(isDelivered))
-            {
-                return false;
-            }
-
-            List<StoredElement> kept = _ranges.Read(entry, from: [], to: null).FindAll(record => !isDelivered(record));
-            stamps.NoteDropped(key.Partition, seen);
-            context.Applied.ForgetOwn(key.Partition, new Dot(context.ClosedStamp(), context.Origin));
-            _effects.Drop(entry);
-            kept.ForEach(record => _effects.Set(entry, record.Suffix, record.State));
-            changes.Conclude(_effects, ChangeCause.Departure);
-            return true;
         }
+
+        var trimmed = new TaskCompletionSource<bool>();
+        reader.Ask(() => trimmed.SetResult(TryTrim(key, isWanted, new CallEffects(data, tombstones))), () =>
+        {
+            trimmed.TrySetResult(false);
+            done();
+        });
+        return trimmed.Task;
     }
 
     public bool MayDrop(ushort partition, ReadOnlySpan<byte> name)
@@ -289,15 +285,46 @@ internal sealed class KeyCopies(
             return default;
         }
 
-        lock (data.ShardOf(partition).Lock)
+        using var locked = new PartitionLock(this, partition);
+        if (!locked.IsHeld)
         {
-            bool isEmpty = data.Partitions.Keys[partition] == 0 &&
-                !data.Tombstones.HasIn(partition) && !context.Clears.HasIn(partition);
-            return isEmpty ? default : stamps.WrittenIn(partition);
+            // The holder may be writing there.
+            return stamps.WrittenIn(partition) with { Newest = context.Clock.Last };
         }
+
+        bool isEmpty = data.Partitions.Keys[partition] == 0 && !data.Tombstones.HasIn(partition) && !context.Clears.HasIn(partition);
+        return isEmpty ? default : stamps.WrittenIn(partition);
     }
 
     public Stamp DroppedThrough(ushort partition) => stamps.DroppedThrough(partition);
+
+    private bool TryTrim(KeyName key, Func<bool> isWanted, CallEffects effects)
+    {
+        Shard shard = data.ShardOf(key.Partition);
+        lock (shard.Lock)
+        {
+            if (!isWanted() || context.Presence.IsWhole(key.Partition) || IsAwaited(shard, key.Name) ||
+                shard.Find(data.HashOf(key.Name), key.Name) is not { Elements: not null } entry)
+            {
+                return false;
+            }
+
+            Stamp seen = context.Cluster.Leases!.SeenThrough(key.Partition);
+            bool isDelivered(StoredElement record) => record.State is { Cell: null } state && state.LastDot.Stamp <= seen;
+            if (!_ranges.ElementsOf(entry).Any(isDelivered))
+            {
+                return false;
+            }
+
+            List<StoredElement> kept = _ranges.Read(entry, from: [], to: null).FindAll(record => !isDelivered(record));
+            stamps.NoteDropped(key.Partition, seen);
+            context.Applied.ForgetOwn(key.Partition, new Dot(context.ClosedStamp(), context.Origin));
+            effects.Drop(entry);
+            kept.ForEach(record => effects.Set(entry, record.Suffix, record.State));
+            changes.Conclude(effects, ChangeCause.Departure);
+            return true;
+        }
+    }
 
     private bool TryDrop(Shard shard, KeyEntry entry)
     {

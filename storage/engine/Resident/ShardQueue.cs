@@ -15,6 +15,9 @@ internal sealed class ShardQueue
     private List<IKeyWaiter> _waiting = [];
     private int _state;
 
+    /// <summary>How often calls have locked the shard; changed under that lock.</summary>
+    public long Acquisitions { get; set; }
+
     /// <summary>A script begins; the shard is entered.</summary>
     public void Begin() => Volatile.Write(ref _state, Busy);
 

@@ -16,6 +16,8 @@ namespace Marekvs.Cluster.Tests.Applying;
 /// store from its protocol thread.</summary>
 internal sealed class ThreadedNode : ICommandExecutor, IExecution, IAsyncDisposable
 {
+    public const int Shards = 4;
+
     private readonly TemporaryDirectory _directory = new();
     private readonly SortedStore _store = new();
     private readonly ManualResetEventSlim _reads = new(initialState: true);
@@ -26,12 +28,15 @@ internal sealed class ThreadedNode : ICommandExecutor, IExecution, IAsyncDisposa
         _store.BeforeGet = _store.AfterScanOpened = OnRead;
         _store.AfterCommit = Guard;
         Runner = new KeyspaceRunner(
-            new RunnerSettings(Shards: 4, ResidentElementsMax: 4, Node: number, ReaderThreads: 1), _store,
+            new RunnerSettings(Shards: Shards, ResidentElementsMax: 4, Node: number, ReaderThreads: 1), _store,
             new KeysModule(), new StringsModule(), new HashesModule(), new SetsModule(), new FlushModule());
         Runner.Keyspace.EnabledEvents = default;
     }
 
     public KeyspaceRunner Runner { get; }
+
+    /// <summary>Whether each partition has one replica, instead of one on every node.</summary>
+    public bool IsSharded { get; init; }
 
     public IReplica Replica => Runner.Keyspace;
 
@@ -54,6 +59,9 @@ internal sealed class ThreadedNode : ICommandExecutor, IExecution, IAsyncDisposa
             ["seeds"] = seed is null ? "" : $"127.0.0.1:{seed.Cluster.View.Self.GossipPort}",
             ["gossipIntervalMs"] = "50",
             ["downMs"] = "600000",
+            ["partial"] = IsSharded ? "true" : "auto",
+            ["replicas"] = IsSharded ? "1" : "3",
+            ["dropSeconds"] = IsSharded ? "1" : "60",
         });
         Cluster = provider.Open(
             new ClusterContext(Replica, settings, _directory.Path, TimeProvider.System, new Random(Replica.Origin.Node), NullLogger.Instance)
@@ -93,7 +101,9 @@ internal sealed class ThreadedNode : ICommandExecutor, IExecution, IAsyncDisposa
     /// <summary>Starts on the protocol thread, as a fast forwarded command does.</summary>
     IExecution ICommandExecutor.Start(RoutedCommand command, IExecutionListener listener)
     {
-        _ = Runner.Connect().Start(Encoding.ASCII.GetString(command.Arguments))
+        KeyspaceConnection connection = Runner.Connect();
+        connection.Ticket.MustNotBlock = true;
+        _ = connection.Start(Encoding.ASCII.GetString(command.Arguments))
             .ContinueWith(reply => listener.Ended(Encoding.ASCII.GetBytes(reply.Result), Replica.Journal.OwnEnd), TaskScheduler.Default);
         return this;
     }

@@ -218,12 +218,17 @@ public sealed class BlindWriteTests
     }
 
     [TestMethod]
-    public void Producer_ThatOnlyPushes_KeepsOnlyItsRecentElements()
+    [DataRow(false)]
+    [DataRow(true, DisplayName = "a paged copy is not read by the protocol thread")]
+    public void Producer_ThatOnlyPushes_KeepsOnlyItsRecentElements(bool isCold)
     {
-        using var mode = new LocalMode();
+        using var mode = new LocalMode(isCold: isCold);
+        StoreGuard.Attach(mode.Writer.Store);
         for (int i = 0; i < 1500; i++, mode.Cluster.Step())
         {
-            Assert.IsLessThan(600, mode.Send(mode.Writer, $"RPUSH $k {i}").Reply!.Number);
+            SteppedClient client = mode.Send(mode.Writer, $"RPUSH $k {i}");
+            Assert.IsTrue(client.GoOn(), "it waits for no peer");
+            Assert.IsLessThan(600, client.Reply!.Number);
         }
 
         mode.Expect("LLEN $k; LINDEX $k 0; LINDEX $k -1", ":1500 0 1499");

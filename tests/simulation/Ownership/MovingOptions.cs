@@ -51,6 +51,7 @@ internal static class MovingOptions
             RetainBytes = random.Next(3) == 0 ? 0 : options.RetainBytes,
             IsCold = seed % 5 == 2,
             DefersApplies = seed % 7 < 4,
+            StallsShards = seed % 7 < 2,
             GuardsStore = StoreGuard.Covers(seed),
             ScrubRecords = seed % 8 == 1 ? options.ScrubRecords : 0,
             CheckpointMilliseconds = pace.Time(seed % 10 == 2 ? 300 : 5000),
