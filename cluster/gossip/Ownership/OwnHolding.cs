@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 
 /// <summary>What this node tells its peers it has of the partitions.</summary>
 internal sealed class OwnHolding(
-    IReplica replica, HandOver handOver, Deliveries deliveries, Queue<Outgoing> outbox)
+    IReplica replica, OutgoingTransfers outgoing, Queue<Outgoing> outbox)
 {
     private readonly RecordWriter _message = new();
 
@@ -57,7 +57,7 @@ internal sealed class OwnHolding(
         PartitionSet even = replica.Partitions.IsUneven ? PartitionSet.None : attached;
         return new Holding(
             held,
-            held.Union(handOver.Kept).Union(deliveries.Offered),
+            held.Union(outgoing.Migrating).Union(outgoing.OfferedHints),
             even.Union(held.Except(even).Filter(partition => replica.Holdings.IsWhole(partition, writers))),
             attached);
     }

@@ -22,9 +22,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
     private readonly OwnershipOptions _options;
     private readonly IPartitionHoldings _holdings;
     private readonly PeerDirectory _peers = new();
-    private readonly TakeOver _takeOver;
-    private readonly HandOver _handOver;
-    private readonly Deliveries _deliveries;
+    private readonly IncomingTransfers _incoming;
+    private readonly OutgoingTransfers _outgoing;
     private readonly FreshStarts _freshStarts;
     private readonly OwnHolding _own;
     private readonly RetiredOrigins _retired;
@@ -51,13 +50,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         (_replica, _options) = (replica, options);
         _holdings = replica.Holdings;
-        _takeOver = new TakeOver(replica, options);
-        _handOver = new HandOver(replica, options);
-        _deliveries = new Deliveries(replica, options);
+        _incoming = new IncomingTransfers(replica, options);
+        _outgoing = new OutgoingTransfers(replica, options);
         _freshStarts = new FreshStarts(replica, options);
         _retired = new RetiredOrigins(replica);
         FinalRepair = new FinalRepair(outbox);
-        _own = new OwnHolding(replica, _handOver, _deliveries, outbox);
+        _own = new OwnHolding(replica, _outgoing, outbox);
         if (options.Keeps == Keeping.Part ||
             (options.Keeps == Keeping.AllWhileFew && !(_holdings.Held.IsAll && _holdings.Attached.IsAll)))
         {
@@ -75,8 +73,8 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether a restore may be incomplete. A partition without a replica is then unavailable, even with all members up.</summary>
     public bool AwaitsBackups
     {
-        get => _takeOver.AwaitsBackups;
-        set => _takeOver.AwaitsBackups = value;
+        get => _incoming.AwaitsBackups;
+        set => _incoming.AwaitsBackups = value;
     }
 
     /// <summary>Whether this node keeps only what it owns; once true, it stays so. Any thread may ask.</summary>
@@ -129,7 +127,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public bool IsLoading { get; set; }
 
     /// <summary>What a node that began empty has to bring in; null until that is known.</summary>
-    public PartitionSet? Lacking => !IsSettled ? null : !IsPartial ? _options.Partitions : _begunAt is null ? null : _takeOver.Partitions;
+    public PartitionSet? Lacking => !IsSettled ? null : !IsPartial ? _options.Partitions : _begunAt is null ? null : _incoming.Partitions;
 
     /// <summary>See <see cref="RetiredOrigins.IsLevelling"/>.</summary>
     public bool IsLevelling => _retired.IsLevelling;
@@ -151,14 +149,13 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public HolderMap Holders => Volatile.Read(ref _holders);
 
     /// <summary>Why partitions are not here yet, for people.</summary>
-    public string Missing => _takeOver.Describe(_peers.All);
+    public string Missing => _incoming.Describe(_peers.All);
 
     /// <summary>What the owners of a partition have of what this node wrote there, for people.</summary>
-    public string DescribeDelivery(ushort partition) => _deliveries.Describe(
-        partition, OtherOwners(partition), HandOver.OwnPast(_replica));
+    public string DescribeDelivery(ushort partition) => _outgoing.Describe(partition, OtherOwners(partition));
 
     /// <summary>Why partitions are still here that go to others, for people.</summary>
-    public string LeftOver => _view is null ? "" : _handOver.Describe(_view, _peers.ByNode);
+    public string LeftOver => string.Join("; ", _outgoing.Migrating.Members.Take(3).Select(DescribeDelivery));
 
     /// <summary>What is known of the peers.</summary>
     public IReadOnlyCollection<PeerHoldings> Peers => _peers.All;
@@ -176,35 +173,35 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public long TakenOver { get; private set; }
 
     /// <summary>Partitions handed over since the start.</summary>
-    public long Dropped => _handOver.Dropped;
+    public long Dropped => _outgoing.Dropped;
 
     /// <summary>Whether this node has all it shall keep, as far as that can be had.</summary>
     public bool HasAll => !TracksHoldings ||
-        (_begunAt is not null && _wanted.Except(_holdings.Held).Members.All(_takeOver.AwaitsOwners) && !IsRegionIncomplete);
+        (_begunAt is not null && _wanted.Except(_holdings.Held).Members.All(_incoming.AwaitsOwners) && !IsRegionIncomplete);
 
     /// <summary>See <see cref="OwnershipOptions.AwaitsOwners"/>.</summary>
     public bool AwaitsOwners => _options.AwaitsOwners || AwaitsBackups;
 
     /// <summary>Partitions whose keys are refused, or may seem not to exist, since who has them is absent.</summary>
-    public int OutOfReach => _takeOver.BegunAnew.Union(IsAnyDown ? MissingInRegion : PartitionSet.None).Count;
+    public int OutOfReach => _incoming.BegunAnew.Union(IsAnyDown ? MissingInRegion : PartitionSet.None).Count;
 
     /// <summary>Partitions that neither this node nor a connected one holds.</summary>
     public PartitionSet WithoutReplica => _options.Partitions.Except(_holdings.Held).Except(_peers.HeldAnywhere);
 
     /// <summary>Whether all that this node wrote at copies was with the owners when it looked last.</summary>
-    public bool HasDelivered => _deliveries.Count == 0;
+    public bool HasDelivered => _outgoing.PendingHints == 0;
 
     /// <summary>Whether everything this node holds is held by all of its owners, and nothing is offered to them, so that it
     /// may go.</summary>
     public bool IsHandedOver => !TracksHoldings || _view is null || _view.Self.State switch
     {
         MemberState.Active => false,
-        MemberState.Leaving => _deliveries.Offered.Count == 0 && _holdings.Held.IsWithin(_shares!.WithOwners(_peers.ByNode)),
+        MemberState.Leaving => _outgoing.OfferedHints.Count == 0 && _holdings.Held.IsWithin(_shares!.WithOwners(_peers.ByNode)),
         _ => true,
     };
 
     /// <summary>Whether nothing is here that no other node has, but for what streams are about to bring them.</summary>
-    public bool IsDispensable => !TracksHoldings || (_deliveries.Offered.Count == 0 && IsAllHeldElsewhere);
+    public bool IsDispensable => !TracksHoldings || (_outgoing.OfferedHints.Count == 0 && IsAllHeldElsewhere);
 
     private bool IsAllHeldElsewhere => _holdings.Held.Count == 0 || (_view is not null &&
         _view.Members.Any(m => m is { IsSelf: false, State: MemberState.Active }) &&
@@ -231,7 +228,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Whether a new node has to wait because its region lacks partitions that exist, or may exist, in another one.</summary>
     private bool IsRegionIncomplete => IsUnproven
-        ? AwaitsOwners && !_options.Partitions.IsWithin(_peers.HeldAnywhere) && _takeOver.IsAnyAbsent(_peers.All)
+        ? AwaitsOwners && !_options.Partitions.IsWithin(_peers.HeldAnywhere) && _incoming.IsAnyAbsent(_peers.All)
         : IsBootstrapping && !_peers.Regional.Any(peer => peer.IsServing) && !MissingInRegion.IsWithin(WithoutReplica);
 
     /// <summary>Whether a drain must hand this node's data to a peer.</summary>
@@ -257,19 +254,19 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void FindSeen(long now, Action<ushort, Stamp> tell)
     {
         PartitionSet held = _holdings.Held;
-        if (_shares is null || (held.IsAll && _deliveries.Count == 0))
+        if (_shares is null || (held.IsAll && _outgoing.PendingHints == 0))
         {
             return;
         }
 
         // What this node holds by now may still be on its way to the others who do.
-        VersionVector past = HandOver.OwnPast(_replica);
+        VersionVector past = _outgoing.OwnPast();
         foreach (ushort partition in _options.Partitions.Members)
         {
-            bool isAwaited = _deliveries.IsAwaited(partition);
+            bool isAwaited = _outgoing.HasPendingHints(partition);
             CopyWrites written = isAwaited || !held.Contains(partition) ? _replica.Copies.WrittenIn(partition) : default;
-            Stamp seen = written.Newest > Stamp.Zero ? _deliveries.Look(partition, written, OtherOwners(partition), past, now)
-                : isAwaited ? _deliveries.Look(partition, written, [], past, now)
+            Stamp seen = written.Newest > Stamp.Zero ? _outgoing.AdvanceHints(partition, written, OtherOwners(partition), past, now)
+                : isAwaited ? _outgoing.AdvanceHints(partition, written, [], past, now)
                 : Stamp.Zero;
             if (!held.Contains(partition))
             {
@@ -277,7 +274,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             }
         }
 
-        _isStale |= _deliveries.TakeChange();
+        _isStale |= _outgoing.UpdateOffers();
     }
 
     /// <summary>Whether a peer in this region has a complete copy of a partition, and no other one has a copy that is fresher.</summary>
@@ -292,15 +289,15 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public Stamp OwnWritesAt(ushort node, ushort partition) => PeerOf(node).AppliedOf(partition, _replica.Origin);
 
     /// <summary>Whether a peer is known to have all that this node wrote in a partition under earlier incarnations.</summary>
-    public bool HasOwnPast(ushort node, ushort partition) => PeerOf(node).Covers(partition, HandOver.OwnPast(_replica));
+    public bool HasOwnPast(ushort node, ushort partition) => PeerOf(node).Covers(partition, _outgoing.OwnPast());
 
     /// <summary>Whether a peer has, in the partitions that it owns, all that this node wrote up to a stamp.</summary>
     public bool HasWrites(ushort node, Stamp through)
     {
-        (PeerHoldings peer, VersionVector past) = (PeerOf(node), HandOver.OwnPast(_replica));
+        (PeerHoldings peer, VersionVector past) = (PeerOf(node), _outgoing.OwnPast());
         return _shares is null || _shares.Of(node).Members.All(partition => _holdings.IsHeld(partition)
             ? OwnWritesAt(node, partition) >= through
-            : _deliveries.IsWith(peer, partition, past, through));
+            : _outgoing.HasWrites(peer, partition, past, through));
     }
 
     /// <summary>Whether this node has got, of each partition that both hold, what a peer had.</summary>
@@ -314,19 +311,19 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Whether what is here of a partition are copies of single keys: it is not held, and neither comes nor goes
     /// as a whole.</summary>
     public bool HasCopies(ushort partition) => IsPartial && !_holdings.IsHeld(partition) && !_wanted.Contains(partition) &&
-        !_takeOver.Contains(partition) && !_handOver.Keeps(partition) && !_holdings.IsDropping(partition);
+        !_incoming.Contains(partition) && !_outgoing.Migrating.Contains(partition) && !_holdings.IsDropping(partition);
 
     /// <summary>Whether only stray keys of a partition are here: copies, whose vector speaks of no other node, or what was streamed
     /// to a new node before it knew its part.</summary>
     public bool HasOnlyStrays(ushort partition, VersionVector applied) => !_holdings.IsHeld(partition) &&
         (applied.Entries.All(entry => entry.Key.Node == _replica.Origin.Node) ||
-            (_replica.Start == ReplicaStart.New && _view?.Self.State == MemberState.Joining && _handOver.WasNeverHeld(partition)));
+            (_replica.Start == ReplicaStart.New && _view?.Self.State == MemberState.Joining && _outgoing.WasNeverHeld(partition)));
 
     /// <summary>How often a partition was dropped since the start.</summary>
-    public int DropsOf(ushort partition) => _handOver.DropsOf(partition);
+    public int DropsOf(ushort partition) => _outgoing.DropsOf(partition);
 
     /// <summary>What a comparison with a peer is about.</summary>
-    public PeerPartitions With(ushort node) => new(PeerOf(node), this, _takeOver, _handOver, _deliveries, _holdings);
+    public PeerPartitions With(ushort node) => new(PeerOf(node), this, _incoming, _outgoing, _holdings);
 
     /// <summary>What this node and a peer have asked each other to sync.</summary>
     public SyncRequests SyncsWith(ushort node) => PeerOf(node).Syncs;
@@ -361,7 +358,6 @@ internal sealed class PartitionKeeper : IPeerProtocol
     {
         PeerOf(node).Connect(isTold: TracksHoldings);
         (_hasMet, _movedAt) = (true, now);
-        _handOver.Doubt(node);
         if (TracksHoldings)
         {
             PeerOf(node).Lacks = _replica.Applied;
@@ -453,7 +449,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         ForgetLeft(now);
-        _takeOver.Look(_peers.All);
+        _incoming.Look(_peers.All);
         if (!IsPartial)
         {
             _isStale |= HasHoles || _replica.Partitions.IsUneven;
@@ -462,7 +458,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         {
             _isStale = true;
             PartitionSet withOwners = _shares!.WithOwners(_peers.ByNode);
-            _handOver.Look(_view, _peers.ByNode, withOwners.Except(_wanted));
+            _outgoing.AdvanceMigrations(_view, _peers.ByNode, withOwners.Except(_wanted));
             if (!IsLoading)
             {
                 GiveUp(withOwners, now);
@@ -529,7 +525,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         (_wanted, _shares) = (wanted, new Shares(view, _options.Partitions));
         _isAnyDown = view.Unmet.Count > 0 || view.Members.Any(m => m.State == MemberState.Down);
-        _takeOver.Follow(view);
+        _incoming.Follow(view);
         (_lookAt, _isStale) = (now, true);
     }
 
@@ -568,7 +564,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
             DisclaimIfEmpty();
         }
 
-        _handOver.Begin();
+        _outgoing.Resume();
         (_begunAt, _tellAt) = (now, now);
     }
 
@@ -607,10 +603,10 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     private bool HasDeliveredPast()
     {
-        VersionVector past = HandOver.OwnPast(_replica);
+        VersionVector past = _outgoing.OwnPast();
         return _options.Partitions.Except(_holdings.Held).Members.All(partition =>
             _replica.Copies.WrittenIn(partition) is not { Earlier.Value: > 0 } written ||
-            Array.TrueForAll(OtherOwners(partition), owner => _deliveries.HasPast(owner, partition, written, past)));
+            Array.TrueForAll(OtherOwners(partition), owner => OutgoingTransfers.HasPast(owner, partition, written, past)));
     }
 
     private int BestFreshnessOf(ushort partition) => _peers.Regional.Max(peer => peer.FreshnessOf(partition));
@@ -627,7 +623,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Whether this node has what it shall have, and nothing else.</summary>
     private bool IsInPlace() => !IsUnproven &&
-        (!IsPartial || (_takeOver.Partitions.Count == 0 && _handOver.Kept.Count == 0 && _wanted.Equals(_holdings.Held)));
+        (!IsPartial || (_incoming.Partitions.Count == 0 && _outgoing.Migrating.Count == 0 && _wanted.Equals(_holdings.Held)));
 
     /// <summary>Whether one vector speaks for all of that, too.</summary>
     private bool IsInOrder() => IsInPlace() &&
@@ -653,11 +649,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
         PartitionSet spared = OwnershipPlan.IsPassing(_view) ? _peers.HeldInRegion : PartitionSet.None;
         long delayOf(ushort partition) =>
             Math.Max(_options.TakeOverMilliseconds, spared.Contains(partition) ? _options.StandInMilliseconds : 0);
-        PartitionSet due = _wanted.Except(_holdings.Held).Except(_takeOver.Partitions).Filter(partition =>
+        PartitionSet due = _wanted.Except(_holdings.Held).Except(_incoming.Partitions).Filter(partition =>
             (isJoining || now - _changedAt[partition] >= delayOf(partition)) &&
             (_options.Fault == OwnershipFault.RetakeAtOnce ? !_holdings.IsDropping(partition) : _holdings.TryPrepare(partition)));
-        _takeOver.Add(due, now);
-        _handOver.Forget(due);
+        _incoming.Add(due, now);
+        _outgoing.EndMigration(due);
         foreach (ushort partition in due.Members)
         {
             foreach (PeerHoldings peer in _peers.All)
@@ -668,12 +664,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
         // What came of a partition until the view changed goes as it would if it had all come.
         var abandoned = new List<ushort>();
-        List<ushort> complete = _takeOver.TakeComplete(_wanted, _peers.All, now, abandoned);
+        List<ushort> complete = _incoming.TakeComplete(_wanted, _peers.All, now, abandoned);
         PartitionSet attached = _holdings.Attached;
-        _handOver.Add(abandoned.Where(partition => !attached.Contains(partition)));
+        _outgoing.Migrate(abandoned.Where(partition => !attached.Contains(partition)));
         if (complete.Count > 0 && !TryHold(complete))
         {
-            _takeOver.Add(PartitionSet.Of(complete), now);
+            _incoming.Add(PartitionSet.Of(complete), now);
             return;
         }
 
@@ -696,12 +692,12 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
 
         PartitionSet due = _holdings.Held.Except(_wanted).Intersect(withOwners).Filter(partition => MayGo(partition, now));
-        PartitionSet neverHeld = _holdings.Attached.Except(_holdings.Held).Except(_wanted).Except(_takeOver.Partitions);
+        PartitionSet neverHeld = _holdings.Attached.Except(_holdings.Held).Except(_wanted).Except(_incoming.Partitions);
         ushort[] unwanted = [.. due.Union(neverHeld).Members];
         if (unwanted.Length > 0 && TryDetach(unwanted))
         {
-            _handOver.Add(due.Members);
-            _handOver.Add(neverHeld.Members, wereNeverHeld: true);
+            _outgoing.Migrate(due.Members);
+            _outgoing.Migrate(neverHeld.Members, wereNeverHeld: true);
         }
     }
 
@@ -730,7 +726,7 @@ internal sealed class PartitionKeeper : IPeerProtocol
         }
     }
 
-    private void SetWants() => Wants.Set(_holdings.Attached.Union(_holdings.Held).Union(_takeOver.Partitions));
+    private void SetWants() => Wants.Set(_holdings.Attached.Union(_holdings.Held).Union(_incoming.Partitions));
 
     private void TellAll(long now)
     {

@@ -17,10 +17,14 @@ internal sealed class PeerHoldings(ushort node)
     private JournalCursor? _restsSince;
     private StatusMessage? _status;
     private (PartitionSet Held, SyncWait Wait)? _syncing;
+    private (Origin Origin, Stamp[] Through)? _confirmed;
 
     public ushort Node => node;
 
     public bool IsConnected { get; private set; }
+
+    /// <summary>The number of its latest connection.</summary>
+    public uint Connection { get; private set; }
 
     /// <summary>What it has; null until it has said so on this connection.</summary>
     public Holding? Holding { get; private set; }
@@ -78,6 +82,7 @@ internal sealed class PeerHoldings(ushort node)
     public void Connect(bool isTold)
     {
         IsConnected = true;
+        Connection++;
         ForgetSyncs();
         CompareAnew();
         NoteMove();
@@ -173,6 +178,19 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>Up to when it has applied in a partition what an origin writes; zero when that is not known.</summary>
     public Stamp AppliedOf(ushort partition, Origin origin) =>
         Applied is { } applied && Holding!.Whole.Contains(partition) ? applied[origin] : Stamp.Zero;
+
+    /// <summary>Repair has brought it this node's writes up to a timestamp. If it loses them, it takes another origin.</summary>
+    public void ConfirmWrites(ushort partition, Stamp through)
+    {
+        if (Origin is { } origin)
+        {
+            Stamp[] confirmed = _confirmed?.Origin == origin ? _confirmed.Value.Through : new Stamp[Limits.Partitions];
+            confirmed[partition] = Stamp.Max(confirmed[partition], through);
+            _confirmed = (origin, confirmed);
+        }
+    }
+
+    public Stamp ConfirmedWritesIn(ushort partition) => _confirmed is { } confirmed && confirmed.Origin == Origin ? confirmed.Through[partition] : Stamp.Zero;
 
     private void ForgetSyncs() => (Syncs, HeldOnDisk, _syncing) = (new SyncRequests(), PartitionSet.None, null);
 

@@ -6,13 +6,13 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 /// <summary>What comparisons with one peer are about: only who has a copy of a partition can tell what was deleted there.
 /// </summary>
 internal sealed class PeerPartitions(
-    PeerHoldings peer, PartitionKeeper keeper, TakeOver takeOver, HandOver handOver, Deliveries deliveries,
+    PeerHoldings peer, PartitionKeeper keeper, IncomingTransfers incoming, OutgoingTransfers outgoing,
     IPartitionHoldings holdings)
 {
     private uint _epoch;
 
     /// <summary>The partitions that may be shared.</summary>
-    public PartitionSet Here => holdings.Held.Union(takeOver.Partitions);
+    public PartitionSet Here => holdings.Held.Union(incoming.Partitions);
 
     /// <summary>See <see cref="PartitionKeeper.HasHoles"/>.</summary>
     public bool HasHoles => keeper.HasHoles;
@@ -31,7 +31,7 @@ internal sealed class PeerPartitions(
     /// <summary>Whether the peer's copy of a partition is compared with this node's.</summary>
     public bool IsShared(ushort partition) => holdings.IsHeld(partition)
         ? peer.Keeps(partition)
-        : takeOver.DonorOf(partition) == peer.Node;
+        : incoming.DonorOf(partition) == peer.Node;
 
     /// <summary>Whether this node answers the peer's questions about a partition.</summary>
     public bool Serves(ushort partition) => keeper.Holding.Kept.Contains(partition);
@@ -45,15 +45,13 @@ internal sealed class PeerPartitions(
     /// </summary>
     /// <param name="partition">The partition.</param>
     /// <param name="version">The version this node's has.</param>
-    public bool Owes(ushort partition, long version) =>
-        peer.Holds(partition) && (deliveries.IsLacking(peer, partition) ||
-            (handOver.Keeps(partition) && !handOver.IsConfirmed(peer.Node, partition, version)));
+    public bool Owes(ushort partition, long version) => peer.Holds(partition) && outgoing.IsOwed(peer, partition, version);
 
     /// <summary>Whether the peer gives a partition up: nobody will hear later what it knows of it now.</summary>
     public bool IsGivenUp(ushort partition) => peer.Keeps(partition) && !peer.Holds(partition);
 
     /// <summary>Whether a partition is not complete without the peer.</summary>
-    public bool IsUrgent(ushort partition) => takeOver.Contains(partition) ||
+    public bool IsUrgent(ushort partition) => incoming.Contains(partition) ||
         ((keeper.IsCatchingUp || NeedsVectors) && !peer.IsCompared(partition) &&
             peer.Holds(partition) && holdings.IsHeld(partition));
 
@@ -61,12 +59,12 @@ internal sealed class PeerPartitions(
     public bool IsWholeThere(ushort partition) => peer.Holding?.Whole.Contains(partition) == true;
 
     /// <summary>Whether a hole is open that the peer's applied vector may close.</summary>
-    public bool IsHollow(ushort partition) => takeOver.Contains(partition)
-        ? !takeOver.IsWhole(partition)
+    public bool IsHollow(ushort partition) => incoming.Contains(partition)
+        ? !incoming.IsWhole(partition)
         : !keeper.Holding.Whole.Contains(partition) || (NeedsVectors && IsUrgent(partition));
 
     /// <summary>How often this node has dropped a partition.</summary>
-    public int DropsOf(ushort partition) => handOver.DropsOf(partition);
+    public int DropsOf(ushort partition) => outgoing.DropsOf(partition);
 
     /// <summary>A partition was found to be like the peer's, or was made so.</summary>
     public void Agree(ushort partition, long now)
@@ -89,8 +87,7 @@ internal sealed class PeerPartitions(
     {
         if (peer.Holds(partition))
         {
-            handOver.Confirm(peer.Node, partition, version);
-            deliveries.Confirm(peer, partition, written);
+            outgoing.Confirm(peer, partition, version, written);
         }
     }
 }

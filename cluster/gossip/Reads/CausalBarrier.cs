@@ -27,7 +27,7 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, R
     public void Disconnect(ushort node) => _connected.Remove(node);
 
     public bool Has(ushort node, long position) =>
-        !(_connected.ContainsKey(node) || streams.IsExpected(node)) || streams.TakenIn(node) >= position || streams.IsHeldUp(node);
+        !(_connected.ContainsKey(node) || streams.IsExpected(node)) || !streams.IsPending(node, position);
 
     /// <summary>Whether some writes are applied. Missing ones are requested.</summary>
     public bool Await(IReadOnlyList<(ushort Node, long Position)> writes)

@@ -19,6 +19,9 @@ internal interface IStreamProgress
     /// refuses writes then as well.</summary>
     bool IsHeldUp(ushort node);
 
+    /// <summary>The condition of every wait for a position in a peer's journal: it is not applied here yet, and can be.</summary>
+    sealed bool IsPending(ushort node, long position) => TakenIn(node) < position && !IsHeldUp(node);
+
     /// <summary>Whether a node that is not connected is about to be; see <see cref="ExpectedPeers"/>.</summary>
     bool IsExpected(ushort node);
 

@@ -142,10 +142,9 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         {
             foreach (Call call in _arrived.ToArray())
             {
-                bool isHere = IsHere(call);
-                if (isHere || streams.IsHeldUp(call.Node))
+                if (!streams.IsPending(call.Node, call.Reach))
                 {
-                    Early += isHere ? 0 : 1;
+                    Early += IsHere(call) ? 0 : 1;
                     End(call, RoutedEnd.Answered);
                 }
                 else if (now >= call.Deadline)

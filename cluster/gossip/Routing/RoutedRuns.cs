@@ -189,7 +189,7 @@ internal sealed class RoutedRuns(
 
         foreach (RoutedRun run in _behind.ToArray())
         {
-            if (Missing(run).All(streams.IsHeldUp) && HasRoom(run))
+            if (!MustWait(run) && HasRoom(run))
             {
                 Early += IsBehind(run) ? 1 : 0;
                 _behind.Remove(run);
@@ -206,12 +206,8 @@ internal sealed class RoutedRuns(
     private bool IsBehind(RoutedRun run) =>
         streams.TakenIn(run.Node) < run.Command.After || (run.Command.AfterOthers.Count > 0 && MissingOfOthers(run.Command).Any());
 
-    /// <summary>The nodes at which the client has written what is not here yet, and will come.</summary>
-    private IEnumerable<ushort> Missing(RoutedRun run)
-    {
-        IEnumerable<ushort> others = MissingOfOthers(run.Command).Select(static write => write.Node);
-        return streams.TakenIn(run.Node) < run.Command.After ? others.Append(run.Node) : others;
-    }
+    private bool MustWait(RoutedRun run) =>
+        streams.IsPending(run.Node, run.Command.After) || MissingOfOthers(run.Command).Any(write => streams.IsPending(write.Node, write.Position));
 
     private IEnumerable<(ushort Node, long Position)> MissingOfOthers(RoutedCommand command) => command.AfterOthers.Where(write =>
         (_peers.ContainsKey(write.Node) ? !command.RaisesFence : streams.IsExpected(write.Node)) &&

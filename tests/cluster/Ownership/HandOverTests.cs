@@ -22,18 +22,18 @@ public sealed class HandOverTests
     public async Task Partition_WrittenHereBeforeARestart_StaysUntilTheOwnerHasThat()
     {
         await using var node = new KeyspaceRunner(new StringsModule());
-        TakeOver(node);
+        IncomingTransfers(node);
         node.Run("SET k 1");
         await node.ReopenAsync();
         var replica = (IReplica)node.Keyspace;
-        var handOver = new HandOver(replica, new OwnershipOptions());
+        var outgoing = new OutgoingTransfers(replica, new OwnershipOptions());
         replica.Holdings.Detach([Partition]);
-        handOver.Add([Partition]);
+        outgoing.Migrate([Partition]);
 
         VersionVector applied = replica.Partitions.AppliedIn(Partition);
-        Assert.AreEqual(0, DropWith(handOver, applied), "its vector does not speak of the write");
+        Assert.AreEqual(0, DropWith(outgoing, applied), "its vector does not speak of the write");
         applied.Raise(replica.Origin, replica.Applied[replica.Origin]);
-        Assert.AreEqual(1, DropWith(handOver, applied));
+        Assert.AreEqual(1, DropWith(outgoing, applied));
         await node.Keyspace.TickAsync();
         Assert.AreEqual(0, replica.Holdings.KeysIn(Partition));
     }
@@ -44,18 +44,18 @@ public sealed class HandOverTests
         await using var node = new KeyspaceRunner(new StringsModule());
         Keyspace replica = node.Keyspace;
         node.Run("SET k 1");
-        var handOver = new HandOver(replica, new OwnershipOptions());
+        var outgoing = new OutgoingTransfers(replica, new OwnershipOptions());
         replica.Holdings.Detach([Partition]);
-        handOver.Add([Partition]);
+        outgoing.Migrate([Partition]);
         replica.TakeIncarnation((ushort)(replica.Origin.Incarnation + 1), isComplete: true);
 
-        Assert.AreEqual(1, DropWith(handOver, replica.Applied));
+        Assert.AreEqual(1, DropWith(outgoing, replica.Applied));
         await node.Keyspace.TickAsync();
         Assert.AreEqual(0, replica.Holdings.KeysIn(Partition));
     }
 
     /// <summary>The node holds the partition, which has a vector of its own.</summary>
-    private static void TakeOver(KeyspaceRunner node)
+    private static void IncomingTransfers(KeyspaceRunner node)
     {
         IPartitionHoldings holdings = node.Keyspace.Holdings;
         holdings.Detach([Partition]);
@@ -63,10 +63,10 @@ public sealed class HandOverTests
     }
 
     /// <summary>Looks whether partitions may go.</summary>
-    /// <param name="handOver">The partitions.</param>
+    /// <param name="outgoing">The partitions.</param>
     /// <param name="applied">What the owner says it has applied.</param>
     /// <returns>How many have gone.</returns>
-    private static long DropWith(HandOver handOver, VersionVector applied)
+    private static long DropWith(OutgoingTransfers outgoing, VersionVector applied)
     {
         var owner = new PeerHoldings(Owner);
         owner.Connect(isTold: true);
@@ -77,9 +77,9 @@ public sealed class HandOverTests
         [
             new(new Origin(1, 1), true, MemberState.Active), new(new Origin(Owner, 1), false, MemberState.Active),
         ];
-        handOver.Look(
+        outgoing.AdvanceMigrations(
             new ClusterView(1, members, 1, owners, owners), new Dictionary<ushort, PeerHoldings> { [Owner] = owner },
             PartitionSet.All);
-        return handOver.Dropped;
+        return outgoing.Dropped;
     }
 }

@@ -78,11 +78,11 @@ public sealed class OverloadTests
         cluster.Run(nodes[0], "SADD", key, member);
         cluster.Await(() => cluster.Run(nodes[1], "SREM", key, member).Number == 1);
         cluster.Await(() => !nodes[2].Replica.Partitions.IsTidy(MovingCluster.PartitionOf(key)));
-        var handOver = new HandOver(nodes[2].Replica, cluster.Options.Ownership);
-        handOver.Add([MovingCluster.PartitionOf(key)]);
-        void look() => handOver.Look(
+        var outgoing = new OutgoingTransfers(nodes[2].Replica, cluster.Options.Ownership);
+        outgoing.Migrate([MovingCluster.PartitionOf(key)]);
+        void look() => outgoing.AdvanceMigrations(
             cluster.Of(nodes[2]).View with { Owners = Placements.Of([1, 2], 2) },
-            nodes[2].Keeper.Peers.ToDictionary(peer => peer.Node), handOver.Kept);
+            nodes[2].Keeper.Peers.ToDictionary(peer => peer.Node), outgoing.Migrating);
         look();
 
         long before = GC.GetAllocatedBytesForCurrentThread();

@@ -78,7 +78,7 @@ public sealed class StoredCopyTests : IDisposable
         sources.Of(1).Connect(now: 0, MessageVersions.Own);
         var questions = new OwnerQuestions(_replica, _options, outbox, sources, _node.Keeper, _node.Reads!.Barrier, static () => { })
         {
-            GiveUp = static (_, _) => Assert.Fail("the owner is there"),
+            TryGiveUp = static (_, _) => throw new AssertFailedException("the owner is there"),
         };
         questions.Ask(Idle(0), now: 0);
         Assert.IsEmpty(outbox);

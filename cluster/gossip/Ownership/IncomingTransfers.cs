@@ -6,7 +6,7 @@ namespace Marekvs.Cluster.Gossip.Ownership;
 
 /// <summary>The partitions this node is bringing in. One is complete when it was compared with all who hold it, one after
 /// the other: the first brings nearly everything, but may be the one that was cut off.</summary>
-internal sealed class TakeOver(IReplica replica, OwnershipOptions options)
+internal sealed class IncomingTransfers(IReplica replica, OwnershipOptions options)
 {
     private readonly Entering?[] _entering = new Entering?[Limits.Partitions];
     private readonly HashSet<ushort> _begunAnew = [];
