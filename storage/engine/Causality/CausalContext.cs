@@ -1,3 +1,4 @@
+using System.Numerics;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Journal;
@@ -15,6 +16,9 @@ internal sealed class CausalContext
     private readonly KeyspaceData _data;
     private readonly TimeProvider _time;
     private readonly long _skewMax;
+
+    /// <summary>The shards whose <see cref="Shard.StampInFlight"/> is valid, as a mask.</summary>
+    private ulong _writing;
 
     /// <param name="data">The data.</param>
     /// <param name="time">The time of day.</param>
@@ -87,17 +91,27 @@ internal sealed class CausalContext
     public Stamp LatestAcceptable =>
         Stamp.FromUnixMilliseconds(Math.Max(0, _time.GetUtcNow().ToUnixTimeMilliseconds() + _skewMax));
 
+    /// <summary>Timestamps a write under the lock of its first shard. The timestamp is not closed before <see cref="EndWrite"/>.</summary>
+    public Dot BeginWrite(Shard first, long now)
+    {
+        // Published before the tick, so that a closed stamp computed meanwhile stays below it.
+        Volatile.Write(ref first.StampInFlight, Clock.Last.Value + 1);
+        Interlocked.Or(ref _writing, 1UL << first.Index);
+        return new Dot(Clock.Tick(now), Origin);
+    }
+
+    /// <summary>The write is in the journal, or rolled back.</summary>
+    public void EndWrite(Shard first) => Interlocked.And(ref _writing, ~(1UL << first.Index));
+
     /// <summary>Every own write stamped up to here is in the journal before whatever is appended next.</summary>
+    /// <remarks>It visits only the shards with a running write. Each entry carries one, since a write that a peer's vector does not
+    /// cover at once needs a tombstone there when it is deleted.</remarks>
     public Stamp ClosedStamp(Shard? entered = null)
     {
         ulong closed = Clock.Last.Value;
-        foreach (Shard shard in _data.Shards)
+        for (ulong others = Volatile.Read(ref _writing) & ~(entered is null ? 0 : 1UL << entered.Index); others != 0; others &= others - 1)
         {
-            ulong inFlight = ReferenceEquals(shard, entered) ? 0 : Volatile.Read(ref shard.StampInFlight);
-            if (inFlight != 0)
-            {
-                closed = Math.Min(closed, inFlight - 1);
-            }
+            closed = Math.Min(closed, Volatile.Read(ref _data.Shards[BitOperations.TrailingZeroCount(others)].StampInFlight) - 1);
         }
 
         return new Stamp(closed);

@@ -235,9 +235,7 @@ internal sealed class CallRunner(
                 now = now.SparingAll();
             }
 
-            // Published before the tick, so that a closed stamp computed meanwhile stays below it.
-            Volatile.Write(ref first.StampInFlight, context.Clock.Last.Value + 1);
-            dot = new Dot(context.Clock.Tick(now.Now), context.Origin);
+            dot = context.BeginWrite(first, now.Now);
         }
 
         int mark = writer.Length;
@@ -291,7 +289,10 @@ internal sealed class CallRunner(
         finally
         {
             call.End();
-            Volatile.Write(ref first.StampInFlight, 0);
+            if (work.Writes)
+            {
+                context.EndWrite(first);
+            }
         }
 
         return Conclude(work, call, first, session, ticket);

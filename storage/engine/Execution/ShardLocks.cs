@@ -170,23 +170,17 @@ internal sealed class ShardLocks(Shard[] shards)
 
     public void Enter(ulong mask)
     {
-        foreach (Shard shard in shards)
+        for (; mask != 0; mask &= mask - 1)
         {
-            if ((mask >> shard.Index & 1) == 1)
-            {
-                shard.Lock.Enter();
-            }
+            First(mask).Lock.Enter();
         }
     }
 
     public void Leave(ulong mask)
     {
-        foreach (Shard shard in shards)
+        for (; mask != 0; mask &= mask - 1)
         {
-            if ((mask >> shard.Index & 1) == 1)
-            {
-                shard.Lock.Exit();
-            }
+            First(mask).Lock.Exit();
         }
     }
 
