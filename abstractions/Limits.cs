@@ -296,6 +296,9 @@ public static class Limits
     /// anew.</summary>
     public const int RewoundEntriesMax = 1_000;
 
+    /// <summary>The number of elements from which a trim is written as one range tombstone.</summary>
+    public const int RangeTombstoneElementsMin = 2048;
+
     /// <summary>The same for elements of a collection larger than memory that comes to light again.</summary>
     public const int ResentElementsMax = 100_000;
 

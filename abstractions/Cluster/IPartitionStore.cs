@@ -12,6 +12,10 @@ public interface IPartitionStore
     /// <param name="partition">0 to 4095.</param>
     long VersionOf(ushort partition);
 
+    /// <summary>Whether the digest still includes elements of a trimmed range, so that a difference needs no repair yet.</summary>
+    /// <param name="partition">The partition.</param>
+    bool IsSweeping(ushort partition) => false;
+
     /// <summary>One hash of all digest bucket sums.</summary>
     /// <param name="partition">0 to 4095.</param>
     ulong RootOf(ushort partition);

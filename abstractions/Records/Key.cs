@@ -128,6 +128,19 @@ public readonly ref struct Key
     /// <param name="walk">A walk over the key's elements of that kind, after MoveNext answered true.</param>
     public void RemoveAt(RecordKind kind, ElementCursor walk) => _call.RemoveAt(this, kind, walk);
 
+    /// <summary>Removes the elements between two names. Many are removed by one range tombstone, so the cost does not grow with their
+    /// number. Elements that other nodes add concurrently survive. Open cursors of the key become invalid.</summary>
+    /// <param name="kind">A record kind, or the kind of an index, that <see cref="RecordKind.HasRanges"/>.</param>
+    /// <param name="from">The first name, inclusive; empty for the beginning.</param>
+    /// <param name="to">The last name, exclusive; empty for the end.</param>
+    /// <returns>The number of elements removed.</returns>
+    public long RemoveRange(RecordKind kind, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => RangeRemoval.ByName(_call, this, kind, from, to);
+
+    /// <summary>Removes elements by rank, in the same way.</summary>
+    /// <param name="kind">A record kind, or the kind of an index, that <see cref="RecordKind.HasRanges"/>.</param>
+    /// <param name="ranks">The elements, all of which exist.</param>
+    public void RemoveRange(RecordKind kind, ElementRange ranks) => RangeRemoval.ByRank(_call, this, kind, ranks);
+
     /// <summary>
     /// Changes what an element says without making it anew: it keeps the dot it came under, so whoever removes it
     /// elsewhere at the same time has removed it for good.

@@ -252,6 +252,20 @@ public abstract class KeyspaceCall
     /// <param name="walk">Stands on the element.</param>
     public abstract void RemoveAt(Key key, RecordKind kind, ElementCursor walk);
 
+    /// <summary>The number of elements from which <see cref="WriteRangeTombstone"/> is used to remove a range.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The kind or index whose order the range follows.</param>
+    protected internal virtual long RangeTombstoneThreshold(Key key, RecordKind kind) => long.MaxValue;
+
+    /// <summary>Removes a range of elements with one record.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The kind or index whose order the range follows.</param>
+    /// <param name="first">The name of the first element or index entry.</param>
+    /// <param name="last">That of the last.</param>
+    /// <param name="count">Their exact number.</param>
+    protected internal virtual void WriteRangeTombstone(Key key, RecordKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long count) =>
+        throw new NotSupportedException();
+
     /// <summary>See <see cref="Key.Amend"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>

@@ -6,26 +6,40 @@ namespace Marekvs.Abstractions.Records;
 /// A kind of record: the tag byte that stands in its storage key and how concurrent payloads meet. The tag reaches
 /// disk and wire, so it is never reused; 128 and above are free for third parties.
 /// </summary>
-/// <param name="tag">1 to 255; unique on a node.</param>
-/// <param name="name">For messages and the fingerprint that nodes compare.</param>
-/// <param name="merge">
-/// Null for a dotted cell, whose newest live dot is visible and whose counter slots add up (see <see cref="Cell"/>);
-/// else the join of two payloads, the record's dot being the newer of the two.
-/// </param>
-/// <param name="index">A second order in which elements of this kind can be walked, or null.</param>
-public sealed class RecordKind(byte tag, string name, MergeFunction? merge = null, RecordIndex? index = null)
+public sealed class RecordKind
 {
+    /// <summary>Defines a kind.</summary>
+    /// <param name="tag">1 to 255; unique on a node.</param>
+    /// <param name="name">For messages and the fingerprint that nodes compare.</param>
+    /// <param name="merge">
+    /// Null for a dotted cell, whose newest live dot is visible and whose counter slots add up (see <see cref="Cell"/>);
+    /// else the join of two payloads, the record's dot being the newer of the two.
+    /// </param>
+    /// <param name="index">A second order in which elements of this kind can be walked, or null.</param>
+    public RecordKind(byte tag, string name, MergeFunction? merge = null, RecordIndex? index = null)
+    {
+        (Tag, Name, Merge, Index) = (tag, name, merge, index);
+        index?.Kind.Indexed = this;
+    }
+
     /// <summary>The byte after the key's name in a storage key.</summary>
-    public byte Tag { get; } = tag;
+    public byte Tag { get; }
 
     /// <summary>For messages and the fingerprint.</summary>
-    public string Name { get; } = name;
+    public string Name { get; }
 
     /// <summary>The join of payloads, or null for a dotted cell.</summary>
-    public MergeFunction? Merge { get; } = merge;
+    public MergeFunction? Merge { get; }
 
     /// <summary>The second order of its elements, or null.</summary>
-    public RecordIndex? Index { get; } = index;
+    public RecordIndex? Index { get; }
+
+    /// <summary>For the kind of an index, the kind of the elements that it lists; otherwise null.</summary>
+    public RecordKind? Indexed { get; private set; }
+
+    /// <summary>Whether ranges of it can be removed: it is ordered by name and, if it is an index, has a
+    /// <see cref="RecordIndex.NameOffset"/>.</summary>
+    public bool HasRanges => Order == ElementOrder.ByName && Indexed is null or { Index.NameOffset: not null };
 
     /// <summary>Tells amendments of an element (<see cref="Key.Amend"/>) from what makes one, or null when there are none.
     /// An amendment of what is gone is dropped wherever it arrives; joined with nothing it must give no amendment.
@@ -94,6 +108,9 @@ public sealed class RecordIndex(byte tag, string name, IndexFunction writeEntry,
 
     /// <summary>Names the entry of an element.</summary>
     public IndexFunction WriteEntry { get; } = writeEntry;
+
+    /// <summary>The length of the prefix, if every entry is a prefix of one length followed by the element's name.</summary>
+    public int? NameOffset { get; init; }
 }
 
 /// <summary>

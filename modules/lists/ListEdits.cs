@@ -140,21 +140,12 @@ internal static class ListEdits
         }
         else
         {
-            Drop(key, ListEnd.Left, kept.First);
-            Drop(key, ListEnd.Right, count - 1 - kept.Last);
+            key.RemoveRange(ListRecord.Kind, new ElementRange(count - 1, count - 1 - kept.Last, Reverse: true));
+            key.RemoveRange(ListRecord.Kind, new ElementRange(0, kept.First));
         }
 
         ListPops.NotifyTaken(call, key, "ltrim");
         return Reply.Ok;
-    }
-
-    private static void Drop(Key key, ListEnd end, long count)
-    {
-        ElementCursor walk = ListRecord.WalkFrom(key, end);
-        for (; count > 0 && walk.MoveNext(); count--)
-        {
-            key.RemoveAt(ListRecord.Kind, walk);
-        }
     }
 
     /// <summary>The position of the first element that holds a value, or null.</summary>

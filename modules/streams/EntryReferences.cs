@@ -37,6 +37,9 @@ internal readonly ref struct EntryReferences
         }
     }
 
+    /// <summary>Whether no group matters.</summary>
+    internal bool IsEmpty => _waitedFor.Length + _cleared.Length == 0;
+
     /// <summary>Every entry beyond this id has to stay.</summary>
     internal StreamId LastRemovable => _waitedFor.Length == 0 ? StreamId.Max : _waitedFor.Min(group => group.LastId);
 

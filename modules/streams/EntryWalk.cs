@@ -115,7 +115,7 @@ internal sealed class EntryWalk
     internal static EntryWalk At(Key key, StreamId id) => Forward(key, id, id);
 
     /// <summary>The origins that wrote entries of a stream, in order.</summary>
-    private static List<uint> OriginsOf(Key key)
+    internal static List<uint> OriginsOf(Key key)
     {
         List<uint> origins = new(capacity: 1);
         ElementCursor first = key.Scan(StreamRecords.Entry);

@@ -140,7 +140,7 @@ internal readonly ref struct StreamKey
         long excess = trim.Strategy switch
         {
             TrimStrategy.MaxLength => Length - trim.MaxLength,
-            TrimStrategy.MinId when Exists => CountBelow(trim.MinId),
+            TrimStrategy.MinId when Exists => OldestEntries.CountBelow(Key, trim.MinId),
             _ => 0,
         };
         long count = trim.Allowed(excess, Length);
@@ -150,6 +150,19 @@ internal readonly ref struct StreamKey
         }
 
         var references = new EntryReferences(_call.Keyspace, Key, trim.Policy);
+        StreamHead head = Head;
+        StreamId last = LastIdOf(head);
+        long removed = references.IsEmpty && OldestEntries.TryRemove(Key, count) ? count : RemoveUnreferenced(trim, references, count);
+        if (removed > 0)
+        {
+            SetHead(head with { LastId = last, Removed = head.Removed + removed });
+        }
+
+        return removed;
+    }
+
+    private long RemoveUnreferenced(in TrimOptions trim, EntryReferences references, long count)
+    {
         EntryWalk walk = EntryWalk.Forward(Key, StreamId.Zero, references.LastRemovable);
         List<(uint Origin, StreamId Id)> going = [];
         while (going.Count < count && walk.MoveNext() && (trim.Strategy != TrimStrategy.MinId || walk.Id < trim.MinId))
@@ -160,21 +173,12 @@ internal readonly ref struct StreamKey
             }
         }
 
-        if (going.Count == 0)
-        {
-            return 0;
-        }
-
         foreach ((_, StreamId id) in going)
         {
             references.Drop(id);
         }
 
-        StreamHead head = Head;
-        StreamId last = LastId;
-        long removed = RemoveAll(going);
-        SetHead(head with { LastId = last, Removed = head.Removed + removed });
-        return removed;
+        return RemoveAll(going);
     }
 
     /// <summary>Whether an entry with an id is there.</summary>
@@ -185,21 +189,6 @@ internal readonly ref struct StreamKey
     {
         byte[] name = new byte[StreamRecords.EntryNameBytes];
         return Key.TryGet(StreamRecords.Entry, StreamRecords.EntryName(name, origin, id), out entry);
-    }
-
-    private long CountBelow(StreamId minId)
-    {
-        long count = 0;
-        if (minId > StreamId.Zero)
-        {
-            EntryWalk walk = EntryWalk.Forward(Key, StreamId.Zero, minId.Previous);
-            while (walk.MoveNext())
-            {
-                count++;
-            }
-        }
-
-        return count;
     }
 
     private static List<(uint Origin, StreamId Id)> Take(EntryWalk walk)

@@ -27,7 +27,7 @@ namespace Marekvs.Modules.Streams;
 /// GroupProgress), and finding what is new is one seek for each origin. Readers of ids merge the runs, of which a node alone has one.
 /// </para>
 /// <para>
-/// Entries never change and are removed one by one: one that arrives after a trim which had not seen it stays until
+/// Entries never change. One that arrives after a trim which had not seen it stays until
 /// the next. Two nodes that are given one explicit id keep both entries.
 /// </para>
 /// </summary>

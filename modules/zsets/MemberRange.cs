@@ -8,6 +8,9 @@ internal abstract class MemberRange
     /// <summary>How many there are.</summary>
     internal abstract long CountIn(Zset zset);
 
+    /// <summary>Removes them, and returns their number.</summary>
+    internal abstract long RemoveFrom(Zset zset);
+
     /// <summary>Goes through them.</summary>
     /// <param name="zset">The sorted set.</param>
     /// <param name="reverse">Whether from the last to the first.</param>
@@ -27,6 +30,13 @@ internal abstract class MemberRange
 internal sealed class RankRange(long start, long stop) : MemberRange
 {
     internal override long CountIn(Zset zset) => Find(zset.Count).Count;
+
+    internal override long RemoveFrom(Zset zset)
+    {
+        ElementRange ranks = RanksIn(zset, reverse: false);
+        zset.Key.RemoveRange(ZsetRecord.Index, ranks);
+        return ranks.Count;
+    }
 
     /// <summary>Going backwards the ranks are counted from the other end too.</summary>
     internal override RangeWalk WalkIn(Zset zset, bool reverse, long offset = 0, long count = long.MaxValue)
@@ -98,6 +108,9 @@ internal abstract class IndexedRange : MemberRange
         long first = reverse ? high - 1 - offset : low + offset;
         return new ElementRange(first, Math.Clamp(high - low - offset, 0, count), reverse);
     }
+
+    internal override long RemoveFrom(Zset zset) =>
+        FindIn(zset) is { IsEmpty: false } range ? zset.Key.RemoveRange(ZsetRecord.Index, range.Low, range.High) : 0;
 
     /// <summary>Where they lie.</summary>
     protected abstract IndexRange FindIn(Zset zset);

@@ -129,13 +129,12 @@ internal static class ZsetRanges
             return Reply.WrongType;
         }
 
-        ScoredMembers found = ScoredMembers.From(range!.WalkIn(zset, reverse: false));
-        zset.RemoveAll(found);
-        if (found.Count > 0)
+        long removed = range!.RemoveFrom(zset);
+        if (removed > 0)
         {
             ZsetMembers.NotifyTaken(call, zset, eventName);
         }
 
-        return Reply.Integer(found.Count);
+        return Reply.Integer(removed);
     }
 }

@@ -28,7 +28,7 @@ internal static class ZsetRecord
         (byte)'z',
         "sorted set member",
         merge: null,
-        new RecordIndex((byte)'Z', "sorted set scores", ScoreEntry.Write, isRanked: true))
+        new RecordIndex((byte)'Z', "sorted set scores", ScoreEntry.Write, isRanked: true) { NameOffset = Score.Length })
     {
         Order = ElementOrder.ByHash,
         Test = static (_, payload) => payload.IsEmpty || Score.IsScore(payload),

@@ -55,6 +55,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly PartitionHoldings _holdings;
     private readonly Incarnations _incarnations;
     private readonly DigestScrub _scrub;
+    private readonly RangeSweeper _trims;
     private readonly NodeState _state;
     private readonly CheckpointRounds _rounds;
     private readonly Upkeep _upkeep;
@@ -92,6 +93,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             Scratch = new ScratchFiles(options.JournalDirectory),
             Databases = new Databases(options.Databases),
+            RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements },
             Room = options.Room,
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords),
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
@@ -138,6 +140,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.JournalDirectory);
         _eviction = new EvictionRounds(_data, _context, _runner, _reader, new Random((int)hashSeed), logger);
         var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
+        var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);
+        _data.RangeSweeps.Sweeper = _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping), options, logger);
 
         // Peers.
         ApplyLock applyLock = ApplyLock;
@@ -530,6 +534,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public Task TickAsync()
     {
         _sliced.Tick();
+        _trims.Tick();
         return _upkeep.RunAsync();
     }
 
@@ -585,6 +590,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))
         {
+            await _trims.DisposeAsync().ConfigureAwait(false);
             await _eviction.EndAsync().ConfigureAwait(false);
             await _upkeep.EndAsync().ConfigureAwait(false);
             _state.IsClosing = true;
@@ -838,9 +844,14 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         long from = Math.Max((long)_store.Watermark, JournalSegment.HeaderBytes);
         long lastCheckpoint = from;
         long started = _time.GetTimestamp();
+        long replayed = from;
+        _trims.Checkpoint = () => _rounds.Run(replayed);
+        new RangeJoins(_data, _context).Resume();
         _journal.Read(from, (entry, end) =>
         {
+            _trims.BeforeReplay(entry);
             recovery.Apply(entry, end - JournalEntry.Padded(entry.Length));
+            replayed = end;
             _options.Opening?.Advance(end - from, _journal.End - from);
             if (end - lastCheckpoint > _options.CheckpointBytes)
             {
@@ -867,6 +878,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _syncer.Begin();
         }
 
+        _trims.Checkpoint = () => _rounds.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
+        _trims.Begin();
         _upkeep.Begin();
         if (_context.Cluster.IsAlone)
         {

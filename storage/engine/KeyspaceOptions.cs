@@ -116,6 +116,9 @@ public sealed class KeyspaceOptions
     /// <summary>Records above which a collection is rewritten in slices; null to go by its size.</summary>
     internal int? LargeKeyRecords { get; init; }
 
+    /// <summary>See <see cref="Limits.RangeTombstoneElementsMin"/>; tests lower it.</summary>
+    internal int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
+
     /// <summary>Bytes that one entry of the journal may have.</summary>
     internal int EntryBytesMax { get; init; } = Limits.EntryBytesMax;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
@@ -166,6 +167,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             StagesEagerly = _settings.StagesEagerly,
             ReaderThreads = _settings.ReaderThreads,
             LargeKeyRecords = _settings.LargeKeyRecords,
+            RangeTombstoneElements = _settings.RangeTombstoneElements,
             RunsInline = _settings.RunsInline,
             EventSink = Record,
             SubkeySink = RecordSubkeys,
@@ -248,6 +250,9 @@ public sealed record RunnerSettings(
 {
     /// <summary>Records above which a collection is rewritten in slices.</summary>
     public int? LargeKeyRecords { get; init; }
+
+    /// <summary>Elements from which a trim is written as a range tombstone.</summary>
+    public int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 
     /// <summary>Whether there are no background threads: a sliced command advances when its client runs, and at each tick.</summary>
     public bool RunsInline { get; init; }

@@ -132,6 +132,7 @@ internal sealed class SimulatedNode : IDisposable
             BackgroundWork = false,
             RunsInline = true,
             LargeKeyRecords = _options.LargeKeyRecords,
+            RangeTombstoneElements = _options.RangeTombstoneElements,
             StagesEagerly = Number % 2 == 0,
             Cluster = cluster,
             EventSink = (_, name, key) => Notifications.Add((System.Text.Encoding.Latin1.GetString(key), name)),

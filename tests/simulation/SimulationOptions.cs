@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Ownership;
@@ -53,6 +54,9 @@ internal sealed record SimulationOptions
 
     /// <summary>Records above which a collection is rewritten in slices.</summary>
     public int? LargeKeyRecords { get; init; }
+
+    /// <summary>Elements from which a trim is written as a range tombstone.</summary>
+    public int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 
     /// <summary>Peers' writes are applied late and interleaved; see <see cref="LateApplier"/>.</summary>
     public bool DefersApplies { get; init; }

@@ -35,6 +35,7 @@ public sealed class SimulationTests
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
+        ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
         ["patches"] = SimulationOptions.WithPatches,
         ["streams"] = SimulationOptions.StreamsAlone,
         ["producers"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Producers },
@@ -56,6 +57,9 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");
+
+    [TestMethod]
+    public void RangeTombstones_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, FamilySeeds), "trims");
 
     [TestMethod]
     public void Patches_ManySeeds_BecomeTheSameAndLoseNoBit() => RunMany((1, FamilySeeds), "patches");

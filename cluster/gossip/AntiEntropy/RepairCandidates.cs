@@ -76,6 +76,11 @@ internal sealed class RepairCandidates(IPartitionStore partitions, ReplicationOp
             return isFound && _isBehind;
         }
 
+        if (partitions.IsSweeping(partition))
+        {
+            return false;
+        }
+
         return HasTurn(partition) ? isFound || _isBusy
             : isFound && found.Version == partitions.VersionOf(partition) && (!_isBusy || now - found.Since >= _stillMilliseconds);
     }

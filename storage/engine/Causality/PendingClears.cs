@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Causality;
 
@@ -13,6 +14,9 @@ internal sealed class PendingClears
 {
     private static readonly List<PendingClear> None = [];
 
+    /// <summary>Marks a range tombstone in the partition field of the checkpoint state.</summary>
+    private const ushort RangeFlag = 0x8000;
+
     private readonly Lock _lock = new();
 
     /// <summary>By partition: every record that is joined looks through those of its own, and there may be thousands.
@@ -20,7 +24,11 @@ internal sealed class PendingClears
     private readonly SortedDictionary<ushort, List<PendingClear>> _clears = [];
 
     private volatile bool _isEmpty = true;
+    private volatile bool _mayHaveRanges;
     private ulong _newest;
+
+    /// <summary>False if there is certainly no range tombstone.</summary>
+    public bool MayHaveRanges => _mayHaveRanges;
 
     public bool IsEmpty => _isEmpty;
 
@@ -72,6 +80,7 @@ internal sealed class PendingClears
 
             others.Add(clear);
             Volatile.Write(ref _newest, Math.Max(_newest, clear.Vector.Newest.Value));
+            _mayHaveRanges |= clear.Range is not null;
             _isEmpty = false;
         }
     }
@@ -103,7 +112,7 @@ internal sealed class PendingClears
 
             foreach (PendingClear clear in Of(partition))
             {
-                if (!isValue && name.SequenceEqual(clear.Name))
+                if (!isValue && clear.Range is null && name.SequenceEqual(clear.Name))
                 {
                     cell.Clear(clear.Vector.Common);
                 }
@@ -122,12 +131,13 @@ internal sealed class PendingClears
         }
     }
 
-    /// <summary>The deletes of one key that reach beyond the applied vector.</summary>
+    /// <summary>The deletes of one key that are unswept, or reach beyond the applied vector.</summary>
     public List<PendingClear> Awaited(ushort partition, byte[] name, Func<ushort, Dot, bool> isApplied)
     {
         lock (_lock)
         {
-            return Of(partition).FindAll(clear => name.AsSpan().SequenceEqual(clear.Name) && IsAwaited(clear, partition, isApplied));
+            return Of(partition).FindAll(clear => name.AsSpan().SequenceEqual(clear.Name) &&
+                (clear.IsUnswept || IsAwaited(clear, partition, isApplied)));
         }
     }
 
@@ -210,7 +220,7 @@ internal sealed class PendingClears
             foreach ((ushort partition, List<PendingClear> clears) in
                 _clears.Where(of => of.Key == JournalEntry.EveryPartition || isHeld(of.Key)).ToArray())
             {
-                clears.RemoveAll(clear => clear.SaysNothing(isApplied, stable, isActive));
+                clears.RemoveAll(clear => !clear.IsUnswept && clear.SaysNothing(isApplied, stable, isActive));
                 Tidy(partition, clears);
             }
         }
@@ -221,12 +231,13 @@ internal sealed class PendingClears
     {
         lock (_lock)
         {
-            Of(partition).RemoveAll(isWithOwners);
+            Of(partition).RemoveAll(clear => !clear.IsUnswept && isWithOwners(clear));
             Tidy(partition, Of(partition));
         }
     }
 
-    /// <summary><c>n u32 x { partition u16 | length varint, name | stamp u64 | ClearVector }</c></summary>
+    /// <summary><c>n u32 x { partition u16 | length varint, name | stamp u64 | ClearVector }</c>; under <see cref="RangeFlag"/>,
+    /// <c>length varint, range | swept u8</c> follows.</summary>
     public void Write(RecordWriter writer)
     {
         lock (_lock)
@@ -234,11 +245,17 @@ internal sealed class PendingClears
             writer.WriteUInt32((uint)All.Count());
             foreach (PendingClear clear in All)
             {
-                writer.WriteUInt16(clear.Partition);
+                writer.WriteUInt16(clear.Range is null ? clear.Partition : (ushort)(clear.Partition | RangeFlag));
                 writer.WriteLength(clear.Name.Length);
                 writer.WriteBytes(clear.Name);
                 writer.WriteUInt64(clear.Stamp.Value);
                 clear.Vector.Write(writer);
+                if (clear.Range?.ToElement() is { } range)
+                {
+                    writer.WriteLength(range.Length);
+                    writer.WriteBytes(range);
+                    writer.WriteByte(clear.IsUnswept ? (byte)0 : (byte)1);
+                }
             }
         }
     }
@@ -251,7 +268,15 @@ internal sealed class PendingClears
             ushort partition = reader.ReadUInt16();
             byte[] name = reader.ReadBytes(reader.ReadLength()).ToArray();
             var stamp = new Stamp(reader.ReadUInt64());
-            clears.Add(new PendingClear(partition, name, ClearVector.Read(ref reader, source), stamp));
+            var clear = new PendingClear(partition, name, ClearVector.Read(ref reader, source), stamp);
+            if (!clear.IsOfEverything && partition >= RangeFlag)
+            {
+                var range = RangeTombstone.Read(reader.ReadBytes(reader.ReadLength()), clear.Vector.Common);
+                range.IsSwept = reader.ReadByte() != 0;
+                clear = PendingClear.OfRange((ushort)(partition - RangeFlag), name, range, stamp);
+            }
+
+            clears.Add(clear);
         }
 
         return clears;
@@ -271,6 +296,7 @@ internal sealed class PendingClears
         {
             _clears.Remove(partition);
             _isEmpty = _clears.Count == 0;
+            _mayHaveRanges &= !_isEmpty;
             Volatile.Write(ref _newest, _isEmpty ? 0 : _newest);
         }
     }
@@ -285,6 +311,14 @@ internal sealed record PendingClear(ushort Partition, byte[] Name, ClearVector V
 {
     public bool IsOfEverything => Partition == JournalEntry.EveryPartition;
 
+    /// <summary>The part of the collection that it deletes; null for all.</summary>
+    public RangeTombstone? Range { get; private init; }
+
+    public bool IsUnswept => Range is { IsSwept: false };
+
+    public static PendingClear OfRange(ushort partition, byte[] name, RangeTombstone range, Stamp stamp) =>
+        new(partition, name, new ClearVector(range.Vector), stamp) { Range = range };
+
     /// <summary>How far the delete of a key reaches into the writes of a node; it covers its own.</summary>
     public Stamp NewestBy(ushort node) =>
         Vector.Common.Entries.Where(entry => entry.Key.Node == node).Select(entry => entry.Value).DefaultIfEmpty().Max();
@@ -292,7 +326,7 @@ internal sealed record PendingClear(ushort Partition, byte[] Name, ClearVector V
     /// <summary>Whether it says all that an earlier delete of the same does.</summary>
     public bool Includes(PendingClear earlier) =>
         earlier.Partition == Partition && earlier.Stamp <= Stamp && earlier.Name.AsSpan().SequenceEqual(Name) &&
-        Vector.Includes(earlier.Vector);
+        Vector.Includes(earlier.Vector) && (Range is null || Range.ToElement().AsSpan().SequenceEqual(earlier.Range?.ToElement()));
 
     /// <summary>Whether it only says what is known without it.</summary>
     /// <param name="isApplied">Whether a dot is applied in a partition, or in all.</param>

@@ -297,6 +297,15 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return clear;
     }
 
+    /// <summary>Writes a range tombstone.</summary>
+    public void RemoveRange(KeyEntry entry, RangeTombstone range)
+    {
+        int token = BeginRecord(entry, RangeTombstone.Tag, range.ToElement());
+        range.Vector.Write(effects.Body.Reserve(range.Vector.EncodedLength));
+        EndRecord(token);
+        _hasRemoved = true;
+    }
+
     /// <summary>Writes an <see cref="OverwriteRecord"/>.</summary>
     public void Overwrite(KeyEntry entry, ReadOnlySpan<byte> element)
     {

@@ -35,6 +35,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     private readonly List<(CounterSlot Slot, Stamp Version)> _savedSlots = [];
     private readonly RecordWriter _indexWas = new(64);
     private readonly RecordWriter _indexIs = new(64);
+    private readonly List<KeyEntry> _trimmed = [];
     private readonly UndoSteps _undo = new();
     private Dictionary<KeyEntry, ulong> _changes = [];
 
@@ -70,6 +71,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         set => _undo.Room = _savedElements.Room = Body.Room = value;
     }
+
+    /// <summary>Has a call rolled back that conflicts with <see cref="HiddenRanges"/>; false if the change must stand.</summary>
+    public Predicate<KeyEntry>? AwaitSweep { get; set; }
 
     /// <summary>What was there before each step.</summary>
     public UndoSteps Steps => _undo;
@@ -231,7 +235,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _savedElements.WriteBytes(suffix);
         _savedElements.WriteBytes(old);
         int length = old.Length;
-        if (!at.TryOverwrite(head, payload))
+        if (entry.Elements!.Hidden is not null || !at.TryOverwrite(head, payload))
         {
             _savedElements.Truncate(savedAt);
             return false;
@@ -469,7 +473,19 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             _changes[step.Entry] = _changes.GetValueOrDefault(step.Entry) ^ step.Change;
         }
 
+        foreach (KeyEntry entry in _trimmed)
+        {
+            _changes[entry] = ulong.MaxValue;
+        }
+
         return _changes;
+    }
+
+    /// <summary>Notes a range tombstone, which changes a key before its digest.</summary>
+    public void NoteTrimmed(KeyEntry entry)
+    {
+        Touch(entry);
+        _trimmed.Add(entry);
     }
 
     /// <summary>Notes that something of a key has changed besides its records.</summary>
@@ -504,6 +520,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _savedElements.Clear();
         _checkAt = HeapRoom.AskFrom;
         _filling = -1;
+        _trimmed.Clear();
         Tombstones.Clear();
         Touched.Clear();
         Body.Clear();
@@ -569,6 +586,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     private void Derive(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
     {
+        if (entry.Elements!.Hidden?.Allow(entry.Elements, _types, suffix, was, state) == false && AwaitSweep?.Invoke(entry) != true)
+        {
+            entry.Elements.Hidden = null;
+        }
+
         DeriveDeadline(entry, suffix, was, state);
         if (_types.KindOf(suffix[0]) is { Index: not null } kind)
         {

@@ -103,6 +103,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the parked call is certain to be completed. If it is not after <see cref="Revoke"/>, it has no effect.</summary>
     public bool IsCommitted => Sliced is { IsCommitted: true };
 
+    /// <summary>Whether the call removes elements one by one, because it cannot wait for the sweep of its own range tombstone.</summary>
+    internal bool AvoidsRangeTombstones { get; set; }
+
     /// <summary>Whether the handler has asked to run in slices.</summary>
     internal bool WantsSlices { get; set; }
 
@@ -456,6 +459,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitState = null;
         WaitedMilliseconds = 0;
         HasWaitedForMemory = false;
+        AvoidsRangeTombstones = false;
         HasWaitedForPeers = false;
         WantsBarrier = false;
         HasRoom = null;

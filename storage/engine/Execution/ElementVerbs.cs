@@ -79,7 +79,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
 
         RecordState old = GetForWrite(entry, kind, element, suffix, ref at);
         long deadline = options.KeepDeadline ? old.Deadline : options.Deadline;
-        if (options.IfChanged && deltas.IsUnchanged(entry, kind, old, payload, deadline))
+        if (options.IfChanged && entry.Elements?.Hidden is null && deltas.IsUnchanged(entry, kind, old, payload, deadline))
         {
             return false;
         }
@@ -353,8 +353,8 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     }
 
     /// <summary>Walks from a suffix on.</summary>
-    public RecordCursor ScanFrom(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> suffix) =>
-        Open(entry, kind.Tag, suffix, reverse: false, fromEnd: false);
+    public RecordCursor ScanFrom(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> suffix, bool reverse = false) =>
+        Open(entry, kind.Tag, suffix, reverse, fromEnd: false);
 
     /// <summary>Walks from a position on.</summary>
     public ElementCursor ScanAt(KeyEntry entry, RecordKind kind, long index)

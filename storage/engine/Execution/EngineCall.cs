@@ -78,6 +78,8 @@ internal sealed class EngineCall : KeyspaceCall
         _values = new ValueVerbs(_deltas, _effects);
         _patches = new ValuePatches(context, _deltas, _effects);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
+        Ranges = new CallRanges(this, data, context, _deltas, _elements);
+        _effects.AwaitSweep = Ranges.AwaitSweep;
         Notices = new CallNotices(notifications);
         Reservations = new CallReservations(data.Reservations, Needs, Notices);
         BlindWrites = new CallBlindWrites(data, context, _deltas, _effects, _values, Needs, Notices);
@@ -192,6 +194,11 @@ internal sealed class EngineCall : KeyspaceCall
     public CallBlindWrites BlindWrites { get; }
 
     public CallExpiry Expiry { get; }
+
+    public CallRanges Ranges { get; }
+
+    /// <summary>Access to all elements, including those of hidden ranges.</summary>
+    public ElementVerbs Elements => _elements;
 
     public CallNames Names { get; }
 
@@ -456,7 +463,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override bool TryRunInSlices() => Reservations.WantsSlices = !_runsCommands;
 
     public override bool IsLarge(Key key) =>
-        Seen(key) is { Elements: { } elements, Value.IsVisible: false } && _data.LargeKeys.IsLarge(elements, IsAlone, _data.Memory.BytesMax);
+        SeenUnswept(key) is { Elements: { } elements, Value.IsVisible: false } && _data.LargeKeys.IsLarge(elements, IsAlone, _data.Memory.BytesMax);
 
     public override void TakeBackAll()
     {
@@ -519,34 +526,40 @@ internal sealed class EngineCall : KeyspaceCall
             Reservations.Check(key.Name);
         }
 
-        return Keys.Open(name, key, space, isReadOnly);
+        Key opened = Keys.Open(name, key, space, isReadOnly);
+        if (!_data.RangeSweeps.IsEmpty)
+        {
+            Ranges.CheckOpened(opened, key.Name);
+        }
+
+        return opened;
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public override KeyType? TypeOf(Key key) => Seen(key) is { } entry ? _types.TypeOf(entry) : null;
+    public override KeyType? TypeOf(Key key) => SeenUnswept(key) is { } entry ? _types.TypeOf(entry) : null;
 
-    public override long DeadlineOf(Key key) => Seen(key)?.Deadline ?? Cell.NoDeadline;
+    public override long DeadlineOf(Key key) => SeenUnswept(key)?.Deadline ?? Cell.NoDeadline;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override long Count(Key key, KeyType type)
     {
-        KeyEntry? entry = Seen(key);
+        KeyEntry? entry = SeenUnswept(key);
         if (entry is null || type.IsSingle)
         {
             return entry?.Value.IsVisible == true ? 1 : 0;
         }
 
-        long count = entry.Elements?.CountOf(type.Kind.Tag) ?? 0;
+        long count = Ranges.CountOf(entry, type.Kind);
         return count == 0 || type.ElementsExpired is null ? count : count - _elements.CountDue(entry, _moment);
     }
 
-    public override long CountOf(Key key, RecordKind kind) => Seen(key)?.Elements?.CountOf(kind.Tag) ?? 0;
+    public override long CountOf(Key key, RecordKind kind) => SeenUnswept(key) is { } entry ? Ranges.CountOf(entry, kind) : 0;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool TryGet(Key key, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {
         value = default;
-        KeyEntry? entry = Seen(key);
+        KeyEntry? entry = SeenUnswept(key);
         if (entry is null)
         {
             return false;
@@ -554,7 +567,7 @@ internal sealed class EngineCall : KeyspaceCall
 
         if (!IsSingle(kind))
         {
-            return _elements.TryGet(entry, kind, element, out value);
+            return Ranges.TryGet(entry, kind, element, out value);
         }
 
         if (!entry.Value.IsVisible)
@@ -569,7 +582,9 @@ internal sealed class EngineCall : KeyspaceCall
     public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element)
     {
         Invariant.That(!IsSingle(kind), "only elements are read write by write");
-        return Seen(key) is { } entry ? _elements.DotsOf(entry, kind, element) : [];
+        return SeenUnswept(key) is { } entry && !(entry.Elements?.Hidden?.CountOf(kind) > 0 && Ranges.AwaitSweep(entry))
+            ? _elements.DotsOf(entry, kind, element)
+            : [];
     }
 
     public override bool HasAllUpTo(Key key, Dot dot)
@@ -624,25 +639,31 @@ internal sealed class EngineCall : KeyspaceCall
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
-        Seen(key) is { } entry &&
+        SeenUnswept(key) is { } entry &&
         (IsSingle(kind) ? _values.Remove(entry, kind) : _elements.Remove(entry, kind, element));
 
     public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element)
     {
         Invariant.That(!IsSingle(kind), "final removals are of elements");
-        return Seen(key) is { } entry && _elements.Remove(entry, kind, element, isFinal: true);
+        return SeenUnswept(key) is { } entry && _elements.Remove(entry, kind, element, isFinal: true);
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk)
     {
-        KeyEntry? entry = Seen(key);
+        KeyEntry? entry = SeenUnswept(key);
         Invariant.That(entry is not null && walk is RecordCursor, "a walk stands on an element of an existing key");
         _elements.RemoveAt(entry, kind, (RecordCursor)walk);
     }
 
+    protected override long RangeTombstoneThreshold(Key key, RecordKind kind) =>
+        SeenUnswept(key) is { Elements: not null } entry ? Ranges.ThresholdOf(entry, kind) : long.MaxValue;
+
+    protected override void WriteRangeTombstone(Key key, RecordKind kind, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long count) =>
+        Ranges.Remove(SeenUnswept(key)!, kind, first, last, count);
+
     public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) =>
-        Seen(key) is { } entry && _elements.Amend(entry, kind, element, payload);
+        SeenUnswept(key) is { } entry && _elements.Amend(entry, kind, element, payload);
 
     public override void Memoize(Key key, RecordKind kind, int at, ReadOnlySpan<byte> derived)
     {
@@ -701,7 +722,7 @@ internal sealed class EngineCall : KeyspaceCall
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override void SetDeadline(Key key, long deadline)
     {
-        KeyEntry? entry = Seen(key);
+        KeyEntry? entry = SeenUnswept(key);
         if (entry is null)
         {
             // What would have made the key may be what is missing.
@@ -715,7 +736,7 @@ internal sealed class EngineCall : KeyspaceCall
     public override bool SetElementDeadline(Key key, RecordKind kind, ReadOnlySpan<byte> element, long deadline)
     {
         Invariant.That(!IsSingle(kind), "a key that is one record has the key's time to live");
-        return Seen(key) is { } entry && _elements.Expire(entry, kind, element, deadline);
+        return SeenUnswept(key) is { } entry && _elements.Expire(entry, kind, element, deadline);
     }
 
     public override void Copy(Key source, Key destination)
@@ -727,7 +748,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse) =>
-        Seen(key) is { Elements: not null } entry ? _elements.Scan(entry, kind, from, reverse) : NoElements.Cursor;
+        SeenUnswept(key) is { Elements: not null } entry ? Ranges.Scan(entry, kind, from, reverse) : NoElements.Cursor;
 
     public override ElementCursor? ScanInserted(Key key, RecordKind kind) =>
         Seen(key) is { Elements: not null } entry ? _elements.ScanInserted(entry, kind) : null;
@@ -742,7 +763,7 @@ internal sealed class EngineCall : KeyspaceCall
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override ElementCursor ScanAt(Key key, RecordKind kind, long index) =>
-        Seen(key) is { Elements: not null } entry ? _elements.ScanAt(entry, kind, index) : NoElements.Cursor;
+        SeenUnswept(key) is { Elements: not null } entry ? Ranges.ScanAt(entry, kind, index) : NoElements.Cursor;
 
     public override ElementCursor? Draw(Key key, RecordKind kind) =>
         Seen(key) is { Elements: not null } entry
@@ -750,13 +771,13 @@ internal sealed class EngineCall : KeyspaceCall
             : null;
 
     public override long RankOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
-        Seen(key) is { Elements: not null } entry ? _elements.RankOf(entry, kind, element) : 0;
+        SeenUnswept(key) is { Elements: not null } entry ? Ranges.RankOf(entry, kind, element) : 0;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override bool TryStream(
         Key key, RecordKind kind, ElementRange range, ElementAnswer answer, bool mayFollow)
     {
-        if (Seen(key) is not { Elements: { } elements } entry)
+        if (SeenUnswept(key) is not { Elements: { } elements } entry)
         {
             return false;
         }
@@ -773,25 +794,15 @@ internal sealed class EngineCall : KeyspaceCall
             return false;
         }
 
-        byte[]? first = FindFirst(key, kind, range);
-        if (ScanInserted(key, kind) is not null || !Needs.IsEmpty)
+        // Even from an end, the stream must not begin with rows that were deleted.
+        byte[]? first = key.ScanAt(kind, range.First, range.Reverse) is RecordCursor walk && walk.StepCounted() ? walk.Suffix : null;
+        if (Ranges.AwaitSweep(entry) || ScanInserted(key, kind) is not null || !Needs.IsEmpty)
         {
             return false;
         }
 
         _stream = _reader.OpenStream(entry, kind, first, range, answer);
         return true;
-    }
-
-    /// <summary>The suffix of the first element of a range; null for an end of the collection.</summary>
-    private byte[]? FindFirst(Key key, RecordKind kind, ElementRange range)
-    {
-        if (range.First == (range.Reverse ? CountOf(key, kind) - 1 : 0))
-        {
-            return null;
-        }
-
-        return ScanAt(key, kind, range.First) is RecordCursor walk && walk.StepCounted() ? walk.Suffix : null;
     }
 
     /// <summary>Hands over the rest of the answer, if it is to follow.</summary>
@@ -985,8 +996,20 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>The key's entry, or null when the table has none.</summary>
     public static KeyEntry? Find(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
 
-    /// <summary>The key's entry when a reader sees the key.</summary>
+    /// <summary>The key's entry when a reader sees the key. The call waits until its trimmed ranges are swept.</summary>
     private KeyEntry? Seen(Key key)
+    {
+        KeyEntry? entry = SeenUnswept(key);
+        if (entry is not null)
+        {
+            Ranges.AwaitSweep(entry);
+        }
+
+        return entry;
+    }
+
+    /// <summary>The same without waiting, for operations that allow for <see cref="HiddenRanges"/>.</summary>
+    private KeyEntry? SeenUnswept(Key key)
     {
         KeyEntry? entry = Find(key);
         if (entry is null || !entry.HasContent)

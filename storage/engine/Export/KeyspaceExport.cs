@@ -46,7 +46,13 @@ public sealed class KeyspaceExport
     private KeyspaceSnapshot? Take(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
     {
         KeyspaceSnapshot? snapshot = null;
-        _rounds.RunAtOneMoment(AtOnce, () => snapshot?.Open(_store), cancellation);
+        while (snapshot is null && HasAllData)
+        {
+            // The store has the elements of a trimmed range until they are swept.
+            _data.RangeSweeps.FinishAll();
+            _rounds.RunAtOneMoment(AtOnce, () => snapshot?.Open(_store), cancellation);
+        }
+
         return snapshot;
 
         void AtOnce(Action takeChanges)
@@ -55,7 +61,7 @@ public sealed class KeyspaceExport
             try
             {
                 takeChanges();
-                snapshot = HasAllData ? new KeyspaceSnapshot(_data, _context, _time) : null;
+                snapshot = HasAllData && _data.RangeSweeps.IsEmpty ? new KeyspaceSnapshot(_data, _context, _time) : null;
                 if (snapshot is not null && atMoment is not null)
                 {
                     Feed.Begin(atMoment(), snapshot.Passed);

@@ -134,6 +134,11 @@ internal sealed class ChunkJoins(
             Preload.Pin(entry);
         }
 
+        if (clear?.Range is not null)
+        {
+            return false;
+        }
+
         if (clear is not null && entry.Elements is { IsPaged: true })
         {
             Preload.NeedSurvivors(entry, clear.Vector.Common);
@@ -177,7 +182,8 @@ internal sealed class ChunkJoins(
     private bool TryClear(PendingClear clear)
     {
         context.Origins.Admit(clear.Vector.Largest);
-        int token = JournalEntry.BeginRecord(_body, clear.Partition, clear.Name, JournalEntry.ClearTag, default);
+        int token = JournalEntry.BeginRecord(
+            _body, clear.Partition, clear.Name, clear.Range is null ? JournalEntry.ClearTag : RangeTombstone.Tag, clear.Range?.ToElement());
         if (clear.IsOfEverything)
         {
             clear.Vector.Write(_body);
@@ -259,6 +265,7 @@ internal sealed class ChunkJoins(
             isNew |= clear is null || !IsKnown(clear);
             if (clear is not null)
             {
+                clear.Range?.KindIn(data.Types);
                 newest = Stamp.Max(newest, Stamp.Max(clear.Vector.Newest, clear.Stamp));
                 continue;
             }

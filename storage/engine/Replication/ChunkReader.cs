@@ -81,7 +81,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
             {
                 byte[]? next = null;
                 List<StoredElement> records = entry is null ? [] : _ranges.Read(entry, from, bytesMax, out next);
-                KeyChunk.Write(chunk, name, from, next, records);
+                KeyChunk.Write(chunk, name, from, next, data.RangeSweeps.Filter(name, records));
                 return next;
             }
         }

@@ -197,7 +197,7 @@ internal sealed class EntryApplier(
                 mayScan = true;
             }
             else if (Preload.NeedKey(records.Partition, records.Name) is { Elements.IsPaged: true } key &&
-                !JournalEntry.IsMoment(records, out _) && !OverwriteRecord.IsOfElements(records))
+                records.Tag != RangeTombstone.Tag && !JournalEntry.IsMoment(records, out _) && !OverwriteRecord.IsOfElements(records))
             {
                 mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key);
                 if (records.Tag == JournalEntry.ClearTag)
@@ -233,7 +233,8 @@ internal sealed class EntryApplier(
             {
                 _joins.Mention(records, dot, isOpen: entry.Stamp > entry.Closed);
                 KeyEntry key = data.Resident.GetOrAdd(records.Partition, records.Name);
-                if (records.Tag != JournalEntry.ClearTag && watches.IsWatched(records.Partition, dot))
+                bool isCell = records.Tag is not (JournalEntry.ClearTag or RangeTombstone.Tag);
+                if (isCell && watches.IsWatched(records.Partition, dot))
                 {
                     JoinWatched(key, records, dot);
                 }
@@ -242,7 +243,7 @@ internal sealed class EntryApplier(
                     _joins.Join(key, records, entry.Stamp, isReplay: false);
                 }
 
-                if (context.Faults.HasFlag(ReplicationFault.AttributeToRecord) && records.Tag != JournalEntry.ClearTag)
+                if (context.Faults.HasFlag(ReplicationFault.AttributeToRecord) && isCell)
                 {
                     _joins.Adopt(CellCodec.Read(records.Delta).Dots.Select(d => KeyValuePair.Create(d.Origin, d.Stamp)));
                 }

@@ -114,7 +114,7 @@ internal sealed class KeyCopies(
             lock (data.ShardOf(partition).Lock)
             {
                 List<StoredElement> found = entry is null ? [] : _ranges.Read(entry, record.ToArray(), next);
-                KeyChunk.Write(chunk, name, record, next, found);
+                KeyChunk.Write(chunk, name, record, next, data.RangeSweeps.Filter(name, found));
             }
         }
         finally
@@ -370,7 +370,7 @@ internal sealed class KeyCopies(
             case JournalEntry.ClearTag when OverwriteRecord.Is(record.Tag, record.Element):
                 ReportOverwrite(key, new OverwriteRecord(record.Element), take);
                 break;
-            case JournalEntry.ClearTag:
+            case JournalEntry.ClearTag or RangeTombstone.Tag:
                 take(origin, key, default);
                 break;
             default:

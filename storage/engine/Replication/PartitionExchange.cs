@@ -76,6 +76,8 @@ internal sealed class PartitionExchange(
     public bool IsBehind(ushort partition, VersionVector vector) =>
         context.Applied.IsBehind(partition, vector, context.Origin);
 
+    public bool IsSweeping(ushort partition) => data.RangeSweeps.HasIn(partition);
+
     public bool IsUneven => context.Applied.IsUneven;
 
     public bool HasOwnVector(ushort partition) => context.Applied.HasOwnVector(partition);

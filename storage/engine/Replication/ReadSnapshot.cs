@@ -101,6 +101,7 @@ internal sealed class ReadSnapshot(
         KeyEntry? live = data.ShardOf(copy.Partition).Find(copy.Hash, copy.Name);
         _bytes += (live ?? copy).Cost;
         if (_bytes > Limits.SnapshotBytesMax || live is { Elements.IsPaged: true } or { Doubt: not null } ||
+            data.RangeSweeps.Find(copy.Name) is not null ||
             (_bytes >= HeapRoom.AskFrom && !data.Room.Has(_bytes)))
         {
             _entries.Clear();
@@ -145,6 +146,7 @@ internal sealed class ReadSnapshot(
         for (JournalEntry.RecordEnumerator record = entry.Records; record.MoveNext();)
         {
             RecordCheck.Delta(data.Types, context.Origins, record.Tag, record.Element, record.Delta);
+            RecordFormat.Require(record.Tag != RangeTombstone.Tag, "a snapshot cannot be swept");
 
             // The record of an entry's wall-clock time names any of its keys.
             KeyEntry? copy = JournalEntry.IsMoment(record, out _) ? _entries.Values.First() : Find(data.Identify(record.Name));

@@ -21,6 +21,12 @@ internal static class RecordCheck
             return Stamp.Max(Clear(origins, delta), OverwriteRecord.Is(tag, element) ? OverwriteJoins.Check(types, element) : Stamp.Zero);
         }
 
+        if (tag == RangeTombstone.Tag)
+        {
+            RangeTombstone.Read(element, new VersionVector()).KindIn(types);
+            return Clear(origins, delta);
+        }
+
         RecordKind? kind = tag == StorageKeys.RegisterTag ? null : KindOf(types, tag);
         if (CellCodec.TryReadSimple(delta, out Dot single, out _, out ReadOnlySpan<byte> payload))
         {

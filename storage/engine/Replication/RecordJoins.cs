@@ -20,6 +20,7 @@ internal sealed class RecordJoins(
     private readonly KeyRange _ranges = new(data, reader);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly PurgingFlush _purge = new(data, context, reader, changes);
+    private readonly RangeJoins _trims = new(data, context);
     private OverwriteJoins? _overwrites;
     private bool _isReplay;
     private bool _isOfComparison;
@@ -47,6 +48,13 @@ internal sealed class RecordJoins(
         if (JournalEntry.IsMoment(record, out long moment))
         {
             _moment = moment;
+            return;
+        }
+
+        if (record.Tag == RangeTombstone.Tag)
+        {
+            var range = RangeTombstone.Read(record.Element, VersionVector.Read(record.Delta, out _));
+            _trims.Join(PendingClear.OfRange(entry.Partition, entry.Name, range, stamp), entry, Effects);
             return;
         }
 
@@ -110,7 +118,7 @@ internal sealed class RecordJoins(
             context.Applied.Mention(partition, dot);
         }
 
-        if (record.Tag == JournalEntry.ClearTag)
+        if (record.Tag is JournalEntry.ClearTag or RangeTombstone.Tag)
         {
             foreach ((Origin origin, Stamp stamp) in VersionVector.Read(record.Delta, out _).Entries)
             {
@@ -132,7 +140,7 @@ internal sealed class RecordJoins(
 
     /// <summary>Puts a joined record in place.</summary>
     public void Put(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state) =>
-        Effects.Set(entry, suffix, _deadlines.Shown(entry, suffix[0], state));
+        Effects.Set(entry, suffix, _deadlines.Shown(entry, suffix[0], Clears.MayHaveRanges ? _trims.Filter(Clears, entry, suffix, state) : state));
 
     /// <summary>Joins a delete of a key or of everything; a key that there is is resident.</summary>
     public void Clear(PendingClear clear)
@@ -143,8 +151,15 @@ internal sealed class RecordJoins(
             return;
         }
 
-        context.Remember(clear);
         Shard shard = data.ShardOf(clear.Partition);
+        if (clear.Range is { } range)
+        {
+            context.Mention(clear.Partition, range.Vector);
+            _trims.Join(clear, shard.Find(data.HashOf(clear.Name), clear.Name), Effects);
+            return;
+        }
+
+        context.Remember(clear);
         if (shard.Find(data.HashOf(clear.Name), clear.Name) is { } entry)
         {
             ClearKey(entry, clear.Vector.Common);

@@ -13,13 +13,15 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <para>
 /// A record is told by a <see cref="KeyChunk"/> that holds nothing else. A delete is told by a chunk of one record with
 /// the suffix <c>0x01 | of everything u8</c> and the content <c>stamp u64 | ClearVector</c>; that of everything has no
-/// name, and is told apart from those of partitions.
+/// name, and is told apart from those of partitions. A range tombstone has the suffix <c>0x01 0x02 | range</c>.
 /// </para>
 /// </summary>
 /// <remarks>Equal digests say nothing of removals. A node that adopted the vector without them would claim removals
 /// that it cannot carry out.</remarks>
 internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, KeyRange ranges)
 {
+    private const byte OfRange = 2;
+
     /// <summary>Whether there is any in a partition; the lock of its shard is held.</summary>
     public bool HasIn(ushort partition) => data.Tombstones.HasIn(partition) || context.Clears.HasIn(partition);
 
@@ -67,11 +69,13 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         }
 
         bool isOfEverything = only.Suffix is [_, 1];
-        RecordFormat.Require(isOfEverything ? chunk.Name.IsEmpty : only.Suffix is [_, 0], "a delete names no valid key");
+        RecordFormat.Require(isOfEverything ? chunk.Name.IsEmpty : only.Suffix is [_, 0] or [_, OfRange, ..], "a delete names no valid key");
         var reader = new RecordReader(only.Record);
         var stamp = new Stamp(reader.ReadUInt64());
         ClearVector vector = ClearVector.Read(reader.ReadRest());
-        return new PendingClear(isOfEverything ? JournalEntry.EveryPartition : partition, chunk.Name.ToArray(), vector, stamp);
+        return only.Suffix is [_, OfRange, .. var range]
+            ? PendingClear.OfRange(partition, chunk.Name.ToArray(), RangeTombstone.Read(range, vector.Common), stamp)
+            : new PendingClear(isOfEverything ? JournalEntry.EveryPartition : partition, chunk.Name.ToArray(), vector, stamp);
     }
 
     /// <summary>Deletes of everything.</summary>
@@ -83,7 +87,8 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
     {
         var writer = new RecordWriter();
         KeyChunk.WriteHead(writer, clear.Name, from: [], to: null, records: 1);
-        int token = KeyChunk.BeginRecord(writer, [JournalEntry.ClearTag, clear.IsOfEverything ? (byte)1 : (byte)0]);
+        byte[] scope = clear.Range is { } range ? [OfRange, .. range.ToElement()] : [clear.IsOfEverything ? (byte)1 : (byte)0];
+        int token = KeyChunk.BeginRecord(writer, [JournalEntry.ClearTag, .. scope]);
         writer.WriteUInt64(clear.Stamp.Value);
         clear.Vector.Write(writer);
         KeyChunk.EndRecord(writer, token);

@@ -58,6 +58,9 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <summary>Whether a checkpoint may have something to write of them, or to remove.</summary>
     public bool HasRuns => _runs is { IsInUse: true };
 
+    /// <summary>Trimmed ranges that clients do not see. Dropping them is safe: calls then wait for the sweep.</summary>
+    public HiddenRanges? Hidden { get; set; }
+
     /// <summary>Elements that stay in memory for calls that asked for them.</summary>
     public ElementPins Pins => _pins ??= new ElementPins();
 
@@ -253,6 +256,17 @@ internal sealed class Collection(ElementTree? tree = null)
         Tree.Remove(Tree.Find(suffix));
     }
 
+    /// <summary>Unloads the empty record of an element that the store has removed too. Not while the key is being written to it.</summary>
+    public void UnloadIfRemoved(byte[] suffix)
+    {
+        if (IsPaged && Tree.Find(suffix) is { IsValid: true, IsEmpty: true } at && !at.Has(ElementMarks.Dirty) && _pins?.Has(suffix) != true)
+        {
+            Tree.Remove(at);
+            _takenCount = Math.Min(_takenCount, Tree.Count);
+            TrimVersion += Volatile.Read(ref Scans) > 0 ? 1 : 0;
+        }
+    }
+
     /// <summary>Takes back all that was added to a resident collection without elements.</summary>
     public void RemoveAll() => (Tree, _visible, NextDeadline) = (new ElementTree(), default, Cell.NoDeadline);
 
@@ -287,6 +301,7 @@ internal sealed class Collection(ElementTree? tree = null)
             Tree,
             IsPaged,
             _stored,
+            Hidden,
             _visible,
             _pagedBytes,
             _removed,
@@ -307,6 +322,7 @@ internal sealed class Collection(ElementTree? tree = null)
         IsPaged = false;
         _residentRanges = null;
         _stored = null;
+        Hidden = null;
         Generation++;
         _visible = default;
         DigestSum = 0;
@@ -324,6 +340,7 @@ internal sealed class Collection(ElementTree? tree = null)
         IsPaged = before.IsPaged;
         _residentRanges = null;
         _stored = before.Stored;
+        Hidden = before.Hidden;
         Generation--;
         (_visible, _pagedBytes) = (before.Visible, before.PagedBytes);
 
@@ -664,6 +681,7 @@ internal sealed record CollectionContent(
     ElementTree Tree,
     bool IsPaged,
     StoredKeyFilter? Stored,
+    HiddenRanges? Hidden,
     ElementCounts Visible,
     long PagedBytes,
     RemovedElements? Removed,

@@ -115,6 +115,9 @@ internal sealed class KeyspaceData
     /// remembered as a vector, which every record that is joined in its partition has to pass.</summary>
     public int NamedRemovalsMax => ResidentElementsMax / 16;
 
+    /// <summary>Trimmed ranges whose elements have yet to be removed.</summary>
+    public RangeSweeps RangeSweeps { get; init; } = new();
+
     /// <summary>How collections larger than memory are divided.</summary>
     public RunRules Runs { get; }
 

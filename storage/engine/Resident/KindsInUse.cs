@@ -114,6 +114,7 @@ internal sealed class KindsInUse : IRecordKinds
     [
         new(PatchTag, PatchName, Hash: 0, IsInUse: false),
         new(InsertionOrderTag, "insertion order", Hash: 0, IsInUse: false),
+        new(RangeTombstone.Tag, "range tombstone", Hash: 0, IsInUse: false),
         new(SpaceFlushTag, "database flush", Hash: 0, IsInUse: false),
         new(NumberedTag, NumberedName, Hash: 0, IsInUse: false),
         .. _types.Kinds,

@@ -5,6 +5,7 @@ using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.Zsets;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
@@ -19,7 +20,8 @@ internal sealed class Sites : IAsyncDisposable
         [
             .. Enumerable.Range(1, count).Select(node => new KeyspaceRunner(
                 settings with { Node = (ushort)node }, new SortedStore(),
-                new StringsModule(), new KeysModule(), new BagModule(), new ListsModule(), new StreamsModule(), new FlushModule())),
+                new StringsModule(), new KeysModule(), new BagModule(), new ListsModule(), new StreamsModule(), new ZsetsModule(),
+                new FlushModule())),
         ];
         foreach (KeyspaceRunner site in All)
         {

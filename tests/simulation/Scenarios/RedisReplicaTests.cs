@@ -14,11 +14,13 @@ public sealed class RedisReplicaTests
 
     [TestMethod]
     [DataRow(Delivery.Stream, 8)]
+    [DataRow(Delivery.Stream, 3, 1)]
     [DataRow(Delivery.Exchange, 1)]
     [DataRow(Delivery.Unreliable, 2)]
-    public async Task SnapshotAndBacklog_OfOneNode_MakeARedisHoldWhatThatNodeShows(Delivery delivery, int seed)
+    public async Task SnapshotAndBacklog_OfOneNode_MakeARedisHoldWhatThatNodeShows(
+        Delivery delivery, int seed, int rangeTombstoneElements = int.MaxValue)
     {
-        using var cluster = new ScenarioCluster(delivery, seed: seed);
+        using var cluster = new ScenarioCluster(delivery, options => options with { RangeTombstoneElements = rangeTombstoneElements }, seed);
         var random = new Random(seed);
         var writes = new RandomWrites(random);
         foreach (SimulatedNode node in cluster.Nodes)
@@ -36,6 +38,7 @@ public sealed class RedisReplicaTests
         for (int round = 0; round < Rounds; round++)
         {
             Write(cluster, writes, random);
+            cluster.A.Keyspace.Data.RangeSweeps.FinishAll();
             Assert.IsNull(backlog.Ending, backlog.Ending);
             byte[] commands = new byte[backlog.Offset - cursor.Offset];
             await cursor.ReadAsync(commands, CancellationToken.None);

@@ -96,6 +96,26 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "ARDELRANGE K 2 9", "ARSET K 1 U", "COPY K L REPLACE", "PEXPIRE K T"),
     ];
 
+    /// <summary>Collections that are trimmed often. A member's score is unique, so the oracle knows what a range removes.</summary>
+    public static IReadOnlyList<Family> Trims() =>
+    [
+        new ElementFamily("window")
+        {
+            Add = static (client, key) => ["ZADD", key, client.Unique, "e" + client.Unique],
+            Remove = static (key, score) => ["ZREMRANGEBYSCORE", key, score, score],
+            List = static key => ["ZRANGE", key, "0", "-1"],
+            Read = static listing => listing.Texts.Select(member => (member, member[1..])),
+            Count = "ZCARD",
+        },
+        new MixedFamily(
+            "capped", "RPUSH K U V U U", "LPUSH K U U U", "LTRIM K 0 3", "LTRIM K 2 -3", "LSET K 1 U", "LINSERT K AFTER V U", "LPOP K",
+            "PEXPIRE K T", "RENAME K L"),
+        new MixedFamily(
+            "ranked", "ZADD K 1 a 2 b 3 c 4 U", "ZADD K GT 9 a 5 d", "ZADD K 0 c 7 b", "ZINCRBY K 3 d", "ZREMRANGEBYRANK K 0 1",
+            "ZREMRANGEBYSCORE K 2 5", "PEXPIRE K T", "DEL K"),
+        new MixedFamily("recent", "XADD K * f U", "XADD K * g U", "XADD K MAXLEN 2 * f U", "XTRIM K MAXLEN 0"),
+    ];
+
     /// <summary>Streams whose producers repeat themselves, and whose consumers give entries back.</summary>
     public static IReadOnlyList<Family> Producers() =>
     [

@@ -1,0 +1,38 @@
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>A walk that seeks past the <see cref="HiddenRanges"/> of a collection.</summary>
+internal sealed class SkippingCursor(
+    EngineCall call, ElementVerbs verbs, KeyEntry entry, RecordKind kind, HiddenRanges hidden, RecordCursor walk, bool reverse)
+    : RecordCursor(call, kind)
+{
+    private RecordCursor _walk = walk;
+
+    public override byte[] Suffix => _walk.Suffix;
+
+    public override ref readonly RecordState State => ref _walk.State;
+
+    public override void Resume(byte[] removed) => _walk.Resume(removed);
+
+    public override bool Step()
+    {
+        RangeTombstone? passed = null;
+        while (_walk.StepCounted())
+        {
+            if (hidden.RangeWith(_walk.Suffix) is not { } range)
+            {
+                return true;
+            }
+
+            // In reverse, the seek lands on the first element of the range.
+            if (range != passed)
+            {
+                (_walk, passed) = (verbs.ScanFrom(entry, Kind!, reverse ? range.From : range.To, reverse), range);
+            }
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,184 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>Removes the next few elements of a <see cref="RangeSweep"/>. The store is read without the key's lock. Nothing is journaled,
+/// because the tombstone is kept until a checkpoint has the result.</summary>
+internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCommit changes, EngineCall call)
+{
+    /// <summary>The bytes of the elements that are removed while a lock is held.</summary>
+    public const int BytesMax = 1024 * 1024;
+
+    private const int PageBytes = 64 * 1024;
+
+    private readonly CallTicket _ticket = new();
+    private readonly RecordWriter _suffix = new(64);
+
+    /// <summary>The elements that are visited while a lock is held.</summary>
+    public int Length { get; } = Math.Max(1, data.RangeSweeps.Threshold / 4);
+
+    /// <summary>Runs one slice, and completes the sweep after its last.</summary>
+    /// <param name="sweep">The sweep.</param>
+    /// <param name="emptied">Receives the empty records that stand for removed rows of a paged collection.</param>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    public void Run(RangeSweep sweep, List<(KeyEntry Entry, byte[] Suffix)> emptied)
+    {
+        try
+        {
+            while (TryRun(sweep, emptied) is { } missing)
+            {
+                reader.ReadAtOnce(missing);
+            }
+        }
+        finally
+        {
+            _ticket.Finish();
+        }
+    }
+
+    /// <returns>What has to be read first; null when the slice is done.</returns>
+    private ColdRequest? TryRun(RangeSweep sweep, List<(KeyEntry, byte[])> emptied)
+    {
+        (Shard shard, ulong hash) = (data.ShardOf(sweep.Partition), data.HashOf(sweep.Name));
+        lock (shard.Lock)
+        {
+            call.Begin(Moment.At(-1), dot: default, readOnly: true, _ticket);
+            KeyEntry? entry = shard.Find(hash, sweep.Name);
+            if (entry?.Elements is { } elements)
+            {
+                sweep.Pins.Pin(entry);
+                Sweep(sweep, entry, elements, emptied);
+            }
+            else if (entry is null && shard.MayHaveCold(hash))
+            {
+                call.Needs.Add(new ColdKey(hash, sweep.Partition, sweep.Name));
+            }
+            else
+            {
+                data.RangeSweeps.Complete(sweep);
+            }
+
+            call.End();
+            return call.Needs.IsEmpty ? null : call.Needs.For(_ticket);
+        }
+    }
+
+    private void Sweep(RangeSweep sweep, KeyEntry entry, Collection elements, List<(KeyEntry, byte[])> emptied)
+    {
+        (byte[] from, byte[] to) = sweep.Rest;
+        List<StoredElement> records = Read(entry, from, to, out byte[]? next);
+        bool isByIndex = from[0] != sweep.Kind.Tag;
+        records = isByIndex ? Resolve(entry, sweep.Kind, records) : records;
+        if (!call.Needs.IsEmpty)
+        {
+            return;
+        }
+
+        // A sweep that is not hidden may remove the elements of those that are.
+        HiddenRanges? hidden = elements.Hidden?.Sweeps.Contains(sweep) == true ? elements.Hidden : null;
+        elements.Hidden = null;
+        int removed = Remove(sweep, entry, records, emptied);
+        (elements.Hidden, sweep.Remaining, sweep.Refusal) = (hidden, sweep.Remaining - removed, null);
+        if (elements.IsPaged && removed == records.Count)
+        {
+            elements.ResidentRanges.Add(from, next ?? to);
+        }
+
+        // Clients were notified with the tombstone. As with expiry, only Redis replicas have to be told now.
+        changes.Conclude(call.Effects, ChangeCause.Expiry);
+        if (next is not null)
+        {
+            sweep.Rest = (next, to);
+        }
+        else if (isByIndex && hidden is null && ((elements.HasCounters && !sweep.Tombstone.WithCounters) || entry.Doubt is not null))
+        {
+            // A concurrent increment moves an element in the index, and a doubted deadline takes it out.
+            sweep.Rest = ([sweep.Kind.Tag], [(byte)(sweep.Kind.Tag + 1)]);
+        }
+        else
+        {
+            elements.Hidden = hidden?.Without(sweep);
+            data.RangeSweeps.Complete(sweep);
+        }
+    }
+
+    /// <summary>Reads the records of a slice, which ends with its page at the latest.</summary>
+    private List<StoredElement> Read(KeyEntry entry, byte[] from, byte[] to, out byte[]? next)
+    {
+        List<StoredElement> records = [];
+        next = null;
+        ElementPage? page = entry.Elements!.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, PageBytes) : null;
+        if (!call.Needs.IsEmpty)
+        {
+            return records;
+        }
+
+        next = page is not null && page.High.AsSpan().SequenceCompareTo(to) < 0 ? page.High : null;
+        RecordCursor walk = call.Elements.ScanFrom(entry, call.KindOf(from[0])!, from);
+        for (long visited = 0, bytes = 0; walk.Step() && walk.Suffix is var suffix && suffix.AsSpan().SequenceCompareTo(next ?? to) < 0; visited++)
+        {
+            if (visited == Length || bytes >= BytesMax)
+            {
+                next = suffix;
+                break;
+            }
+
+            if (walk.State is { IsEmpty: false } state)
+            {
+                records.Add(new StoredElement(suffix, state));
+                bytes += suffix.Length + state.Cost;
+            }
+        }
+
+        // The walk may have asked for the page after this one.
+        call.Needs.Clear();
+        return records;
+    }
+
+    /// <summary>Finds the elements of index entries.</summary>
+    private List<StoredElement> Resolve(KeyEntry entry, RecordKind kind, List<StoredElement> entries) => entries.ConvertAll(indexed =>
+    {
+        Collection elements = entry.Elements!;
+        ElementSuffix.Write(_suffix, kind, indexed.Suffix.AsSpan(1 + kind.Index!.NameOffset!.Value));
+        byte[] suffix = _suffix.ToArray();
+        ElementTree.Position at = elements.Tree.Find(suffix);
+        if (!elements.Knows(at, suffix))
+        {
+            call.Needs.Add(new ColdElement(entry, elements, elements.Generation, suffix));
+        }
+
+        return new StoredElement(suffix, at.IsValid ? at.State : default);
+    });
+
+    /// <returns>The number of elements that are gone.</returns>
+    private int Remove(RangeSweep sweep, KeyEntry entry, List<StoredElement> records, List<(KeyEntry, byte[])> emptied)
+    {
+        (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
+        try
+        {
+            foreach ((byte[] suffix, RecordState state) in records)
+            {
+                if (sweep.Tombstone.TryRemove(sweep.Kind, suffix, state, out RecordState left))
+                {
+                    ElementTree.Position at = elements.Tree.Find(suffix);
+                    effects.SetElement(entry, suffix, at.IsValid ? at : elements.Load(suffix, state), state, left);
+                    removed += left.IsVisible ? 0 : 1;
+                }
+            }
+
+            for (int step = 0; elements.IsPaged && step < effects.Steps.Count; step++)
+            {
+                emptied.Add((entry, effects.SuffixOf(effects.Steps[step]).ToArray()));
+            }
+
+            return removed;
+        }
+        catch (OutOfMemoryException)
+        {
+            effects.Undo();
+            throw;
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Replication;
+
+/// <summary>Joins range tombstones from peers and from the journal. That reads no element, and leaves them to the sweep.</summary>
+internal sealed class RangeJoins(KeyspaceData data, CausalContext context)
+{
+    /// <summary>Resumes the sweeps that the last checkpoint lists as unfinished.</summary>
+    public void Resume()
+    {
+        foreach (PendingClear clear in context.Clears.Partitions.SelectMany(context.Clears.In).Where(static clear => clear.IsUnswept))
+        {
+            data.RangeSweeps.Add(SweepOf(clear), entry: null);
+        }
+    }
+
+    /// <param name="clear">The tombstone.</param>
+    /// <param name="entry">Its key, which is locked; null if it is absent.</param>
+    /// <param name="effects">Learns that the key has changed.</param>
+    public void Join(PendingClear clear, KeyEntry? entry, CallEffects effects)
+    {
+        RangeSweep sweep = SweepOf(clear);
+        sweep.Tombstone.IsSwept = entry?.Elements is null;
+        context.Clears.Add(clear);
+        if (entry?.Elements is not { } elements)
+        {
+            return;
+        }
+
+        if (elements.DigestSum == sweep.Tombstone.Digest && entry.Doubt is null && HiddenRanges.TryAdd(elements, sweep) &&
+            elements.Hidden!.AreAllOf(elements, data.Types))
+        {
+            elements.Hidden = null;
+        }
+
+        effects.NoteTrimmed(entry);
+        data.RangeSweeps.Add(sweep, entry);
+    }
+
+    /// <summary>Applies tombstones to a joined record, which may have arrived after them or moved behind their sweep.</summary>
+    public RecordState Filter(PendingClears clears, KeyEntry entry, ReadOnlySpan<byte> suffix, RecordState state)
+    {
+        if (clears.HasIn(entry.Partition) && data.Types.KindOf(suffix[0]) is RecordKind kind)
+        {
+            foreach (PendingClear clear in clears.Awaited(entry.Partition, entry.Name, context.IsSettled))
+            {
+                state = clear.Range is { } range && range.TryRemove(kind, suffix, state, out RecordState left) ? left : state;
+            }
+        }
+
+        return state;
+    }
+
+    private RangeSweep SweepOf(PendingClear clear) => new(clear.Partition, clear.Name, clear.Range!, clear.Range!.KindIn(data.Types));
+}
