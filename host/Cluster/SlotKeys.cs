@@ -7,7 +7,7 @@ using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Cluster;
 
-/// <summary>Finds the keys of slots. Keys lie in the order of their hashes, so that takes a walk over all.</summary>
+/// <summary>Finds the keys of slots. Keys are ordered by partition, so only the partitions of the slots are scanned.</summary>
 internal static class SlotKeys
 {
     /// <summary>Keys that one step of a walk looks at, while others wait.</summary>
@@ -17,17 +17,24 @@ internal static class SlotKeys
     public static void Visit(KeyspaceCall keyspace, SlotSet slots, Action<byte[]> visit)
     {
         ulong cursor = 0;
-        do
+        foreach (ushort partition in Enumerable.Range(0, Limits.Slots).Where(slots.Contains).Select(slot => KeyAddress.PartitionOfSlot((ushort)slot)))
         {
-            cursor = keyspace.ScanKeys(cursor, long.MaxValue, (name, _) =>
+            for (cursor = Math.Max(cursor, ScanCursor.StartOf(partition)); cursor < ScanCursor.StartOf(partition + 1);)
             {
-                if (slots.Contains(KeyAddress.SlotOf(name)))
+                if ((cursor = keyspace.ScanKeys(cursor, Step, Filter)) == 0)
                 {
-                    visit(name.ToArray());
+                    return;
                 }
-            });
+            }
         }
-        while (cursor != 0);
+
+        void Filter(ReadOnlySpan<byte> name, KeyType type)
+        {
+            if (slots.Contains(KeyAddress.SlotOf(name)))
+            {
+                visit(name.ToArray());
+            }
+        }
     }
 
     /// <summary>Counts the keys of each slot in all databases, step by step, while clients are served.</summary>
