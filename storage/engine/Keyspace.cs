@@ -811,7 +811,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Objects.Load(_store);
         if (state is not null)
         {
-            new StoreMigration(_data, _store, _rounds.BatchBytes, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);
+            new StoreMigration(_data, _store, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);
         }
 
         recovery.LoadPartitions(_store);

@@ -18,16 +18,19 @@ internal sealed class SortedFiles
     /// and all partitions have the same kinds of values.</summary>
     private const int PlainLoadsMax = 15;
 
+    /// <summary>Files of one bulk load. Rows with different first bytes share one until it has <see cref="PartBytesMin"/>.</summary>
+    private const int PartsMax = 4;
+    private const int PartBytesMin = 256 * 1024;
+
     private readonly Database _db;
     private readonly string _file;
-
-    /// <summary>Takes what follows the first rows of a bulk load.</summary>
-    private readonly string _rest;
-    private int _plainLoads;
+    private readonly string[] _parts;
+    private readonly int[] _plainLoads = new int[byte.MaxValue + 1];
 
     public SortedFiles(Database db, string directory)
     {
-        (_db, _file, _rest) = (db, Path.Combine(directory, "incoming"), Path.Combine(directory, "incoming-rest"));
+        (_db, _file) = (db, Path.Combine(directory, "incoming"));
+        _parts = [_file, _file + "-rest", .. Enumerable.Range(2, PartsMax - 2).Select(part => $"{_file}-{part}")];
 
         // A crash may have left them, and as second names of files in use.
         TryRemove();
@@ -74,7 +77,7 @@ internal sealed class SortedFiles
         }
     }
 
-    /// <summary>Makes a batch a part of the store, for good. The rows that share their first byte with its first get a file of their own:
+    /// <summary>Makes a batch a part of the store, for good. Many rows with the same first byte get a file of their own:
     /// where it lies between no others it goes to the last level at once, and is not merged.</summary>
     /// <exception cref="RocksDbException">It is not.</exception>
     public void Load(WriteBatch batch)
@@ -87,20 +90,16 @@ internal sealed class SortedFiles
         try
         {
             WriteBatch.RowEnumerator rows = batch.GetEnumerator();
-            if (!rows.MoveNext())
+            int parts = 0;
+            for (bool hasMore = rows.MoveNext(); hasMore; parts++)
             {
-                return;
+                hasMore = WritePart(_parts[parts], ref rows, bytesMin: parts == 0 ? 0 : parts < PartsMax - 1 ? PartBytesMin : long.MaxValue);
             }
 
-            bool compresses = _plainLoads-- <= 0;
-            bool hasRest = WriteWhile(_file, ref rows, rows.Current.Key[..Math.Min(1, rows.Current.Key.Length)], compresses, out bool hasShrunk);
-            _plainLoads = compresses ? hasShrunk ? 0 : PlainLoadsMax : _plainLoads;
-            if (hasRest)
+            if (parts > 0)
             {
-                WriteWhile(_rest, ref rows, prefix: [], compresses: true, out _);
+                _db.Ingest(_parts[..parts]);
             }
-
-            _db.Ingest(hasRest ? [_file, _rest] : [_file]);
         }
         finally
         {
@@ -108,22 +107,29 @@ internal sealed class SortedFiles
         }
     }
 
-    /// <returns>Whether there is a row that does not begin so.</returns>
-    private bool WriteWhile(string file, scoped ref WriteBatch.RowEnumerator rows, ReadOnlySpan<byte> prefix, bool compresses, out bool hasShrunk)
+    private static byte TableOf(in BatchRow row) => row.Key.IsEmpty ? (byte)0 : row.Key[0];
+
+    /// <returns>Whether rows are left.</returns>
+    private bool WritePart(string file, scoped ref WriteBatch.RowEnumerator rows, long bytesMin)
     {
+        byte table = TableOf(rows.Current);
+        ref int plainLoads = ref _plainLoads[table];
+        bool compresses = plainLoads-- <= 0;
         Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
         using SortedFileWriter writer = _db.CreateFileWriter(compresses);
         writer.Open(file);
         (bool hasMore, long bytes) = (true, 0);
-        for (; hasMore && rows.Current.Key.StartsWith(prefix); hasMore = rows.MoveNext())
+        for (; hasMore && (TableOf(rows.Current) == table || bytes < bytesMin); hasMore = rows.MoveNext())
         {
             BatchRow row = rows.Current;
             writer.Write(row.Operation, new RowKey(row.Key, buffer).Bytes, row.Value);
+            table = TableOf(row);
             bytes += row.Key.Length + row.Value.Length;
         }
 
         writer.Finish();
-        hasShrunk = writer.FileBytes < bytes - (bytes / 16);
+        bool isWorthCompressing = bytes < PartBytesMin || writer.FileBytes < bytes - (bytes / 16);
+        plainLoads = !compresses ? plainLoads : isWorthCompressing ? 0 : PlainLoadsMax;
         return hasMore;
     }
 
@@ -148,8 +154,7 @@ internal sealed class SortedFiles
     {
         try
         {
-            File.Delete(_file);
-            File.Delete(_rest);
+            Array.ForEach(_parts, File.Delete);
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -70,7 +70,7 @@ public sealed class StoreMigrationTests : IAsyncDisposable
         Assert.IsTrue(crashes.Exists(crash => MigrationCursor.Find(crash) is { Suspended.Length: > 0 }), "a batch ends within a collection");
         foreach ((int batch, SortedStore crash) in crashes.Index())
         {
-            Assert.AreEqual(6, crash.Get(StorageKeys.State)![0], "older versions refuse it");
+            Assert.AreEqual(batch == 0 ? 5 : 6, crash.Get(StorageKeys.State)![0], "older versions refuse it before any row changes");
             Assert.AreEqual(expected, Dump(Migrate(crash, 1 << random.Next(10, 18))), $"after batch {batch}");
         }
     }
@@ -161,7 +161,7 @@ public sealed class StoreMigrationTests : IAsyncDisposable
     {
         KeyspaceData data = _runner.Keyspace.Data;
         data.Objects.Load(store);
-        new StoreMigration(data, store, batchBytes, (done, total) => advance?.Invoke(done, total), _runner.Time, NullLogger.Instance)
+        new StoreMigration(data, store, (done, total) => advance?.Invoke(done, total), _runner.Time, NullLogger.Instance) { BatchBytes = batchBytes }
             .Run(CheckpointState.Read(store.Get(StorageKeys.State)));
         return store;
     }

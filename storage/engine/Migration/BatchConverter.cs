@@ -9,6 +9,9 @@ namespace Marekvs.Storage.Engine.Migration;
 /// made like any other.</summary>
 internal sealed class BatchConverter(KeyspaceData data, IStore store, long hashSeed, WriteBatch batch, long batchBytes)
 {
+    /// <summary>About what converting a row allocates besides copies of its value.</summary>
+    private const int RowGarbageBytes = 512;
+
     private readonly KeyConverter _key = new(data, batch);
     private readonly SortedDictionary<int, Slice> _slices = [];
     private readonly RecordWriter _row = new();
@@ -69,6 +72,7 @@ internal sealed class BatchConverter(KeyspaceData data, IStore store, long hashS
 
             _key.Add(suffix, scan.Value);
             RowsRead++;
+            data.Room.Pace(RowGarbageBytes + (2L * scan.Value.Length));
             if (!scan.MoveNext())
             {
                 return false;

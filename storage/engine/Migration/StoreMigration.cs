@@ -9,7 +9,7 @@ namespace Marekvs.Storage.Engine.Migration;
 /// <summary>
 /// Converts a store of format 1 or 2 in place, before the journal is replayed.
 /// <list type="number">
-/// <item>One batch raises the version, so that older programs refuse the store, and writes the cursor.</item>
+/// <item>The cursor is written. Then the version is raised, so that older programs refuse the store.</item>
 /// <item>Each further batch holds converted rows together with the cursor behind them.</item>
 /// <item>Legacy records before the cursor are deleted along the way, and the store frees their disk space.</item>
 /// <item>The remaining legacy rows are deleted, and then the cursor.</item>
@@ -18,14 +18,17 @@ namespace Marekvs.Storage.Engine.Migration;
 /// </summary>
 /// <param name="data">The empty keyspace, with its object IDs loaded.</param>
 /// <param name="store">The store.</param>
-/// <param name="batchBytes">The size of a batch, which bounds the memory used.</param>
 /// <param name="advance">Is told estimated bytes done and in total; it may throw to stop the migration.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">Receives the progress.</param>
-internal sealed class StoreMigration(KeyspaceData data, IStore store, long batchBytes, Action<long, long> advance, TimeProvider time, ILogger logger)
+internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<long, long> advance, TimeProvider time, ILogger logger)
 {
     /// <summary>Disk space is freed whenever one part in this many of the store is converted.</summary>
     private const int ReclaimSteps = 16;
+
+    private const int HeapShare = 6;
+    private const int LoadBytesMax = 64 * 1024 * 1024;
+    private const int CommitBytes = 256 * 1024;
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
@@ -36,6 +39,9 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, long batch
     private long _totalBytes;
     private long _rowsRead;
     private long _loggedAt;
+
+    /// <summary>The size of a batch, which bounds the memory used. A bulk load makes files of this size, and the heap is still empty.</summary>
+    public long BatchBytes { get; init; } = store.CanLoad ? Math.Min(data.Room.Capacity / HeapShare, LoadBytesMax) : CommitBytes;
 
     /// <summary>Starts or continues the migration, if the store needs it.</summary>
     /// <exception cref="StorageException">The store failed; the next start continues.</exception>
@@ -57,6 +63,7 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, long batch
 
         logger.LogInformation(
             "Migrating the store to data format 3: {Done} of {Keys} keys done. Older versions cannot open it afterwards.", cursor.Keys, _totalKeys);
+        Report();
         Convert((long)state.HashSeed);
         DeleteBefore([LegacyLayout.End]);
         Reclaim();
@@ -83,8 +90,6 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, long batch
     private void Begin(CheckpointState state, SortedSet<int> spaces)
     {
         var row = new RecordWriter();
-        state.Write(row);
-        _batch.Put(StorageKeys.State, row.Written);
         _cursor.Write(_batch);
 
         // A node remembers that it has had keys in a space, even if none is left.
@@ -94,24 +99,27 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, long batch
             _batch.Put(StorageKeys.Slice(space, partition: 0), row.Written);
         }
 
+        Load();
+        state.Write(row);
+        _batch.Put(StorageKeys.State, row.Written);
         Commit();
     }
 
     private void Convert(long hashSeed)
     {
-        var converter = new BatchConverter(data, store, hashSeed, _batch, batchBytes);
-        for (long duplicated = 0; _cursor.Next[0] != LegacyLayout.End; Report())
+        var converter = new BatchConverter(data, store, hashSeed, _batch, BatchBytes);
+        for (long duplicated = 0, size = _totalBytes; _cursor.Next[0] != LegacyLayout.End; Report())
         {
             (_cursor, _rowsRead) = (converter.Fill(_cursor), converter.RowsRead);
             _cursor.Write(_batch);
             data.Objects.Write(_batch);
             duplicated += _batch.ByteCount;
             Load();
-            if (duplicated >= _totalBytes / ReclaimSteps && _cursor.Next[0] == LegacyLayout.Records)
+            if (Math.Max(duplicated, store.SizeBytes - size) >= _totalBytes / ReclaimSteps && _cursor.Next[0] == LegacyLayout.Records)
             {
                 DeleteBefore(_cursor.Next);
                 Reclaim();
-                duplicated = 0;
+                (duplicated, size) = (0, store.SizeBytes);
             }
         }
 
