@@ -175,6 +175,7 @@ internal sealed class BulkLoader(
         lock (shard.Lock)
         {
             Array.ForEach(partition.Added, added => data.AddStored(added.Space, partition.Partition, added.Slice));
+            data.Partitions.BoundByClock(partition.Partition);
             partition.Hashes.ForEach(shard.NoteStored);
             shard.StoreVersion++;
 

@@ -127,7 +127,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         ];
         _changes = new ChangeCommit(_data, _notifications);
         var expiry = new Expiry(_context, _changes);
-        var commit = new CallCommit(_data, _context, journal, _tombstones, _changes, expiry, options.EntryBytesMax);
+        var commit = new CallCommit(_data, _context, journal, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);
         var history = new WriteHistory(_data, _context, journal, _reader, _tombstones, _changes, _waits.Arrivals);
         History = history;
@@ -184,7 +184,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
             () => Backup.Retained != long.MaxValue || _changes.Propagate is not null, applyLock);
         _whenFailed = Task.WhenAny(journal.WhenFailed, _rounds.WhenStoreFailed);
-        var tasks = new UpkeepTasks(_waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner));
+        var flushes = new FlushSweeper(
+            _data, _context.Clears, _reader, _tombstones, _changes, options.RunsInline ? null : () => _rounds.RunAsync(flush: false, CancellationToken.None));
+        _data.Unswept.Sweeper = flushes;
+        var tasks = new UpkeepTasks(flushes, _waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner));
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
             logger);
@@ -832,6 +835,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         // Before the replay, which needs not look up what the store surely has not.
         _learner.LearnIfDue();
         Replay(recovery);
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        {
+            _data.Partitions.BoundByClock(partition);
+        }
+
         _context.IsReplaying = false;
         _sliced.Recover();
         _incarnations.Open();

@@ -87,8 +87,7 @@ internal sealed class Recovery(
                 Adopt(record.Delta);
                 return;
             case JournalEntry.ClearTag when record.Partition == JournalEntry.EveryPartition:
-                _joins.ClearEverything(ClearVector.Read(record.Delta), dot.Stamp);
-                changes.Conclude(_joins.Effects, ChangeCause.Replay);
+                Flush(ClearVector.Read(record.Delta), dot);
                 return;
         }
 
@@ -118,6 +117,14 @@ internal sealed class Recovery(
             _joins.Join(entry, record, dot.Stamp, isReplay: isOwn);
             changes.Conclude(_joins.Effects, ChangeCause.Replay);
         }
+    }
+
+    private void Flush(ClearVector clear, Dot dot)
+    {
+        var locks = new ShardLocks(data.Shards);
+        locks.Enter(locks.All);
+        _joins.ClearEverything(clear, dot.Stamp, isOwn: dot.Origin.Node == context.Origin.Node);
+        locks.Leave(locks.All);
     }
 
     private void Adopt(ReadOnlySpan<byte> delta)

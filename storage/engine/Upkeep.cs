@@ -26,6 +26,7 @@ internal sealed class Upkeep : IDisposable
     private readonly bool _runsInline;
     private readonly BackgroundRounds _upkeep;
     private readonly BackgroundRounds _checkpoints;
+    private readonly BackgroundRounds _flushes;
     private readonly QuietCollection _collection;
     private ITimer? _tick;
     private long _tickedEnd;
@@ -51,6 +52,7 @@ internal sealed class Upkeep : IDisposable
             Here(tasks.Partitions.Sweep), Here(tasks.Learner.LearnIfDue), Here(LayToRest), Here(ReviewEviction),
             () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Scrub.Work));
         _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync, Here(rounds.ReclaimIfDue));
+        _flushes = new BackgroundRounds(logger, tasks.Flushes.SweepAllAsync);
         _collection = collection;
     }
 
@@ -67,6 +69,7 @@ internal sealed class Upkeep : IDisposable
     /// <summary>One round, and a checkpoint if one is due.</summary>
     public async Task RunAsync()
     {
+        await _flushes.RunAsync().ConfigureAwait(false);
         await _upkeep.RunAsync().ConfigureAwait(false);
         await CheckpointIfDueAsync().ConfigureAwait(false);
     }
@@ -74,6 +77,7 @@ internal sealed class Upkeep : IDisposable
     /// <summary>Ends with the rounds under way.</summary>
     public async Task EndAsync()
     {
+        await Task.WhenAll(_flushes.EndAsync(), _tasks.Flushes.EndAsync()).ConfigureAwait(false);
         await _upkeep.EndAsync().ConfigureAwait(false);
         await _checkpoints.EndAsync().ConfigureAwait(false);
     }
@@ -96,6 +100,7 @@ internal sealed class Upkeep : IDisposable
     {
         SetPace();
         _collection.Look();
+        _ = _flushes.RunAsync();
         _ = _upkeep.RunAsync();
         _ = CheckpointIfDueAsync();
     }
@@ -155,6 +160,7 @@ internal sealed class Upkeep : IDisposable
 }
 
 /// <summary>What is done in every round.</summary>
+/// <param name="Flushes">Finishes the flushes of peers.</param>
 /// <param name="Arrivals">Lets calls look again that wait for what other nodes wrote.</param>
 /// <param name="Tombstones">Forgets what records hold that no reader sees.</param>
 /// <param name="Partitions">Removes partitions that were given up.</param>
@@ -163,5 +169,5 @@ internal sealed class Upkeep : IDisposable
 /// <param name="Scrub">Checks digests.</param>
 /// <param name="Cache">Empties the cache of the store.</param>
 internal sealed record UpkeepTasks(
-    ArrivalWaits Arrivals, TombstoneSweeper Tombstones, PartitionSweeper Partitions, StoredKeyLearner Learner, Reaper Reaper,
+    FlushSweeper Flushes, ArrivalWaits Arrivals, TombstoneSweeper Tombstones, PartitionSweeper Partitions, StoredKeyLearner Learner, Reaper Reaper,
     DigestScrub Scrub, StoreCache Cache);

@@ -42,7 +42,7 @@ internal sealed class Simulation : IDisposable
         }
 
         _chaos = new Chaos(_cluster, _random, options.LosesDisks, options.StartsAlone);
-        _workload = new Workload(_random, _oracle, _cluster.Trace, flushes: _random.Next(4) == 0 && !options.IsNarrow)
+        _workload = new Workload(_random, _oracle, _cluster.Trace, flushes: (_random.Next(4) == 0 && !options.IsNarrow) || options.HasFlushes)
         {
             Families = options.HasScripts ? Workload.Scripted(compares: !options.HasOnlyStreams)
                 : options.IsNarrow ? Workload.Few()

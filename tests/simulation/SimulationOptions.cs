@@ -52,6 +52,9 @@ internal sealed record SimulationOptions
     /// </summary>
     public bool IsCold { get; init; }
 
+    /// <summary>Whether clients flush in any case; otherwise they do in one seed of four.</summary>
+    public bool HasFlushes { get; init; }
+
     /// <summary>Records above which a collection is rewritten in slices.</summary>
     public int? LargeKeyRecords { get; init; }
 

@@ -416,13 +416,23 @@ internal sealed class AppliedTable
         }
     }
 
-    /// <summary>Whether more is applied in a partition than a vector says that covers what all have in common.</summary>
-    public bool IsBeyond(ushort partition, VersionVector vector)
+    /// <summary>What is applied or was heard of in a partition; null if that is just <see cref="Base"/>.</summary>
+    public VersionVector? SeenIn(ushort partition)
     {
         lock (_lock)
         {
-            bool isUneven = _ahead[partition] is not null || _gaps.Count > 0 || _detached.Contains(partition);
-            return isUneven && VectorOf(partition).Entries.Any(entry => entry.Value > vector[entry.Key]);
+            if (_ahead[partition] is null && _gaps.Count == 0 && !_detached.Contains(partition) && _above[partition] is null)
+            {
+                return null;
+            }
+
+            VersionVector seen = VectorOf(partition);
+            if (_above[partition] is { } above)
+            {
+                seen.Join(above);
+            }
+
+            return seen;
         }
     }
 

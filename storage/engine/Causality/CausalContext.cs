@@ -148,8 +148,8 @@ internal sealed class CausalContext
         return vector;
     }
 
-    /// <summary>What is applied in all partitions, with this node's own entry at least at a dot, and what more in some.
-    /// </summary>
+    /// <summary>The vector of a flush at a dot. It covers every record here, also those that arrived out of order,
+    /// and so the earlier writes of their origins in those partitions.</summary>
     public ClearVector AppliedEverywhere(Dot dot)
     {
         VersionVector common = AppliedWith(JournalEntry.EveryPartition, dot);
@@ -161,9 +161,8 @@ internal sealed class CausalContext
         var all = new ClearVector(common);
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
-            if (HasVector(partition) && Applied.IsBeyond(partition, common))
+            if (Applied.SeenIn(partition) is { } vector && !ClearVector.Includes(common, vector))
             {
-                VersionVector vector = Applied.In(partition);
                 vector.Join(common);
                 all.Put(partition, vector);
             }
@@ -273,7 +272,11 @@ internal sealed class CausalContext
     public void Forget()
     {
         Applied.Fold();
-        Clears.Forget(Presence.IsHeld, IsApplied, StableIn(JournalEntry.EveryPartition), IsActive);
+
+        // A flush may name partitions that are not held, whose own vectors do not advance.
+        bool isApplied(ushort partition, Dot dot) =>
+            IsApplied(partition != JournalEntry.EveryPartition && Presence.IsHeld(partition) ? partition : JournalEntry.EveryPartition, dot);
+        Clears.Forget(Presence.IsHeld, isApplied, StableIn(JournalEntry.EveryPartition), IsActive, _data.Unswept);
         foreach (ushort partition in Clears.Partitions)
         {
             lock (_data.ShardOf(partition).Lock)
@@ -318,7 +321,7 @@ internal sealed class CausalContext
     public long ReapedThroughOf(KeyEntry entry)
     {
         // Read first: the common vector may grow meanwhile.
-        long through = ReapedThrough;
+        long through = _data.Unswept.IsStale(entry) ? 0 : ReapedThrough;
         return (Presence.IsWhole(entry.Partition) ? Applied.IsEven(entry.Partition, Origin) : Presence.IsSeen(entry)) ? through : 0;
     }
 

@@ -3,6 +3,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Causality;
 
@@ -65,20 +66,17 @@ internal sealed class ClearVector(VersionVector common)
     public void Write(RecordWriter writer)
     {
         common.Write(writer.Reserve(common.EncodedLength));
-        var groups = new List<(byte[] Vector, List<ushort> Partitions)>();
+        var groups = new OrderedDictionary<byte[], List<ushort>>(SuffixComparer.Instance);
         foreach ((ushort partition, VersionVector vector) in _own)
         {
             byte[] bytes = new byte[vector.EncodedLength];
             vector.Write(bytes);
-            int at = groups.FindIndex(group => group.Vector.AsSpan().SequenceEqual(bytes));
-            if (at < 0)
+            if (!groups.TryGetValue(bytes, out List<ushort>? group))
             {
-                groups.Add((bytes, [partition]));
+                groups.Add(bytes, group = []);
             }
-            else
-            {
-                groups[at].Partitions.Add(partition);
-            }
+
+            group.Add(partition);
         }
 
         writer.WriteUInt16((ushort)(groups.Count | (Space is null ? 0 : HasSpace)));
@@ -128,6 +126,6 @@ internal sealed class ClearVector(VersionVector common)
         return clear;
     }
 
-    private static bool Includes(VersionVector vector, VersionVector other) =>
+    public static bool Includes(VersionVector vector, VersionVector other) =>
         other.Entries.All(entry => vector.Covers(new Dot(entry.Value, entry.Key)));
 }

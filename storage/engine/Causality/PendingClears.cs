@@ -62,6 +62,18 @@ internal sealed class PendingClears
         return newest;
     }
 
+    /// <summary>What the remembered flushes delete of a key.</summary>
+    public VersionVector FlushedIn(ushort partition, byte[] name)
+    {
+        var flushed = new VersionVector();
+        foreach (PendingClear flush in In(JournalEntry.EveryPartition).Where(flush => flush.Vector.Reaches(name)))
+        {
+            flushed.Join(flush.Vector.In(partition));
+        }
+
+        return flushed;
+    }
+
     /// <summary>Remembers a delete.</summary>
     public void Add(PendingClear clear)
     {
@@ -208,7 +220,9 @@ internal sealed class PendingClears
     /// <param name="isApplied">Whether a dot is applied in a partition, or in all.</param>
     /// <param name="stable">Everything up to here is applied everywhere.</param>
     /// <param name="isActive">Whether an origin writes among the active replicas of a partition, or of all.</param>
-    public void Forget(Func<ushort, bool> isHeld, Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive)
+    /// <param name="unswept">Flushes are kept until these are swept.</param>
+    public void Forget(
+        Func<ushort, bool> isHeld, Func<ushort, Dot, bool> isApplied, Stamp stable, Func<ushort, Origin, bool> isActive, UnsweptSlices unswept)
     {
         if (IsEmpty)
         {
@@ -218,7 +232,7 @@ internal sealed class PendingClears
         lock (_lock)
         {
             foreach ((ushort partition, List<PendingClear> clears) in
-                _clears.Where(of => of.Key == JournalEntry.EveryPartition || isHeld(of.Key)).ToArray())
+                _clears.Where(of => of.Key == JournalEntry.EveryPartition ? unswept.IsEmpty : isHeld(of.Key)).ToArray())
             {
                 clears.RemoveAll(clear => !clear.IsUnswept && clear.SaysNothing(isApplied, stable, isActive));
                 Tidy(partition, clears);

@@ -37,8 +37,8 @@ internal sealed class Checkpointer
     private readonly List<KeyEntry> _dirty = [];
     private readonly BlockWriter _blocks;
 
-    // The partitions that the batch still lacks to go with its purge.
-    private SortedSet<ushort> _refilled = [];
+    // The partitions whose slice rows are in the batch.
+    private readonly List<ushort> _partitions = [];
     private long _firstDeadline = Cell.NoDeadline;
 
     public Checkpointer(KeyspaceData data, JournalLog journal, IStore store)
@@ -64,6 +64,7 @@ internal sealed class Checkpointer
     {
         try
         {
+            _data.StoredDeadlines.DeleteOrphans(_batch, _key);
             if (atOnce is null)
             {
                 TakeChanges(inParts: true, cancellation);
@@ -165,7 +166,7 @@ internal sealed class Checkpointer
     /// <summary>Takes all that is still dirty in a partition, with its counts and digests. The lock is held.</summary>
     private void TakePartition(Shard shard, ushort partition)
     {
-        _refilled.Remove(partition);
+        _partitions.Add(partition);
         foreach (SliceIndex index in _data.Indexes.Of(partition).Where(static index => index.Counts.Dirty > 0))
         {
             _blocks.Write(shard, index, from: 0, int.MaxValue, _dirty);
@@ -181,28 +182,7 @@ internal sealed class Checkpointer
         _data.Partitions.IsQueued[partition] = false;
     }
 
-    private void BeginPurge()
-    {
-        if (_data.Purge.Begin(_batch) is { } refilled)
-        {
-            _refilled = [.. refilled];
-        }
-    }
-
-    /// <summary>Takes out of their turn the partitions that go with a purge.</summary>
-    private void TakeRefilled()
-    {
-        while (_refilled.Count > 0)
-        {
-            ushort partition = _refilled.Min;
-            Shard shard = _data.ShardOf(partition);
-            lock (shard.Lock)
-            {
-                BeginPurge();
-                TakePartition(shard, partition);
-            }
-        }
-    }
+    private void BeginPurge() => _data.Purge.Begin(_batch);
 
     /// <summary>Writes which records hold tombstones now and which no longer do, behind the records themselves.</summary>
     private void WriteTombstones(IReadOnlyDictionary<Tombstone, bool> changes)
@@ -249,7 +229,6 @@ internal sealed class Checkpointer
 
     private void Commit()
     {
-        TakeRefilled();
         _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
         _data.Objects.Write(_batch);
         _batch.Sort();
@@ -258,7 +237,8 @@ internal sealed class Checkpointer
         _batch.Clear();
 
         // Before anything written since may leave memory: the store counts again.
-        _data.Purge.Done();
+        _data.Purge.Done(_data.Shards);
+        _partitions.Clear();
         _blocks.Confirm();
         foreach (Taken taken in _taken)
         {
@@ -315,7 +295,8 @@ internal sealed class Checkpointer
         _blocks.RollBack();
         _taken.Clear();
         _collections.GiveBack();
-        _refilled.Clear();
+        _partitions.ForEach(partition => _data.ShardOf(partition).QueuePartition(partition));
+        _partitions.Clear();
         _batch.Clear();
         _data.Purge.Failed();
     }

@@ -38,7 +38,7 @@ internal sealed class EvictionPlan(Predicate<ushort> holds, Predicate<ushort> le
         long cost = 0;
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
-            LedgerTable table = ledger[partition];
+            PartitionLedger table = ledger[partition];
             cost += table.Cost;
             if (holds(partition))
             {
@@ -79,7 +79,7 @@ internal sealed class PartitionSums
     /// <summary>Keys that the policy may evict.</summary>
     public long Candidates { get; private set; }
 
-    public void Add(ushort partition, LedgerTable table, EvictionPolicy policy)
+    public void Add(ushort partition, PartitionLedger table, EvictionPolicy policy)
     {
         Partitions.Add(partition);
         Bytes += table.Bytes;

@@ -63,7 +63,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
         {
             lock (shard.Lock)
             {
-                if (data.Purge.IsPending || !ledger[key.Partition].Find(key.Hash).IsEmpty)
+                if (data.Purge.Hides(key) || !ledger[key.Partition].Find(key.Hash).IsEmpty)
                 {
                     return;
                 }

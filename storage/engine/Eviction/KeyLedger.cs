@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Eviction;
@@ -16,7 +17,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
 {
     private const long TransitBytes = 64 * 1024 * 1024;
 
-    private LedgerTable[] _tables = NewTables();
+    private readonly PartitionLedger[] _tables = [.. Enumerable.Range(0, Limits.Partitions).Select(_ => new PartitionLedger())];
 
     /// <summary>Replaced only by marks of the same order.</summary>
     public UsageMarks Marks { get; set; } = marks;
@@ -32,7 +33,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
     /// <summary>What the ledger itself took when it was last surveyed.</summary>
     public long Cost { get; set; }
 
-    public LedgerTable this[ushort partition] => _tables[partition];
+    public PartitionLedger this[ushort partition] => _tables[partition];
 
     /// <summary>What resident data may take of a bound for memory. A cache that is meant to fit gets room on top for keys
     /// on their way in and out, which take more than they count: else the next victims would leave memory, and be read
@@ -76,7 +77,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
     {
         if (Sizes.Correct(key, bytesPerElement) is { } bytes && this[key.Partition].Find(key.Hash) is { IsEmpty: false } row)
         {
-            this[key.Partition].Put(new LedgerRow(key.Hash, bytes, row.IsVolatile, row.Mark));
+            this[key.Partition].TableOf(StoredName.SpaceOf(key.Name)).Put(new LedgerRow(key.Hash, bytes, row.IsVolatile, row.Mark));
         }
     }
 
@@ -99,21 +100,12 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
         Sizes.Forget(hash);
     }
 
-    /// <summary>Everything was removed; all shards are entered.</summary>
-    public void Clear()
-    {
-        _tables = NewTables();
-        Sizes.Clear();
-    }
-
-    private static LedgerTable[] NewTables() => [.. Enumerable.Range(0, Limits.Partitions).Select(_ => new LedgerTable())];
-
     private ref LedgerRow RowOf(KeyEntry entry) => ref this[entry.Partition].Find(entry.Hash);
 
     private long Put(KeyEntry entry, long before, uint mark)
     {
         var row = new LedgerRow(entry.Hash, Sizes.Of(entry, before), entry.Deadline != Cell.NoDeadline, mark);
-        this[entry.Partition].Put(row);
+        this[entry.Partition].TableOf(StoredName.SpaceOf(entry.Name)).Put(row);
         return row.Bytes;
     }
 }

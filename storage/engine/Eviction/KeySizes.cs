@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Eviction;
@@ -39,7 +40,7 @@ internal sealed class KeySizes
         long count = elements.Counts.Total;
         if (!_paged.TryGetValue(entry.Hash, out Estimate? estimate))
         {
-            _paged[entry.Hash] = estimate = new Estimate { Count = count, Bytes = before };
+            _paged[entry.Hash] = estimate = new Estimate { Space = StoredName.SpaceOf(entry.Name), Count = count, Bytes = before };
         }
 
         long added = count - estimate.Count;
@@ -79,10 +80,18 @@ internal sealed class KeySizes
         }
     }
 
-    public void Clear() => _paged.Clear();
+    /// <summary>Forgets the collections of a flushed space; one that survives is measured again.</summary>
+    public void ForgetSpace(int space)
+    {
+        foreach (KeyValuePair<ulong, Estimate> paged in _paged.Where(paged => paged.Value.Space == space))
+        {
+            _paged.TryRemove(paged);
+        }
+    }
 
     private sealed class Estimate
     {
+        public int Space;
         public long Count;
         public double Bytes;
         public long ChangesLeft;

@@ -25,7 +25,7 @@ internal struct LedgerRow(ulong hash, long bytes, bool isVolatile, uint mark)
     public readonly bool IsEmpty => _units == 0;
 }
 
-/// <summary>The rows of one partition: open addressing with linear probing, guarded by the lock of its shard. Its sums
+/// <summary>The rows of one slice: open addressing with linear probing, guarded by the lock of its shard. Its sums
 /// may be read without.</summary>
 internal sealed class LedgerTable
 {
@@ -35,6 +35,8 @@ internal sealed class LedgerTable
     private const int Draws = 8;
 
     private LedgerRow[] _slots = new LedgerRow[SlotsAtLeast];
+
+    public int Space { get; init; }
 
     public int Count { get; private set; }
 

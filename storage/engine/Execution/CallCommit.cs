@@ -15,14 +15,14 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <param name="data">The data.</param>
 /// <param name="context">What is applied.</param>
 /// <param name="journal">The journal.</param>
-/// <param name="tombstones">What records hold that no reader sees.</param>
 /// <param name="changes">Concludes what a call has changed.</param>
 /// <param name="expiry">Removes what a call found past its deadline.</param>
 /// <param name="entryBytesMax">Bytes that one entry of the journal may have.</param>
 internal sealed class CallCommit(
-    KeyspaceData data, CausalContext context, JournalLog journal, Tombstones tombstones, ChangeCommit changes, Expiry expiry,
+    KeyspaceData data, CausalContext context, JournalLog journal, ChangeCommit changes, Expiry expiry,
     int entryBytesMax)
 {
+    private readonly FlushCommit _flushes = new(data, context, changes);
     private readonly byte[] _tooLarge = Encoding.ASCII.GetBytes(string.Create(
         CultureInfo.InvariantCulture,
         $"ERR a command or a transaction may change at most {entryBytesMax} bytes; nothing was changed"));
@@ -79,16 +79,17 @@ internal sealed class CallCommit(
     /// <summary>After the commit: derived state, waiting calls, notifications, expiry.</summary>
     public void Conclude(EngineCall call)
     {
+        if (call.Flushes.HasAny)
+        {
+            call.Flushes.Commit(flush => _flushes.Apply(flush, isOwn: true));
+        }
+
         int created = 0;
         changes.Conclude(call.Effects, ChangeCause.Client, call);
         foreach (TouchedKey key in call.Effects.Changed)
         {
             context.Presence.NoteWritten(key.Entry, call.Dot.Stamp);
-            if (key.Entry.IsCounted || StoredName.SpaceOf(key.Entry.Name) != call.Flushes.Space)
-            {
-                call.Notices.AddChange(key.Entry.Name);
-            }
-
+            call.Notices.AddChange(key.Entry.Name);
             if (key.IsNew)
             {
                 call.Notices.AddNew(created++, key.Entry.Name);
@@ -98,11 +99,6 @@ internal sealed class CallCommit(
         foreach (KeyEntry entry in call.Expired)
         {
             expiry.TryReap(call, entry, call.Moment.Passed);
-        }
-
-        if (call.Flushes.IsOfAll)
-        {
-            ForgetEverything(call);
         }
 
         call.Notices.Tell(call.Session, call.Flushes.HasAny);
@@ -129,56 +125,5 @@ internal sealed class CallCommit(
         {
             context.Transactions.AddFlush(call.Dot);
         }
-    }
-
-    /// <summary>FLUSHALL in memory: all shards are locked. What the same call wrote afterwards stays.</summary>
-    private void ForgetEverything(EngineCall call)
-    {
-        context.Clears.Add(call.Flushes.Clear!);
-
-        // A removal that overtook what it removes still has to meet it.
-        var survivors = tombstones.TakeSurvivors();
-        Emptying.Run(data, awake =>
-        {
-            foreach (KeyEntry entry in awake.Where(entry => call.Flushes.IsInPlace && entry.HasContent))
-            {
-                Readmit(entry, call.Effects);
-            }
-
-            Readmit(survivors, call.Effects);
-        });
-    }
-
-    /// <summary>Puts tombstones in place again.</summary>
-    private void Readmit(List<(Tombstone Record, RecordState Left)> survivors, CallEffects effects)
-    {
-        foreach (((KeyEntry old, byte[] suffix), RecordState left) in survivors)
-        {
-            KeyEntry entry = data.Resident.GetOrAdd(old.Partition, old.Name);
-            entry.WrittenThrough = old.WrittenThrough;
-            if (!entry.HasContent)
-            {
-                effects.Set(entry, suffix, left);
-                changes.Conclude(effects, ChangeCause.Replay);
-            }
-        }
-    }
-
-    /// <summary>Takes a key in again that was written after everything was flushed; the store will have nothing of it.
-    /// It gets an entry of its own, since a checkpoint may be about to confirm what it took of the old one.</summary>
-    private void Readmit(KeyEntry old, CallEffects effects)
-    {
-        var entry = new KeyEntry(old.Name, old.Hash, old.Partition)
-        {
-            Value = old.Value,
-            Elements = old.Elements,
-            IsUsed = true,
-            LastUsedSeconds = old.LastUsedSeconds,
-            WrittenThrough = old.WrittenThrough,
-        };
-        data.ShardOf(entry.Partition).Add(entry);
-        effects.AddToDigest(entry);
-        effects.Touch(entry);
-        changes.Conclude(effects, ChangeCause.Replay);
     }
 }

@@ -64,6 +64,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// </summary>
     public List<TouchedKey> Changed { get; } = [];
 
+    /// <summary>The newest timestamp of the peer's stream entry that is being joined; zero for any other change.</summary>
+    public Stamp Streamed { get; set; }
+
     public bool IsEmpty => Records == 0 && Touched.Count == 0;
 
     /// <summary>Asked before a call takes much; nobody is while it is not given.</summary>
@@ -451,7 +454,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Records = savepoint.Records;
     }
 
-    /// <summary>Adds what a key contributes to the digest, after all digests were forgotten.</summary>
+    /// <summary>Adds what a key contributes to the digest, after its slice was dropped.</summary>
     public void AddToDigest(KeyEntry entry)
     {
         Toggle(entry, DigestOf(entry));
@@ -685,7 +688,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     }
 
     private void Toggle(KeyEntry entry, ulong change) =>
-        _sums.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, change);
+        _sums.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, change, Streamed);
 
     private void ToggleElement(KeyEntry entry, ulong change)
     {
@@ -725,4 +728,4 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
 /// <summary>A point in a call that it can be taken back to.</summary>
 internal readonly record struct CallSavepoint(
-    int Steps, int Body, int Records, int Touched, int Events = 0, int Undos = 0, bool HasFlushed = false);
+    int Steps, int Body, int Records, int Touched, int Events = 0, int Undos = 0, int Flushes = 0);

@@ -63,8 +63,13 @@ internal sealed class CallKeys(
             }
         }
 
+        if ((call.Flushes.HasAny || !data.Unswept.IsEmpty) && TryOpenFlushed(name, key, space, out Key flushed))
+        {
+            return flushed;
+        }
+
         KeySlot slot = shard.Table.Locate(hash, key.Name);
-        KeyEntry? entry = slot.Block != 0 && !call.Flushes.IsInPlace ? OpenResting(shard, hash, slot) : shard.Table.EntryAt(slot);
+        KeyEntry? entry = slot.Block != 0 ? OpenResting(shard, hash, slot) : shard.Table.EntryAt(slot);
         if (entry is null && call.Direct.IsActive && shard.IsCold(hash, key.Name))
         {
             entry = call.Direct.ReadKey(key, isReadOnly || call.IsReading);
@@ -72,7 +77,7 @@ internal sealed class CallKeys(
 
         if (entry is null)
         {
-            if (!call.Flushes.IsInPlace && shard.MayHaveCold(hash))
+            if (shard.MayHaveCold(hash))
             {
                 call.Needs.Add(new ColdKey(hash, partition, key.Name.ToArray()));
             }
@@ -125,13 +130,8 @@ internal sealed class CallKeys(
             var absent = (AbsentKey)key.Handle;
             Shard shard = data.ShardOf(absent.Partition);
             ReadOnlySpan<byte> stored = call.Names.In(absent.Space, key.Name);
-            entry = shard.Find(absent.Hash, stored);
-            if (call.Flushes.IsInPlace && entry is { HasContent: true, IsTouched: false })
-            {
-                // It was packed when the call flushed.
-                call.Effects.Vanish(entry);
-            }
-
+            Dictionary<byte[], KeyEntry>? sinceFlush = call.Flushes.WrittenSince(absent.Space);
+            entry = sinceFlush is null ? shard.Find(absent.Hash, stored) : sinceFlush.GetValueOrDefault(stored.ToArray());
             if (entry is null)
             {
                 entry = new KeyEntry(stored.ToArray(), absent.Hash, absent.Partition)
@@ -140,10 +140,10 @@ internal sealed class CallKeys(
                     IsUnwritten = true,
                     LastUsedSeconds = (uint)(call.Now / 1000),
                 };
-                if (call.Needs.IsEmpty)
+                sinceFlush?.Add(entry.Name, entry);
+                if (sinceFlush is null && call.Needs.IsEmpty)
                 {
                     shard.Add(entry);
-                    call.Flushes.NoteMade(entry);
                 }
 
                 // Else the call will be taken back, and an entry in the table would say that the key is absent.
@@ -209,6 +209,30 @@ internal sealed class CallKeys(
         GlanceUse.Replace => !call.Notifies(KeyspaceEvents.New | KeyspaceEvents.Overwritten | KeyspaceEvents.TypeChanged),
         _ => false,
     };
+
+    /// <summary>Opens a key in a space that the call has flushed, or one that has to be swept first.</summary>
+    private bool TryOpenFlushed(ReadOnlySpan<byte> name, scoped in KeyIdentity key, int space, out Key opened)
+    {
+        opened = default;
+        if (call.Flushes.WrittenSince(space) is not { } written)
+        {
+            if (!data.Unswept.IsStale(data.ShardOf(key.Partition), key.Hash, key.Name))
+            {
+                return false;
+            }
+
+            call.Needs.Add(new ColdKey(key.Hash, key.Partition, key.Name.ToArray()));
+        }
+        else if (written.TryGetValue(key.Name.ToArray(), out KeyEntry? entry))
+        {
+            opened = Open(name, key, entry);
+            return true;
+        }
+
+        CountMiss(key.Name);
+        opened = new Key(call, name, TakeAbsent(key.Hash, key.Partition, space));
+        return true;
+    }
 
     /// <summary>Opens a key as its owner has told of it. To a command that replaces it, it seems absent.</summary>
     /// <returns>Null when it is held, or has to be copied.</returns>

@@ -80,8 +80,8 @@ internal sealed class CallRunner(
         var ahead = new KeysAhead(data, work.Writes);
         ulong mask = work.FindShards(locks, ticket.KeyIndexes, ref ahead);
 
-        // What reads without naming keys may count them, and for that may have to wait for other nodes.
-        if (mask == 0 && !work.RunsCommands && !(context.Presence.IsPartial && command.Has(CommandFlags.ReadOnly)))
+        // What reads without naming keys may count them, and for that may have to wait for other nodes or for a flush.
+        if (mask == 0 && !work.RunsCommands && !((context.Presence.IsPartial || !data.Unswept.IsEmpty) && command.Has(CommandFlags.ReadOnly)))
         {
             return RunOutside(command, args, session, writer, ticket);
         }

@@ -21,6 +21,6 @@ internal enum ChangeCause
     /// <summary>A record was written down in another way and says the same.</summary>
     Upkeep,
 
-    /// <summary>A peer's flush has removed keys that nobody has listed.</summary>
-    Purge,
+    /// <summary>Records that a peer's flush deleted were removed. Watching and tracking clients were notified with the flush.</summary>
+    Sweep,
 }

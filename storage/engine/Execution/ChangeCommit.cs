@@ -19,12 +19,16 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     /// <summary>Sees each change before anything follows from it, while there are replicas.</summary>
     public Action<CallEffects, ChangeCause, EngineCall?>? Propagate { get; set; }
 
+    /// <summary>The same for a space that a peer's flush has emptied.</summary>
+    public Action<int>? PropagateFlush { get; set; }
+
     /// <summary>Concludes a change. <see cref="CallEffects.Changed"/> then lists the keys whose content is another.</summary>
     /// <param name="effects">The change; ready for the next one afterwards.</param>
     /// <param name="cause">What brought it about.</param>
     /// <param name="call">The client's call, if it is one's.</param>
     /// <param name="writer">The peer whose stream has brought it, or 0.</param>
-    public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null, ushort writer = 0)
+    /// <param name="mayEvict">Whether keys may be unloaded to make room.</param>
+    public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null, ushort writer = 0, bool mayEvict = true)
     {
         Propagate?.Invoke(effects, cause, call);
         effects.Changed.Clear();
@@ -45,7 +49,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
                 shard.Waiters.Offer(entry.Name, entry.IsCounted ? data.Types.TypeOf(entry) : null);
             }
 
-            if (digests?.GetValueOrDefault(entry) == 0)
+            if (cause == ChangeCause.Sweep || digests?.GetValueOrDefault(entry) == 0)
             {
                 // What the peer brought was known, or nobody sees it.
                 continue;
@@ -63,7 +67,7 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
             data.Tombstones.Add(effects.Tombstones);
         }
 
-        if (cause != ChangeCause.Replay)
+        if (cause != ChangeCause.Replay && mayEvict)
         {
             KeepMemory(effects.Touched);
         }
@@ -95,19 +99,18 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         }
     }
 
-    /// <summary>Tells those who keep copies of keys that any of them may be gone.</summary>
-    /// <param name="effects">Empty.</param>
-    public void TellPurge(CallEffects effects)
+    /// <summary>Notifies Redis replicas and tracking clients of a peer's flush.</summary>
+    /// <param name="emptied">The spaces that it dropped whole.</param>
+    public void ConcludeFlush(List<int> emptied)
     {
-        Propagate?.Invoke(effects, ChangeCause.Purge, null);
+        emptied.ForEach(space => PropagateFlush?.Invoke(space));
         notifications.Raise(by: null, hasFlushed: true, [], []);
     }
 
-    /// <summary>A key that is gone has changed for those who saw it. For the others it has if a call made and deleted it; a flush
-    /// also touches what is left of keys that went earlier.</summary>
+    /// <summary>A key that is gone has changed for those who saw it. For the others it has if a call made and deleted it.</summary>
     private static void TellWatches(Shard shard, TouchedKey key, ChangeCause cause, EngineCall? call)
     {
-        if (!key.Entry.IsCounted && (key.Existed || call is null || call.Flushes.HasAny))
+        if (!key.Entry.IsCounted && (key.Existed || call is null))
         {
             shard.Watches.ChangeExisting(key.Entry.Name);
         }

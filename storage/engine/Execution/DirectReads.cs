@@ -20,8 +20,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     private Cache? _cache;
     private HeapMeter _loaded = new(data.Room);
 
-    /// <summary>After a flush, the store has keys that the call must not see.</summary>
-    public bool IsActive => _cache is not null && !call.Flushes.HasAny;
+    public bool IsActive => _cache is not null;
 
     /// <summary>The bytes that may be loaded for a call before it reads directly.</summary>
     public long Allowance => Limits.WorkingBytes(data.Memory.BytesMax) / 4;

@@ -90,7 +90,7 @@ internal sealed class EngineCall : KeyspaceCall
         Direct = new DirectReads(this, data, reader);
         Needs.BytesMax = Direct.MissedBytesMax;
         Pages = new CallPages(data, reader, Needs, _effects, Direct);
-        Flushes = new CallFlushes(this, data, context, reader, _deltas);
+        Flushes = new CallFlushes(this, data, context, _deltas);
     }
 
     public override long Now => _now;
@@ -147,20 +147,7 @@ internal sealed class EngineCall : KeyspaceCall
         }
     }
 
-    public override long KeyCount
-    {
-        get
-        {
-            // What the call itself made or removed is not counted yet.
-            long count = Flushes.IsInPlace ? 0 : _presence.CountKeys(_data);
-            foreach (KeyEntry entry in _effects.Touched.Where(entry => _presence.IsHere(entry.Partition)))
-            {
-                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted && !Flushes.IsInPlace ? 1 : 0);
-            }
-
-            return count;
-        }
-    }
+    public override long KeyCount => _data.Partitions.Spaces.Sum(CountIn);
 
     public override void SwapDatabases(int first, int second)
     {
@@ -172,15 +159,22 @@ internal sealed class EngineCall : KeyspaceCall
 
     private int SpaceOf(int database) => (_swapped ?? _data.Databases.Spaces)[database];
 
-    public override long CountKeys(int database)
+    public override long CountKeys(int database) => CountIn(SpaceOf(database));
+
+    private long CountIn(int space)
     {
-        int space = SpaceOf(database);
-        long count = Flushes.IsInPlace ? 0 : _presence.Count(_data, space).Keys;
+        if (Flushes.HasEmptied(space))
+        {
+            return Flushes.KeysOf(space).Length;
+        }
+
+        // What the call itself made or removed is not counted yet.
+        long count = Flushes.AwaitsSweep(space) ? 0 : _presence.Count(_data, space).Keys;
         foreach (KeyEntry entry in _effects.Touched)
         {
             if (_presence.IsHere(entry.Partition) && StoredName.SpaceOf(entry.Name) == space)
             {
-                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted && !Flushes.IsInPlace ? 1 : 0);
+                count += (entry.HasContent ? 1 : 0) - (entry.IsCounted ? 1 : 0);
             }
         }
 
@@ -253,7 +247,7 @@ internal sealed class EngineCall : KeyspaceCall
         _swapped = null;
         _leases.Begin();
         Footprint.KeepTo(ticket);
-        Flushes.Begin();
+        Flushes.Truncate(0);
         Database = session?.Database;
         _effects.Room = session is null ? null : _data.Room;
         _sessionNoTouch = noTouch;
@@ -321,8 +315,8 @@ internal sealed class EngineCall : KeyspaceCall
         while (!TryRun(command, args, session, writer, ref found, out reply))
         {
             // Each run of a script may want other data, and only the first that is missing shows. So one that was put aside
-            // often enough goes on where it is, while others wait. The flush of a database is only taken back with the call.
-            if (hasMissed || !Needs.IsOfStore || _ticket!.Supplies.Misses < CallPages.MissesMax || Flushes.Space is not null)
+            // often enough goes on where it is, while others wait.
+            if (hasMissed || !Needs.IsOfStore || _ticket!.Supplies.Misses < CallPages.MissesMax)
             {
                 return false;
             }
@@ -489,7 +483,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         _effects.Undo();
         UndoOutside(kept: 0);
-        Flushes.TakeBack();
+        Flushes.Truncate(0);
         Notices.TakeBackTo(0);
         if (_stream is not null)
         {
@@ -815,8 +809,14 @@ internal sealed class EngineCall : KeyspaceCall
 
     public override ulong ScanKeys(ulong cursor, long count, KeyVisitor visit)
     {
-        (ulong next, KeyPageRequest? needed) =
-            _walk.Visit(_space, cursor, count, _moment, KeyPages, ReadsKeysInline, visit);
+        if (Flushes.HasEmptied(_space))
+        {
+            Array.ForEach(Flushes.KeysOf(_space), entry => visit(StoredName.ForClients(entry.Name), _types.TypeOf(entry)!));
+            return 0;
+        }
+
+        (ulong next, KeyPageRequest? needed) = Flushes.AwaitsSweep(_space) ? default :
+            _walk.Visit(_space, cursor, count, _moment, _ticket!.Supplies.KeyPages, ReadsKeysInline, visit);
         Needs.KeyPage ??= needed;
         return next;
     }
@@ -838,7 +838,13 @@ internal sealed class EngineCall : KeyspaceCall
             return WalkCluster(_space).Draw();
         }
 
-        (byte[]? name, KeyPageRequest? needed) = _walk.Draw(_space, _moment, Random, KeyPages, ReadsKeysInline, isOnly: !_runsCommands);
+        if (Flushes.HasEmptied(_space))
+        {
+            return Flushes.KeysOf(_space) is [_, ..] keys ? StoredName.ForClients(keys[Random.Next(keys.Length)].Name).ToArray() : null;
+        }
+
+        (byte[]? name, KeyPageRequest? needed) = Flushes.AwaitsSweep(_space) ? default :
+            _walk.Draw(_space, _moment, Random, _ticket!.Supplies.KeyPages, ReadsKeysInline, isOnly: !_runsCommands);
         Needs.KeyPage ??= needed;
         return name;
     }
@@ -851,7 +857,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         if (Reservations.AllowsFlush(_space))
         {
-            Flushes.FlushDatabase(_database, _space);
+            Flushes.Add(_space);
         }
     }
 
@@ -859,7 +865,7 @@ internal sealed class EngineCall : KeyspaceCall
     {
         if (Reservations.AllowsFlush(space: null))
         {
-            Flushes.FlushAll();
+            Flushes.Add(space: null);
         }
     }
 
@@ -946,11 +952,8 @@ internal sealed class EngineCall : KeyspaceCall
     /// <summary>Whether readers see an element.</summary>
     public bool IsSeen(ElementTree.Position at) => at.IsPacked || IsSeen(at.Unpacked);
 
-    /// <summary>Key rows of the store for walks; null when the store counts for nothing.</summary>
-    public KeyPageCache? KeyPages => Flushes.IsInPlace ? null : _ticket!.Supplies.KeyPages;
-
     private CallSavepoint Save() =>
-        _effects.Save() with { Events = Notices.Count, Undos = _undos.Count, HasFlushed = Flushes.IsOfAll };
+        _effects.Save() with { Events = Notices.Count, Undos = _undos.Count, Flushes = Flushes.Count };
 
     private void UndoOutside(int kept)
     {
@@ -966,10 +969,7 @@ internal sealed class EngineCall : KeyspaceCall
         _effects.UndoTo(savepoint);
         UndoOutside(savepoint.Undos);
         Notices.TakeBackTo(savepoint.Events);
-        if (!savepoint.HasFlushed)
-        {
-            Flushes.TakeBack();
-        }
+        Flushes.Truncate(savepoint.Flushes);
     }
 
     /// <summary>Notes the shards of a command's keys that the call has not entered.</summary>

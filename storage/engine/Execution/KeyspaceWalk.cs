@@ -33,7 +33,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// batches, so memory does not grow with the keys passed: only the first page is waited for, and the others are read on
     /// this thread and not kept.</summary>
     public (ulong Next, KeyPageRequest? Needed) Visit(
-        int space, ulong cursor, long count, Moment now, KeyPageCache? pages, bool readsInline, KeyVisitor visit)
+        int space, ulong cursor, long count, Moment now, KeyPageCache pages, bool readsInline, KeyVisitor visit)
     {
         FindUncounted(space);
         bool isLarge = count > Limits.ScanBatchKeys;
@@ -61,10 +61,10 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <summary>Draws a key. The only draw of a call goes on where it has missed a page; of several, each has to come to
     /// the same point in every run.</summary>
     public (byte[]? Name, KeyPageRequest? Needed) Draw(
-        int space, Moment now, Random random, KeyPageCache? pages, bool readsInline, bool isOnly)
+        int space, Moment now, Random random, KeyPageCache pages, bool readsInline, bool isOnly)
     {
         FindUncounted(space);
-        ulong at = isOnly && pages?.Count > 0 ? pages.Latest : DrawSlice(space, random);
+        ulong at = isOnly && pages.Count > 0 ? pages.Latest : DrawSlice(space, random);
         double choice = random.NextDouble();
         long keys = CountIn(space, KeyHash.PartitionOf(at));
         ulong sliceEnd = at + (KeyHash.FirstOf(1) / (ulong)SlicesOf(keys));
@@ -95,7 +95,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <summary>The start of a random slice. Partitions are weighted by their keys, which hash tags may distribute unevenly.</summary>
     private ulong DrawSlice(int space, Random random)
     {
-        long rank = (long)(random.NextDouble() * (new SpaceKeys(data, space).Count + _uncounted.Values.Sum()));
+        long rank = (long)(random.NextDouble() * (presence.Count(data, space).Keys + _uncounted.Values.Sum()));
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
             long keys = CountIn(space, partition);
@@ -126,11 +126,11 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <summary>Finds the next batch of keys in hash order, and moves the cursor behind it. It looks for one key more than is
     /// wanted, so that the last batch is recognized.</summary>
     /// <returns>The page to wait for, if any.</returns>
-    private KeyPageRequest? Gather(int space, ref ulong cursor, int wanted, Moment now, KeyPageCache? pages, bool readsInline)
+    private KeyPageRequest? Gather(int space, ref ulong cursor, int wanted, Moment now, KeyPageCache pages, bool readsInline)
     {
         _found.Clear();
         KeyPage? page = null;
-        if (pages is not null && data.HasColdKeys && cursor < End)
+        if (data.HasColdKeys && cursor < End)
         {
             var request = new KeyPageRequest(space, cursor, wanted + SpareRows, NameBytes: Limits.ScanBatchBytes);
             page = pages.Find(request, data.StoreVersion) ?? (readsInline ? reader.ReadPage(request) : null);
@@ -140,7 +140,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
             }
         }
 
-        cursor = GatherResident(space, cursor, page?.To ?? End, wanted, now, withResting: pages is not null);
+        cursor = GatherResident(space, cursor, page?.To ?? End, wanted, now);
         foreach (StoredKey stored in page?.Keys ?? [])
         {
             if (stored.Hash < cursor && !now.IsPast(stored.Deadline) && presence.IsHere(stored.Partition) &&
@@ -155,7 +155,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     }
 
     /// <returns>The hash before which all resident keys were seen.</returns>
-    private ulong GatherResident(int space, ulong from, ulong end, int wanted, Moment now, bool withResting)
+    private ulong GatherResident(int space, ulong from, ulong end, int wanted, Moment now)
     {
         for (int dead = 0; from < end && _found.Count <= wanted && dead < Limits.ScanBatchKeys;)
         {
@@ -164,7 +164,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
             if (CountIn(space, partition) > 0 && presence.IsHere(partition))
             {
                 Shard shard = data.ShardOf(partition);
-                to = Collect(shard, space, from, to, withResting);
+                to = Collect(shard, space, from, to);
                 dead += AddLive(shard, now);
             }
 
@@ -177,11 +177,11 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
 
     /// <summary>Collects the next few resident keys of a partition.</summary>
     /// <returns>The hash before which they are complete.</returns>
-    private ulong Collect(Shard shard, int space, ulong from, ulong to, bool withResting)
+    private ulong Collect(Shard shard, int space, ulong from, ulong to)
     {
         _awake.Clear();
         _resting.Clear();
-        to = Math.Min(to, shard.Table.Collect(space, from, _awake, withResting ? _resting : null));
+        to = Math.Min(to, shard.Table.Collect(space, from, _awake, _resting));
         _awake.RemoveAll(entry => entry.Hash >= to);
         _resting.RemoveAll(key => key.Hash >= to);
         return to;

@@ -106,7 +106,7 @@ internal sealed class Reaper(
                 }
             }
 
-            call.Notices.Tell(call.Session, call.Flushes.IsOfAll);
+            call.Notices.Tell(call.Session, hasFlushed: false);
             return left == 0;
         }
     }
@@ -131,8 +131,8 @@ internal sealed class Reaper(
     /// <returns>Whether there may be more.</returns>
     private bool ReapCold(long now)
     {
-        List<ColdKey> due = reader.Keys.ReadDue(now, BatchMax);
-        foreach (ColdKey key in due)
+        List<(ColdKey Key, long Deadline)> due = reader.Keys.ReadDue(now, BatchMax);
+        foreach ((ColdKey key, long deadline) in due)
         {
             var kept = new CallSupplies();
             reader.Load(key, kept);
@@ -141,10 +141,15 @@ internal sealed class Reaper(
             {
                 if (shard.Find(key.Hash, key.Name) is { } entry)
                 {
+                    if (deadline != entry.StoredAttention && deadline != entry.Attention && data.StoredDeadlines.AddOrphan(key, deadline))
+                    {
+                        data.Checkpoints.Ask();
+                    }
+
                     EngineCall call = calls[shard.Index];
                     call.Begin(Moment.At(now), default, readOnly: false, _ticket);
                     TryReap(call, shard, entry, now);
-                    call.Notices.Tell(call.Session, call.Flushes.IsOfAll);
+                    call.Notices.Tell(call.Session, hasFlushed: false);
                 }
             }
 

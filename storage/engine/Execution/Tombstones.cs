@@ -4,7 +4,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
 
-/// <summary>What records hold that no reader sees: it outlives what is emptied or flushed, until it has nothing left to
+/// <summary>What records hold that no reader sees: it outlives what is emptied, until it has nothing left to
 /// say.</summary>
 internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdReader reader)
 {
@@ -50,26 +50,6 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
         }
 
         return tombstones;
-    }
-
-    /// <summary>Forgets all records, and tells what the tombstones in them have to say alone; all locks are
-    /// held.</summary>
-    public List<(Tombstone Record, RecordState Left)> TakeSurvivors()
-    {
-        var survivors = new List<(Tombstone, RecordState)>();
-        foreach (Tombstone record in data.Tombstones.All())
-        {
-            data.Tombstones.Remove(record);
-            Cell cell = StateOf(record).ToCell();
-            cell.KeepMarkers();
-            context.Prune(cell, record.Entry);
-            if (!cell.IsEmpty)
-            {
-                survivors.Add((record, RecordState.From(cell)));
-            }
-        }
-
-        return survivors;
     }
 
     /// <summary>What a record is now; the lock of its shard is held.</summary>

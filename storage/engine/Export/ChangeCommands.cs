@@ -1,14 +1,13 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Records;
-using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Export;
 
 /// <summary>Makes one command, or one transaction, of a change: its flush, then key after key, each in its database.</summary>
-internal sealed class ChangeCommands(KeyspaceData data, Presence presence, KeyCommands keys)
+internal sealed class ChangeCommands(KeyspaceData data, KeyCommands keys)
 {
     private readonly RecordWriter _bytes = new() { Room = data.Room };
     private readonly ReplicaCommands _flush = new();
@@ -25,21 +24,12 @@ internal sealed class ChangeCommands(KeyspaceData data, Presence presence, KeyCo
     {
         try
         {
-            if (call is { Flushes.IsOfAll: true })
+            foreach (int? space in call is { Flushes.HasAny: true } ? call.Flushes.Spaces : [])
             {
-                Add(_flush.Begin("FLUSHALL"), call.Database!.Value);
-                AddKeys(effects, call.Flushes.IsInPlace ? effects.Touched : [], passed, isFlushed: static _ => true);
-            }
-            else if (call?.Flushes.Space is int space && TouchesAll(effects, space))
-            {
-                Add(_flush.Begin("FLUSHDB"), data.Databases.NumberOf(space));
-                AddKeys(effects, effects.Touched, passed, isFlushed: space.Equals);
-            }
-            else
-            {
-                AddKeys(effects, effects.Touched, passed, isFlushed: static _ => false);
+                Add(_flush.Begin(space is null ? "FLUSHALL" : "FLUSHDB"), space is null ? call!.Database!.Value : data.Databases.NumberOf(space.Value));
             }
 
+            AddKeys(effects, call?.Flushes, passed);
             if (_count > 0)
             {
                 backlog.Append(_bytes.Written, _databases, isTransaction: _count > 1);
@@ -53,17 +43,13 @@ internal sealed class ChangeCommands(KeyspaceData data, Presence presence, KeyCo
         }
     }
 
-    /// <summary>Whether a flush stands: a script that is killed takes its own back.</summary>
-    private bool TouchesAll(CallEffects effects, int space) =>
-        effects.Touched.Count(entry => entry.IsCounted && StoredName.SpaceOf(entry.Name) == space) == presence.Count(data, space).Keys;
-
-    private void AddKeys(CallEffects effects, List<KeyEntry> entries, long passed, Predicate<int> isFlushed)
+    private void AddKeys(CallEffects effects, CallFlushes? flushes, long passed)
     {
-        ILookup<KeyEntry, int>? steps = entries.Count > 1 ? StepsByKey(effects) : null;
-        foreach (KeyEntry entry in entries)
+        ILookup<KeyEntry, int>? steps = effects.Touched.Count > 1 || flushes is { HasAny: true } ? StepsByKey(effects) : null;
+        foreach (KeyEntry entry in effects.Touched)
         {
             int space = StoredName.SpaceOf(entry.Name);
-            if (isFlushed(space))
+            if (flushes?.HasEmptied(space) == true)
             {
                 _difference.Clear();
             }

@@ -35,8 +35,8 @@ internal sealed class ChangeFeed(
         {
             _backlog = backlog;
             _commands = Array.ConvertAll(data.Shards, _ => new ChangeCommands(
-                data, context.Presence, new KeyCommands(data.Types, reader, newCall(), new ReplicaCommands(backlog.Placeholder))));
-            changes.Propagate = Tell;
+                data, new KeyCommands(data.Types, reader, newCall(), new ReplicaCommands(backlog.Placeholder))));
+            (changes.Propagate, changes.PropagateFlush) = (Tell, AppendFlush);
         }
     }
 
@@ -62,14 +62,17 @@ internal sealed class ChangeFeed(
         _backlog?.Append(swaps.End(), databases: null, isTransaction: swaps.Count > 1);
     }
 
+    private void AppendFlush(int space)
+    {
+        if (_backlog is { Ending: null } && data.Databases.NumberOf(space) is >= 0 and int database)
+        {
+            _backlog.Append(new ReplicaCommands().Begin("FLUSHDB").End(), (database, database), isTransaction: false);
+        }
+    }
+
     private void Tell(CallEffects effects, ChangeCause cause, EngineCall? call)
     {
-        if (cause == ChangeCause.Purge)
-        {
-            _backlog!.End("another node has flushed");
-        }
-
-        if (cause is ChangeCause.Replay or ChangeCause.Upkeep || (effects.Touched.Count == 0 && call?.Flushes.IsOfAll != true))
+        if (cause is ChangeCause.Replay or ChangeCause.Upkeep || (effects.Touched.Count == 0 && call?.Flushes.HasAny != true))
         {
             return;
         }

@@ -48,7 +48,8 @@ public sealed class KeyspaceExport
         KeyspaceSnapshot? snapshot = null;
         while (snapshot is null && HasAllData)
         {
-            // The store has the elements of a trimmed range until they are swept.
+            // The store has flushed keys and trimmed elements until they are swept.
+            _data.Unswept.Sweeper.SweepAllAsync().WaitAsync(cancellation).GetAwaiter().GetResult();
             _data.RangeSweeps.FinishAll();
             _rounds.RunAtOneMoment(AtOnce, () => snapshot?.Open(_store), cancellation);
         }
@@ -61,7 +62,7 @@ public sealed class KeyspaceExport
             try
             {
                 takeChanges();
-                snapshot = HasAllData && _data.RangeSweeps.IsEmpty ? new KeyspaceSnapshot(_data, _context, _time) : null;
+                snapshot = HasAllData && _data.RangeSweeps.IsEmpty && _data.Unswept.IsEmpty ? new KeyspaceSnapshot(_data, _context, _time) : null;
                 if (snapshot is not null && atMoment is not null)
                 {
                     Feed.Begin(atMoment(), snapshot.Passed);

@@ -71,6 +71,7 @@ internal sealed class EntryApplier(
             return ApplyOutcome.TooEarly;
         }
 
+        _joins.Effects.Streamed = Stamp.Max(entry.Stamp, newest);
         isSkipped = mask == 0;
         return isSkipped ? ApplyOutcome.Applied : HasMemoryFor(entry) ? TryApply(entry, mask, mayWait) : ApplyOutcome.NoRoom;
     }

@@ -23,7 +23,8 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
 
         try
         {
-            return context.Presence.IsHere(key.Partition) && TryFind(shard, key, out RecordState state, out ReadOnlySpan<byte> value) &&
+            return context.Presence.IsHere(key.Partition) && !data.Unswept.IsStale(shard, key.Hash, name) &&
+                TryFind(shard, key, out RecordState state, out ReadOnlySpan<byte> value) &&
                 (state.IsEmpty || TryWrite(key.Partition, state, value, isReplaced, record))
                 ? context.Applied.In(key.Partition, asker)
                 : null;

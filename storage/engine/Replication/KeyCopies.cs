@@ -178,6 +178,13 @@ internal sealed class KeyCopies(
     public Task<KeyListing?> ListAsync(KeyQuery query, Action arrived)
     {
         data.IsAskedByPeer = true;
+        if (data.Unswept.HasIn(query.Space))
+        {
+            var swept = new TaskCompletionSource<KeyListing?>();
+            _ = ListAfterSweepAsync(query, swept, arrived);
+            return swept.Task;
+        }
+
         var listing = new PartitionListing(data, reader, query, context.Times.Read());
         if (query.Limit == 0)
         {
@@ -323,6 +330,20 @@ internal sealed class KeyCopies(
             kept.ForEach(record => effects.Set(entry, record.Suffix, record.State));
             changes.Conclude(effects, ChangeCause.Departure);
             return true;
+        }
+    }
+
+    private async Task ListAfterSweepAsync(KeyQuery query, TaskCompletionSource<KeyListing?> listed, Action arrived)
+    {
+        try
+        {
+            await data.Unswept.Sweeper.SweepAllAsync().ConfigureAwait(false);
+            listed.SetResult(await ListAsync(query, static () => { }).ConfigureAwait(false));
+        }
+        finally
+        {
+            listed.TrySetResult(null);
+            arrived();
         }
     }
 

@@ -15,7 +15,7 @@ internal sealed class KeyPartLoader(KeyspaceData data, ColdReader reader)
         (Shard shard, ulong hash) = (data.ShardOf(part.Key.Partition), data.HashOf(part.Key.Name));
         lock (shard.Lock)
         {
-            return shard.Table.Find(hash, part.Key.Name) switch
+            return !data.Unswept.IsStale(shard, hash, part.Key.Name) && shard.Table.Find(hash, part.Key.Name) switch
             {
                 null => !shard.IsCold(hash, part.Key.Name),
                 { Elements: { IsPaged: true } elements } => part.IsOneRecord

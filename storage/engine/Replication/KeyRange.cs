@@ -32,6 +32,8 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
         return new StoredRange(request, Take(rows, request.Bytes, request.End, out byte[]? next), next);
     }
 
+    public static long CostOf(in StoredElement record) => RecordCost + record.Suffix.Length + record.State.Cost;
+
     /// <summary>Whether a range has room for one suffix only.</summary>
     public static bool IsOneRecord(byte[] from, byte[]? to) => to is [_, .., 0] && to.AsSpan(..^1).SequenceEqual(from);
 
@@ -46,7 +48,7 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     {
         List<StoredElement> taken = [];
         next = to;
-        for (long bytes = 0; records.MoveNext(); bytes += RecordCost + taken[^1].Suffix.Length + taken[^1].State.Cost)
+        for (long bytes = 0; records.MoveNext(); bytes += CostOf(taken[^1]))
         {
             if (bytes >= bytesMax)
             {

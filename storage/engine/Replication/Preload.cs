@@ -32,12 +32,13 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     {
         (Shard shard, ulong hash) = (data.ShardOf(partition), data.HashOf(partition, name));
         KeyEntry? entry = shard.Find(hash, name);
-        if (entry is null && shard.MayHaveCold(hash) && !(_keys is [.., var last] && name.SequenceEqual(last.Name)))
+        bool isMissing = entry is null ? shard.MayHaveCold(hash) : data.Unswept.IsStale(entry);
+        if (isMissing && !(_keys is [.., var last] && name.SequenceEqual(last.Name)))
         {
             _keys.Add(new ColdKey(hash, partition, name.ToArray()));
         }
 
-        return entry;
+        return isMissing ? null : entry;
     }
 
     public void Pin(KeyEntry entry) => Supplies.Pin(entry);

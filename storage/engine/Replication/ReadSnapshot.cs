@@ -108,7 +108,7 @@ internal sealed class ReadSnapshot(
             return false;
         }
 
-        foreach ((byte[] suffix, RecordState state) in live is null ? [] : ranges.Read(live, from: [], to: null))
+        foreach ((byte[] suffix, RecordState state) in live is null ? [] : ranges.Read(data.Unswept.Sweep(live), from: [], to: null))
         {
             // Through its encoding, because writers change payloads in place.
             _record.Clear();

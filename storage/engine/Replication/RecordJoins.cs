@@ -19,7 +19,7 @@ internal sealed class RecordJoins(
     private readonly RecordWriter _suffix = new(64);
     private readonly KeyRange _ranges = new(data, reader);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
-    private readonly PurgingFlush _purge = new(data, context, reader, changes);
+    private readonly FlushCommit _flushes = new(data, context, changes);
     private readonly RangeJoins _trims = new(data, context);
     private OverwriteJoins? _overwrites;
     private bool _isReplay;
@@ -49,6 +49,12 @@ internal sealed class RecordJoins(
         {
             _moment = moment;
             return;
+        }
+
+        if (snapshotDigests is null)
+        {
+            // In a replay, or after a flush in the same entry.
+            data.Unswept.Sweep(entry);
         }
 
         if (record.Tag == RangeTombstone.Tag)
@@ -166,66 +172,18 @@ internal sealed class RecordJoins(
         }
     }
 
-    /// <summary>A flush: what the vectors cover goes, wherever it is; what came after stays. All locks are held, or
-    /// nobody else is there yet.</summary>
-    public void ClearEverything(ClearVector clear, Stamp stamp)
+    /// <summary>A flush: what the vectors cover goes, wherever it is; what came after stays. All locks are held.</summary>
+    public void ClearEverything(ClearVector clear, Stamp stamp, bool isOwn = false)
     {
-        Clears.Add(new PendingClear(JournalEntry.EveryPartition, [], clear, stamp));
-        if (_purge.Suits(clear))
-        {
-            _purge.Run(clear, Effects);
-            return;
-        }
-
-        var supplies = new CallSupplies();
-        foreach (KeyEntry entry in clear.Space is { } space ? Bring(new SpaceKeys(data, space), supplies) : WakeAll())
-        {
-            lock (data.ShardOf(entry.Partition).Lock)
-            {
-                VersionVector vector = clear.In(entry.Partition);
-                if (!entry.Value.IsEmpty)
-                {
-                    Effects.SetValue(
-                        entry, data.Types.Single!.Kind.Tag, entry.Value.Cleared(vector, withCounters: true));
-                }
-
-                ClearKey(entry, vector, withCounters: true);
-            }
-        }
-
-        supplies.Release();
+        // The rest of the entry relies on its keys staying in memory.
+        changes.Conclude(Effects, ChangeCause.Peer, mayEvict: false);
+        changes.ConcludeFlush(_flushes.Apply(new PendingClear(JournalEntry.EveryPartition, [], clear, stamp), isOwn));
     }
 
     /// <summary>Ends the process when a join fails halfway. It is in the journal and cannot be undone, and a checkpoint
     /// would make the half permanent; replay completes it.</summary>
     public static void Abort(OutOfMemoryException failure) =>
         Environment.FailFast("Out of memory while applying a write of another node.", failure);
-
-    private List<KeyEntry> Bring(SpaceKeys keys, CallSupplies supplies)
-    {
-        if (keys.FindStored() is { } rows)
-        {
-            keys.In(reader.Keys.ReadPage(rows)).ForEach(key => reader.Load(key, supplies));
-        }
-
-        keys.Wake();
-        return keys.Awake();
-    }
-
-    private List<KeyEntry> WakeAll()
-    {
-        var all = new List<KeyEntry>();
-        foreach (Shard shard in data.Shards)
-        {
-            lock (shard.Lock)
-            {
-                shard.Table.Slices.ForEach(shard.WakeAll);
-                all.AddRange(shard.Table.LiveEntries());
-            }
-        }
-
-        return all;
-    }
 
     /// <summary>Joins a patch without copying any value. It makes nothing new that an old deadline could attach to, and
     /// its writer may know of a longer life than this node.</summary>
@@ -480,7 +438,7 @@ internal sealed class RecordJoins(
     }
 
     /// <summary>Whether a clear vector took nothing away; it can do nothing else.</summary>
-    private static bool IsSame(in RecordState left, in RecordState before)
+    public static bool IsSame(in RecordState left, in RecordState before)
     {
         Cell now = left.ToCell();
         Cell then = before.ToCell();

@@ -40,7 +40,7 @@ internal sealed class TombstoneSweeper(
                 try
                 {
                     LoadUnlocked(shard, record);
-                    stays = Holds(record);
+                    stays = data.Unswept.IsStale(record.Entry) || Holds(record);
                 }
                 finally
                 {
@@ -150,7 +150,7 @@ internal sealed class TombstoneSweeper(
             if (entry?.Partition != partition || !entry.Name.AsSpan().SequenceEqual(name))
             {
                 ulong hash = data.HashOf(name);
-                reader.Load(new ColdKey(hash, partition, name), supplies);
+                reader.LoadUnswept(new ColdKey(hash, partition, name), supplies);
                 entry = shard.Find(hash, name)!;
             }
 

@@ -176,7 +176,11 @@ internal sealed class ColdReader : IDisposable
     /// <param name="supplies">Those of the call it is for; it stays in memory until that has run.</param>
     /// <param name="mayEvict">Whether other keys may make room for it.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry Load(in ColdKey key, CallSupplies? supplies = null, bool mayEvict = true)
+    public KeyEntry Load(in ColdKey key, CallSupplies? supplies = null, bool mayEvict = true) =>
+        _data.Unswept.Sweep(LoadUnswept(key, supplies, mayEvict));
+
+    /// <summary>The same, but the key may still have records that a flush has deleted.</summary>
+    public KeyEntry LoadUnswept(in ColdKey key, CallSupplies? supplies, bool mayEvict = true)
     {
         Shard shard = _data.ShardOf(key.Partition);
         while (true)
@@ -203,7 +207,7 @@ internal sealed class ColdReader : IDisposable
                     continue;
                 }
 
-                if (_data.Purge.IsPending)
+                if (_data.Purge.Hides(key))
                 {
                     entry = new KeyEntry(key.Name, key.Hash, key.Partition);
                 }
@@ -226,6 +230,11 @@ internal sealed class ColdReader : IDisposable
         long epoch;
         lock (shard.Lock)
         {
+            if (_data.Unswept.IsStale(shard, hash, name))
+            {
+                return null;
+            }
+
             if (shard.Table.FindBlock(hash, name) is not 0 and uint block)
             {
                 return shard.Resting.Copy(hash, block);
@@ -242,7 +251,7 @@ internal sealed class ColdReader : IDisposable
         KeyEntry entry = Keys.Read(new ColdKey(hash, partition, name.ToArray()));
         lock (shard.Lock)
         {
-            bool isCurrent = shard.StoreVersion == epoch && !shard.Has(hash, name) && !_data.Purge.IsPending;
+            bool isCurrent = shard.StoreVersion == epoch && !shard.Has(hash, name) && !_data.Purge.Hides(StoredName.SpaceOf(name), partition);
             return isCurrent && entry.Elements is not { IsPaged: true } ? entry : null;
         }
     }
@@ -279,7 +288,7 @@ internal sealed class ColdReader : IDisposable
             }
 
             supplies.Pin(entry);
-            return true;
+            return !_data.Unswept.IsStale(entry);
         }
     }
 

@@ -51,12 +51,12 @@ internal sealed class Databases(int count)
     }
 
     /// <summary>The keys of all numbered spaces in a partition.</summary>
-    public long CountNumberedIn(ushort partition)
+    public long CountNumberedIn(ushort partition, bool withDeadline = false)
     {
         long keys = 0;
         foreach (SpaceCounts? counts in Volatile.Read(ref _counts))
         {
-            keys += counts?.Keys[partition] ?? 0;
+            keys += (withDeadline ? counts?.KeysWithDeadline : counts?.Keys)?[partition] ?? 0;
         }
 
         return keys;

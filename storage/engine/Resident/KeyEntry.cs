@@ -99,6 +99,9 @@ internal sealed class KeyEntry : KeyHandle
     /// may be given up outside the lock.</summary>
     public int Pins;
 
+    /// <summary>The latest flush for which it was swept; see <see cref="UnsweptSlices"/>.</summary>
+    public int SweptFlush;
+
     /// <summary>Unix seconds of the last use.</summary>
     public uint LastUsedSeconds;
 

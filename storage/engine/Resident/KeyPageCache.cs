@@ -19,10 +19,6 @@ internal sealed class KeyPageCache
 
     public void Add(KeyPage page) => _pages.Add(page);
 
-    /// <summary>The newest page that covers the whole range of a request.</summary>
-    public KeyPage? FindNewest(KeyPageRequest rows) =>
-        _pages.FindLast(page => page.Space == rows.Space && page.From <= rows.From && !(page.To <= rows.Last));
-
     public KeyPage? Find(KeyPageRequest rows, long storeVersion) =>
         _pages.Find(page => page.Space == rows.Space && page.From == rows.From && page.StoreVersion == storeVersion &&
             (page.To is null || page.Rows >= rows.Rows));

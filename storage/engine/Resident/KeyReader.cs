@@ -41,7 +41,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
 
     /// <summary>Type and deadline of a key that the store counts.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public StoredKey? FindKeyRow(in ColdKey key) => store.Get(RowKey(key)) is { } found ? Describe(key.Hash, key.Name, found) : null;
+    public StoredKey? FindKeyRow(in ColdKey key) =>
+        !data.Purge.Hides(key) && store.Get(RowKey(key)) is { } found ? Describe(key.Hash, key.Name, found) : null;
 
     /// <summary>Lists the stored keys of a space in hash order.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -52,9 +53,9 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         long nameBytes = 0;
         long epoch = data.StoreVersion;
         var keys = new List<StoredKey>();
-        using IStoreScan scan = store.Scan(
-            StorageKeys.Head(request.Space, request.From), StorageKeys.Head(request.Space, request.Last + 1));
-        ulong? end = request.Last < KeyHash.Last ? request.Last + 1 : null;
+        (ulong from, ulong to) = data.Purge.FirstVisible(request.Space, request.From, request.Last + 1);
+        using IStoreScan scan = store.Scan(StorageKeys.Head(request.Space, from), StorageKeys.Head(request.Space, to));
+        ulong? end = to <= KeyHash.Last ? to : null;
         while (scan.MoveNext())
         {
             ulong hash = StorageKeys.HashIn(scan.Key);
@@ -79,8 +80,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="atMost">How many.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<ColdKey> ReadDue(long now, int atMost) => data.StoredDeadlines.ReadDue(store, now, atMost)
-        .ConvertAll(key => new ColdKey(data.HashOf(key.Name), key.Partition, key.Name));
+    public List<(ColdKey Key, long Deadline)> ReadDue(long now, int atMost) => data.StoredDeadlines.ReadDue(store, now, atMost)
+        .ConvertAll(key => (new ColdKey(data.HashOf(key.Name), key.Partition, key.Name), key.Deadline));
 
     /// <summary>The keys of a partition that have records, in the store or in memory.</summary>
     /// <param name="partition">The partition.</param>
@@ -110,13 +111,17 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     public IEnumerable<PassedKey> Pass(ushort partition, Func<byte[], bool>? isWanted = null) =>
         new PartitionPass(data, store, partition, _sparePages).Read(isWanted ?? (static _ => true));
 
+    /// <summary>The same for one space.</summary>
+    public IEnumerable<PassedKey> Pass(int space, ushort partition) =>
+        new PartitionPass(data, store, partition, _sparePages).Read(name => StoredName.SpaceOf(name) == space, [space]);
+
     private static StoredKey? Describe(ulong hash, byte[] name, ReadOnlySpan<byte> row) =>
         HeadRow.Read(row) is { TypeOrder: byte type } head ? new StoredKey(hash, name, KeyHash.PartitionOf(hash), type, head.Deadline) : null;
 
     private List<ColdKey> StoredKeysOf(ushort partition)
     {
         var keys = new List<ColdKey>();
-        foreach (int space in data.Purge.IsPending ? [] : data.Databases.SpacesIn(partition))
+        foreach (int space in data.Databases.SpacesIn(partition).Where(space => !data.Purge.Hides(space, partition)))
         {
             using IStoreScan scan = store.Scan(
                 StorageKeys.Head(space, KeyHash.FirstOf(partition)), StorageKeys.Head(space, KeyHash.FirstOf(partition + 1)));

@@ -45,8 +45,8 @@ internal sealed class KeyWaiters(Lock shardLock)
         }
     }
 
-    /// <summary>Everything was flushed: whoever waits for a key to go gets a turn, wherever the key was.</summary>
-    /// <param name="isGone">Tells keys that were written again.</param>
+    /// <summary>Keys were flushed: whoever waits for a key to go gets a turn, wherever the key was.</summary>
+    /// <param name="isGone">Whether a key is among them.</param>
     public void OfferLoss(Predicate<byte[]> isGone)
     {
         foreach (byte[] name in _queues.Keys.ToArray())

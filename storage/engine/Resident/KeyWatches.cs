@@ -47,13 +47,15 @@ internal sealed class KeyWatches
         }
     }
 
-    /// <summary>Everything was flushed. A key that did not exist, and was not made since, does not change by that.
-    /// </summary>
-    public void ChangeExisting()
+    /// <summary>Keys were flushed. One that did not exist, and was not made since, does not change by that.</summary>
+    public void ChangeExisting(Predicate<byte[]> isFlushed)
     {
-        foreach (List<KeyWatch> watches in _byName.Values)
+        foreach ((byte[] name, List<KeyWatch> watches) in _byName)
         {
-            ChangeExisting(watches);
+            if (isFlushed(name))
+            {
+                ChangeExisting(watches);
+            }
         }
     }
 

@@ -27,6 +27,8 @@ internal sealed class KeyspaceData
     {
         _hashSeed = (long)hashSeed;
         Types = types;
+        Partitions = new PartitionTable(clock);
+        Unswept = new UnsweptSlices(Partitions);
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
@@ -40,7 +42,9 @@ internal sealed class KeyspaceData
     /// <summary>Which record kinds may be written.</summary>
     public required KindsInUse Kinds { get; init; }
 
-    public PartitionTable Partitions { get; } = new();
+    public PartitionTable Partitions { get; }
+
+    public UnsweptSlices Unswept { get; }
 
     /// <summary>What the databases stand for, and how many keys each has.</summary>
     public Databases Databases { get; init; } = new(count: 1);
@@ -80,7 +84,7 @@ internal sealed class KeyspaceData
     /// <summary>Where the store has deadlines to look at.</summary>
     public StoredDeadlines StoredDeadlines { get; } = new();
 
-    /// <summary>What FLUSHALL left to the next checkpoint.</summary>
+    /// <summary>What flushes have left to the next checkpoint.</summary>
     public StorePurge Purge { get; } = new();
 
     /// <summary>Whether the store is given keys that memory has not seen.</summary>
@@ -155,6 +159,11 @@ internal sealed class KeyspaceData
     /// there yet.</summary>
     public void AddStored(int space, ushort partition, Slice added)
     {
+        if (added.AwaitedFlush > 0)
+        {
+            Unswept.Add(Partitions.SliceOf(space, partition));
+        }
+
         Partitions.Add(space, partition, added);
         Databases.Add(space, partition, added);
         Shard shard = ShardOf(partition);
@@ -163,15 +172,31 @@ internal sealed class KeyspaceData
         shard.KeysWithDeadline += added.KeysWithDeadline;
     }
 
+    /// <summary>Forgets all keys of a slice in constant time; the lock of its shard is held. Its rows are left to <see cref="Purge"/>.</summary>
+    public void Drop(int space, ushort partition)
+    {
+        Shard shard = ShardOf(partition);
+        shard.Detach(space, partition);
+        if (Partitions.Find(space, partition) is not { } slice)
+        {
+            return;
+        }
+
+        Count(space, partition, slice);
+        shard.Keys -= slice.Keys;
+        shard.KeysWithDeadline -= slice.KeysWithDeadline;
+        Databases.CountsOf(space)?.Add(partition, -slice.Keys, -slice.KeysWithDeadline);
+        Partitions.Remove(space, partition, slice);
+        Unswept.Remove(slice);
+        Ledger?[partition].Drop(space);
+    }
+
     /// <summary>Writes the slice rows of a partition; the lock of its shard is held.</summary>
     public void WriteSlices(ushort partition, WriteBatch batch, RecordWriter row)
     {
         foreach ((int space, Slice slice) in Partitions.SlicesOf(partition))
         {
-            slice.Keys = CountIn(space, partition);
-            slice.KeysWithDeadline = space != 0
-                ? Databases.CountsOf(space)?.KeysWithDeadline[partition] ?? 0
-                : Partitions.KeysWithDeadline[partition] - Databases.Counts.Sum(counts => counts.KeysWithDeadline[partition]);
+            Count(space, partition, slice);
             slice.Write(row);
             batch.Put(StorageKeys.Slice(space, partition), row.Written);
         }
@@ -233,4 +258,12 @@ internal sealed class KeyspaceData
         : Math.Max(0, Partitions.Keys[partition] - Databases.CountNumberedIn(partition));
 
     public Shard ShardOf(ushort partition) => Shards[partition % Shards.Length];
+
+    private void Count(int space, ushort partition, Slice slice)
+    {
+        slice.Keys = CountIn(space, partition);
+        slice.KeysWithDeadline = space != 0
+            ? Databases.CountsOf(space)?.KeysWithDeadline[partition] ?? 0
+            : Partitions.KeysWithDeadline[partition] - Databases.CountNumberedIn(partition, withDeadline: true);
+    }
 }

@@ -24,8 +24,9 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
 
     /// <summary>Each key that may have records, once.</summary>
     /// <param name="isWanted">Tells by its name whether a key is meant.</param>
+    /// <param name="spaces">The only spaces that have such keys, if known.</param>
     /// <exception cref="StorageException">The store failed; the pass is over, though it has not reached the end.</exception>
-    public IEnumerable<PassedKey> Read(Func<byte[], bool> isWanted)
+    public IEnumerable<PassedKey> Read(Func<byte[], bool> isWanted, int[]? spaces = null)
     {
         HashSet<byte[]> ahead = new(SuffixComparer.Instance);
         foreach (byte[] name in NamesAhead(name => isWanted(name) && ahead.Add(name)))
@@ -34,15 +35,17 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
         }
 
         RecordWriter rows = spare.TryDequeue(out RecordWriter? used) ? used : new RecordWriter(kept: 2 * PageBytes);
-        foreach (int space in data.Databases.SpacesIn(partition))
+        foreach (int space in spaces ?? data.Databases.SpacesIn(partition))
         {
             byte[] to = StorageKeys.Head(space, KeyHash.FirstOf(partition + 1));
-            for (byte[]? from = StorageKeys.Head(space, KeyHash.FirstOf(partition)); from is not null && StoreVersion() is { } version;)
+            for (byte[]? from = StorageKeys.Head(space, KeyHash.FirstOf(partition)); from is not null && StoreVersion(space) is { } version;)
             {
+                // Rows that a flush has yet to filter are withheld.
+                bool isUnswept = data.Unswept.Contains(space, partition);
                 from = ReadPage(from, to, version, name => isWanted(name) && !ahead.Contains(name), rows);
                 foreach (PassedKey key in _page)
                 {
-                    yield return key;
+                    yield return isUnswept ? new PassedKey(key.Name) : key;
                 }
             }
         }
@@ -66,11 +69,11 @@ internal sealed class PartitionPass(KeyspaceData data, IStore store, ushort part
     }
 
     /// <returns>Null while what the store has counts for nothing.</returns>
-    private long? StoreVersion()
+    private long? StoreVersion(int space)
     {
         lock (_shard.Lock)
         {
-            return data.Purge.IsPending ? null : _shard.StoreVersion;
+            return data.Purge.Hides(space, partition) ? null : _shard.StoreVersion;
         }
     }
 

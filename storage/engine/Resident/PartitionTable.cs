@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -7,7 +8,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// per live record in each of 256 buckets, kept up to date by every change, so it is always ready. All records
 /// of a key fall into the key's bucket.
 /// </summary>
-internal sealed class PartitionTable
+/// <param name="clock">Bounds the timestamps of changes; null for a private table.</param>
+internal sealed class PartitionTable(HybridClock? clock = null)
 {
     private readonly Lock _growth = new();
     private readonly long[] _versions = new long[Limits.Partitions];
@@ -31,6 +33,12 @@ internal sealed class PartitionTable
         return buckets;
     }
 
+    /// <summary>The spaces that have slices.</summary>
+    public int[] Spaces => [.. Enumerable.Range(0, _slices.Length).Where(space => _slices[space] is not null)];
+
+    /// <summary>The slices of a space by partition; empty if it has none.</summary>
+    public Slice?[] SlicesIn(int space) => (_slices is var slices && space < slices.Length ? slices[space] : null) ?? [];
+
     public Slice? Find(int space, ushort partition) => _slices is var slices && space < slices.Length ? slices[space]?[partition] : null;
 
     public Slice SliceOf(int space, ushort partition) => Find(space, partition) ?? Create(space, partition);
@@ -49,9 +57,17 @@ internal sealed class PartitionTable
     /// <summary>Grows with every change of a digest.</summary>
     public long VersionOf(ushort partition) => Volatile.Read(ref _versions[partition]);
 
-    public void Toggle(int space, ushort partition, ulong keyHash, ulong contribution)
+    /// <summary>Every change of a record passes here. One from a peer's stream gives its newest timestamp.</summary>
+    public void Toggle(int space, ushort partition, ulong keyHash, ulong contribution, Stamp streamed = default)
     {
-        SliceOf(space, partition).Digest.Toggle(keyHash, contribution);
+        Slice slice = SliceOf(space, partition);
+        slice.Digest.Toggle(keyHash, contribution);
+        if (streamed == default)
+        {
+            streamed = slice.WrittenThrough = Stamp.Max(slice.WrittenThrough, clock?.Last ?? Stamp.Latest);
+        }
+
+        slice.ChangedThrough = Stamp.Max(slice.ChangedThrough, streamed);
         _versions[partition]++;
     }
 
@@ -62,18 +78,28 @@ internal sealed class PartitionTable
         CacheLines.Fetch(ref _versions[partition]);
     }
 
-    /// <summary>Forgets everything.</summary>
-    public void Clear()
+    /// <summary>Forgets a slice, whose counts are current.</summary>
+    public void Remove(int space, ushort partition, Slice slice)
     {
-        _slices = [];
-        for (int p = 0; p < _versions.Length; p++)
-        {
-            _versions[p]++;
-        }
+        _slices[space]![partition] = null;
+        Keys[partition] -= slice.Keys;
+        KeysWithDeadline[partition] -= slice.KeysWithDeadline;
+        _versions[partition]++;
+    }
 
-        Array.Clear(IsQueued);
-        Array.Clear(Keys);
-        Array.Clear(KeysWithDeadline);
+    /// <summary>Forgets a space that has no slices left; all shards are locked.</summary>
+    public void Remove(int space) => _slices[space] = null;
+
+    /// <summary>Replaces unknown timestamp bounds by the clock, which must have observed all records of the partition.</summary>
+    public void BoundByClock(ushort partition)
+    {
+        foreach (Slice?[]? slices in _slices)
+        {
+            if (slices?[partition] is { } slice && slice.ChangedThrough == Stamp.Latest)
+            {
+                slice.ChangedThrough = slice.WrittenThrough = clock!.Last;
+            }
+        }
     }
 
     /// <summary>Adds keys that only the store has.</summary>
@@ -92,7 +118,7 @@ internal sealed class PartitionTable
             Slice?[]?[] slices = _slices;
             Array.Resize(ref slices, Math.Max(slices.Length, space + 1));
             _slices = slices;
-            return (slices[space] ??= new Slice?[Limits.Partitions])[partition] = new Slice();
+            return (slices[space] ??= new Slice?[Limits.Partitions])[partition] = new Slice { ChangedThrough = Stamp.Zero };
         }
     }
 }

@@ -355,18 +355,14 @@ internal sealed class Shard
         }
     }
 
-    /// <summary>Forgets all keys, those in the store too.</summary>
-    public void Clear()
+    /// <summary>Frees the filter if no cold keys are left.</summary>
+    public void TrimFilter()
     {
-        foreach (SliceIndex index in Table.Slices.Where(static index => !index.IsDetached))
+        if (!HasColdKeys)
         {
-            Detach(index.Space, index.Partition);
+            StoredFilter = new StoredKeyFilter { IsComplete = true };
+            _nextFilter = null;
         }
-
-        Keys = KeysWithDeadline = 0;
-        StoredFilter = new StoredKeyFilter { IsComplete = true };
-        _nextFilter = null;
-        StoreVersion++;
     }
 
     private void Release(KeyEntry entry)

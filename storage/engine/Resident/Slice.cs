@@ -16,11 +16,14 @@ internal sealed class Slice
     public long KeysWithDeadline;
     public BucketSums Digest;
 
-    /// <summary>The node's clock at the last change, which no record exceeds; <see cref="Stamp.Latest"/> if unknown.</summary>
+    /// <summary>An upper bound of the timestamps in its records; <see cref="Stamp.Latest"/> if unknown.</summary>
     public Stamp ChangedThrough = Stamp.Latest;
 
-    /// <summary>Whether it may still hold records that a flush has deleted.</summary>
-    public bool IsUnswept;
+    /// <summary>The same for this node's own writes; not stored.</summary>
+    public Stamp WrittenThrough;
+
+    /// <summary>The number of the flush for which it has to be swept, or 0; see <see cref="UnsweptSlices"/>.</summary>
+    public int AwaitedFlush;
 
     /// <summary>Whether a key has moved to or from another slice and kept its object ID. Rows of objects can then be range-deleted only
     /// with the whole space.</summary>
@@ -32,7 +35,7 @@ internal sealed class Slice
         var reader = new RecordReader(row);
         var slice = new Slice { Keys = reader.ReadInt64(), KeysWithDeadline = reader.ReadInt64(), ChangedThrough = new Stamp(reader.ReadUInt64()) };
         byte flags = reader.ReadByte();
-        (slice.IsUnswept, slice.SharesObjects) = ((flags & UnsweptFlag) != 0, (flags & SharesObjectsFlag) != 0);
+        (slice.AwaitedFlush, slice.SharesObjects) = (flags & UnsweptFlag, (flags & SharesObjectsFlag) != 0);
         slice.Digest = BucketSums.Read(ref reader);
         return slice;
     }
@@ -43,7 +46,8 @@ internal sealed class Slice
         Keys += other.Keys;
         KeysWithDeadline += other.KeysWithDeadline;
         ChangedThrough = Stamp.Max(ChangedThrough, other.ChangedThrough);
-        IsUnswept |= other.IsUnswept;
+        WrittenThrough = ChangedThrough;
+        AwaitedFlush = Math.Max(AwaitedFlush, other.AwaitedFlush);
         SharesObjects |= other.SharesObjects;
         Digest.Toggle(other.Digest);
     }
@@ -54,7 +58,7 @@ internal sealed class Slice
         row.WriteInt64(Keys);
         row.WriteInt64(KeysWithDeadline);
         row.WriteUInt64(ChangedThrough.Value);
-        row.WriteByte((byte)((IsUnswept ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0)));
+        row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0)));
         Digest.Write(row);
     }
 }

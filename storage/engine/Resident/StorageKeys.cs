@@ -65,6 +65,11 @@ internal static class StorageKeys
     public static byte[] StartOf(byte table, int space) =>
         space < StoredName.Spaces ? [table, (byte)(space >> 8), (byte)space] : [(byte)(table + 1)];
 
+    /// <summary>The same for a slice.</summary>
+    public static byte[] StartOf(byte table, int space, int partition) => table == Slices
+        ? Slice(space, (ushort)partition)
+        : Row(table, space, table == Elements ? ObjectIds.FirstOf(partition) : KeyHash.FirstOf(partition), []);
+
     /// <summary>The key of a head row; without a name, the lower bound of those with a hash.</summary>
     public static byte[] Head(int space, ulong hash, ReadOnlySpan<byte> name = default) => Row(Heads, space, hash, name);
 

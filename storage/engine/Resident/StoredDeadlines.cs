@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 
@@ -14,6 +15,7 @@ internal sealed class StoredDeadlines
     private const int NameAt = PartitionAt + sizeof(ushort);
 
     private readonly Lock _lock = new();
+    private readonly ConcurrentQueue<(ColdKey Key, long Deadline)> _orphans = [];
     private long? _firstWritten;
     private long _firstFound = Cell.NoDeadline;
     private byte[] _reached = RowAt(0);
@@ -48,10 +50,10 @@ internal sealed class StoredDeadlines
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="atMost">How many.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public List<(ushort Partition, byte[] Name)> ReadDue(IStore store, long now, int atMost)
+    public List<(ushort Partition, byte[] Name, long Deadline)> ReadDue(IStore store, long now, int atMost)
     {
         GoBack();
-        List<(ushort Partition, byte[] Name)> due = [];
+        List<(ushort Partition, byte[] Name, long Deadline)> due = [];
         byte[] to = RowAt(now + 1);
         if (to.AsSpan().SequenceCompareTo(_reached) <= 0)
         {
@@ -62,11 +64,34 @@ internal sealed class StoredDeadlines
         while (due.Count < atMost && scan.MoveNext())
         {
             _firstFound = Math.Min(_firstFound, DeadlineOf(scan.Key));
-            due.Add((BinaryPrimitives.ReadUInt16BigEndian(scan.Key[PartitionAt..]), scan.Key[NameAt..].ToArray()));
+            due.Add((BinaryPrimitives.ReadUInt16BigEndian(scan.Key[PartitionAt..]), scan.Key[NameAt..].ToArray(), DeadlineOf(scan.Key)));
         }
 
         _reached = due.Count < atMost ? to : [.. scan.Key, 0];
         return due;
+    }
+
+    /// <summary>Notes a row that its key knows nothing of, as a flush leaves them.</summary>
+    /// <returns>Whether so many wait that a checkpoint is due. Those beyond are found again after it.</returns>
+    public bool AddOrphan(ColdKey key, long deadline)
+    {
+        const int OrphansMax = 50_000;
+        bool isFull = _orphans.Count >= OrphansMax;
+        if (!isFull)
+        {
+            _orphans.Enqueue((key, deadline));
+        }
+
+        return isFull;
+    }
+
+    public void DeleteOrphans(WriteBatch batch, RecordWriter row)
+    {
+        for (int left = _orphans.Count; left > 0 && _orphans.TryDequeue(out (ColdKey Key, long Deadline) orphan); left--)
+        {
+            StorageKeys.WriteDeadline(row, orphan.Deadline, orphan.Key.Partition, orphan.Key.Name);
+            batch.Delete(row.Written);
+        }
     }
 
     private static long DeadlineOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadInt64BigEndian(row[1..]);

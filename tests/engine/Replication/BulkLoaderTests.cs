@@ -295,7 +295,9 @@ public sealed class BulkLoaderTests : IAsyncDisposable
         using IStoreScan scan = runner.Store.Scan([StorageKeys.Heads], [StorageKeys.TombstoneSpace]);
         while (scan.MoveNext())
         {
-            rows.Add($"{Convert.ToHexString(scan.Key)} {Convert.ToHexString(scan.Value)}");
+            // Without the timestamp bound of a slice, which is the local clock.
+            byte[] value = scan.Key[0] == StorageKeys.Slices ? [.. scan.Value[..16], .. scan.Value[24..]] : [.. scan.Value];
+            rows.Add($"{Convert.ToHexString(scan.Key)} {Convert.ToHexString(value)}");
         }
 
         return string.Join('\n', rows);

@@ -91,7 +91,7 @@ public sealed class ChangeCommitTests
     }
 
     [TestMethod]
-    public async Task FlushAll_OfAnotherNode_TellsOfEveryKey()
+    public async Task FlushAll_OfAnotherNode_InvalidatesAllKeys()
     {
         await using var sites = new Sites(2);
         sites.A.Run("MSET a 1 b 2");
@@ -102,7 +102,7 @@ public sealed class ChangeCommitTests
         sites.A.Run("FLUSHALL");
         Bring(sites, byExchange: false);
 
-        CollectionAssert.AreEquivalent(new[] { "a", "b" }, told.Take());
+        CollectionAssert.AreEquivalent(new[] { "*" }, told.Take());
         Assert.IsTrue(watch.IsChanged);
     }
 
@@ -144,7 +144,7 @@ public sealed class ChangeCommitTests
             _told.AddRange(names.Select(Encoding.UTF8.GetString));
         }
 
-        public override void Flushed(ISession? by) => Assert.Fail("nobody flushed here");
+        public override void Flushed(ISession? by) => _told.Add("*");
 
         public string[] Take()
         {

@@ -75,6 +75,7 @@ public sealed class ColdFlushTests
         await (isOnDisk ? sites.B.Keyspace.ReloadAsync() : Task.CompletedTask);
         sites.A.Run("FLUSHALL");
         sites.PullAll();
+        await sites.B.Keyspace.TickAsync();
 
         sites.AssertSame();
         await sites.B.ReopenAsync();
@@ -111,9 +112,14 @@ public sealed class ColdFlushTests
         store.AfterCommit = () => store.FailsCommits = true;
         sites.A.Run("FLUSHALL");
         Sites.Pull(sites.B, sites.A);
+        for (int i = 0; i < Spared; i++)
+        {
+            sites.B.Run($"SET later{i} {new string('v', Limits.BatchBytes / 2)}");
+        }
+
         await Assert.ThrowsAsync<StorageException>(() => sites.B.Keyspace.CheckpointAsync());
         await sites.B.CrashAsync();
-        Assert.AreEqual($":{Spared}\r\n", sites.B.Run("DBSIZE"));
+        Assert.AreEqual($":{2 * Spared}\r\n", sites.B.Run("DBSIZE"));
     }
 
     [TestMethod]
@@ -125,45 +131,6 @@ public sealed class ColdFlushTests
         sites.A.Run("FLUSHALL");
         Sites.Pull(sites.B, sites.A);
         Assert.AreEqual(1, flushes.Count);
-    }
-
-    [TestMethod]
-    public async Task Flush_OfAPeer_HasReplicasCopyAnew()
-    {
-        await using Sites sites = await FilledAsync("SET k# v");
-        var backlog = new ReplicationBacklog(0, default, static () => (1024, 1024));
-        sites.B.Keyspace.Export.TakeSnapshot(() => backlog, CancellationToken.None)!.Dispose();
-        sites.A.Run("FLUSHALL");
-        Sites.Pull(sites.B, sites.A);
-        Assert.AreEqual("another node has flushed", backlog.Ending);
-    }
-
-    [TestMethod]
-    public async Task Flush_OfALargeDatabaseAtAPeer_BringsOnlyTheOthersIn()
-    {
-        await using var sites = new Sites(2);
-        for (int i = 0; i < 101; i++)
-        {
-            sites.A.Run("MSET " + string.Join(' ', Enumerable.Range(1000 * i, 1000).Select(n => $"k{n} v")));
-        }
-
-        sites.A.Connection.Database = sites.B.Connection.Database = 5;
-        sites.A.Run("SET k1 stays EX 1000");
-        sites.A.Run("BAG.PUT bag x 1");
-        sites.PullAll();
-        await sites.B.Keyspace.ReloadAsync();
-        sites.A.Connection.Database = 0;
-        sites.A.Run("FLUSHDB");
-        long before = StoreOf(sites.B).Lookups;
-        sites.PullAll();
-        Assert.IsLessThan(10, StoreOf(sites.B).Lookups - before);
-
-        await sites.B.ReopenAsync();
-        sites.AssertAll(":0\r\n", "DBSIZE");
-        sites.A.Connection.Database = sites.B.Connection.Database = 5;
-        sites.AssertAll(":2\r\n", "DBSIZE");
-        sites.AssertAll(":1000\r\n", "TTL k1");
-        sites.AssertSame();
     }
 
     private static SortedStore StoreOf(KeyspaceRunner site) => (SortedStore)site.Store;

@@ -1,0 +1,88 @@
+namespace Marekvs.Storage.Engine.Eviction;
+
+/// <summary>The ledger rows of one partition, in one table per space so that a flush drops them in one step. Guarded by the lock of the
+/// partition's shard; the sums may be read without it.</summary>
+internal sealed class PartitionLedger
+{
+    private LedgerTable[] _tables = [];
+    private LedgerRow _none;
+
+    public long Count => Sum(static table => table.Count);
+
+    public long Bytes => Sum(static table => table.Bytes);
+
+    public long Cost => Sum(static table => table.Cost);
+
+    public int CountCandidates(EvictionPolicy policy)
+    {
+        int candidates = 0;
+        foreach (LedgerTable table in _tables)
+        {
+            candidates += table.CountCandidates(policy);
+        }
+
+        return candidates;
+    }
+
+    /// <inheritdoc cref="LedgerTable.Find"/>
+    public ref LedgerRow Find(ulong hash)
+    {
+        foreach (LedgerTable table in _tables)
+        {
+            ref LedgerRow row = ref table.Find(hash);
+            if (!row.IsEmpty)
+            {
+                return ref row;
+            }
+        }
+
+        return ref _none;
+    }
+
+    public LedgerTable TableOf(int space)
+    {
+        foreach (LedgerTable table in _tables)
+        {
+            if (table.Space == space)
+            {
+                return table;
+            }
+        }
+
+        _tables = [.. _tables, new LedgerTable { Space = space }];
+        return _tables[^1];
+    }
+
+    public void Remove(ulong hash)
+    {
+        foreach (LedgerTable table in _tables)
+        {
+            table.Remove(hash);
+        }
+    }
+
+    public void Drop(int space) => _tables = Array.FindAll(_tables, table => table.Space != space);
+
+    /// <summary>Samples each table in proportion to its candidates.</summary>
+    public void Sample(EvictionPolicy policy, int wanted, Random random, List<LedgerRow> drawn)
+    {
+        int candidates = Math.Max(1, CountCandidates(policy));
+        long due = _tables.Length > 1 ? random.Next(candidates) : 0;
+        foreach (LedgerTable table in _tables)
+        {
+            (long share, due) = Math.DivRem(due + ((long)wanted * table.CountCandidates(policy)), candidates);
+            table.Sample(policy, (int)share, random, drawn);
+        }
+    }
+
+    private long Sum(Func<LedgerTable, long> of)
+    {
+        long sum = 0;
+        foreach (LedgerTable table in _tables)
+        {
+            sum += of(table);
+        }
+
+        return sum;
+    }
+}

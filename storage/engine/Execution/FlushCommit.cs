@@ -1,0 +1,102 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>
+/// Applies a journaled FLUSHDB or FLUSHALL without looking at any key; all shards are locked. A slice whose records the flush vector
+/// certainly covers is dropped. Any other joins the <see cref="UnsweptSlices"/>.
+/// </summary>
+internal sealed class FlushCommit(KeyspaceData data, CausalContext context, ChangeCommit changes)
+{
+    /// <param name="flush">The flush.</param>
+    /// <param name="isOwn">Whether this node made it, so that it covers everything here.</param>
+    /// <returns>The spaces that were dropped whole.</returns>
+    public List<int> Apply(PendingClear flush, bool isOwn)
+    {
+        ClearVector vector = flush.Vector;
+        data.Unswept.LatestFlush++;
+        List<int> emptied = [];
+        foreach (int space in data.Partitions.Spaces.Where(space => (vector.Space ?? space) == space))
+        {
+            if (Apply(space, vector, isOwn))
+            {
+                emptied.Add(space);
+            }
+        }
+
+        if (vector.Space is null && data.Unswept.IsEmpty)
+        {
+            data.Databases.Clear();
+        }
+
+        // After the slices are marked, which keeps it from being forgotten.
+        context.Clears.Add(flush);
+        foreach (Shard shard in data.Shards)
+        {
+            shard.Watches.ChangeExisting(name => vector.Reaches(name));
+            shard.Waiters.OfferLoss(name => vector.Reaches(name) && !data.Unswept.Contains(StoredName.SpaceOf(name), KeyspaceData.PartitionOf(name)));
+            shard.TrimFilter();
+        }
+
+        data.Checkpoints.Ask();
+        return emptied;
+    }
+
+    private bool Apply(int space, ClearVector vector, bool isOwn)
+    {
+        bool[] isDropped = new bool[Limits.Partitions];
+        Stamp common = CoveredThrough(context.Applied.Base, vector.Common);
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        {
+            isDropped[partition] = isOwn || IsCovered(space, partition, vector.In(partition), common);
+        }
+
+        bool isWhole = !isDropped.Contains(false);
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        {
+            // No command makes a Redis replica drop a slice, so it is sent the deletes of the sweep.
+            if (!isWhole && data.Partitions.Find(space, partition) is { } slice &&
+                (!isDropped[partition] || slice.SharesObjects || changes.Propagate is not null))
+            {
+                isDropped[partition] = false;
+                data.Unswept.Add(slice);
+                data.ShardOf(partition).QueuePartition(partition);
+            }
+            else
+            {
+                data.Drop(space, partition);
+            }
+        }
+
+        if (isWhole)
+        {
+            data.Partitions.Remove(space);
+        }
+
+        data.Ledger?.Sizes.ForgetSpace(space);
+        data.Purge.Request(space, isDropped, withDeadlines: data.Partitions.Spaces.Length == 0);
+        return isWhole;
+    }
+
+    private bool IsCovered(int space, ushort partition, VersionVector vector, Stamp common) =>
+        data.Partitions.Find(space, partition) is not { } slice ||
+        (data.CountIn(space, partition) == 0 && !data.Tombstones.HasIn(partition)) ||
+        (context.Presence.IsHeld(partition) && context.Applied.IsAttached(partition) && slice.WrittenThrough <= vector[context.Origin] &&
+            slice.ChangedThrough <= (context.Applied.SeenIn(partition) is { } seen ? CoveredThrough(seen, vector) : common));
+
+    /// <summary>The timestamp up to which a flush covers all writes of other origins that this node has seen.</summary>
+    private Stamp CoveredThrough(VersionVector seen, VersionVector flush)
+    {
+        Stamp through = Stamp.Latest;
+        foreach ((Origin origin, Stamp stamp) in seen.Entries)
+        {
+            through = origin != context.Origin && stamp > flush[origin] ? Stamp.Min(through, flush[origin]) : through;
+        }
+
+        return through;
+    }
+}
