@@ -101,6 +101,12 @@ public static class Limits
     /// <summary>Bytes of names and values up to which a key is read in insertion order, which is sorted in memory.</summary>
     public const int InsertionOrderBytesMax = 256 * 1024;
 
+    /// <summary>Elements and index entries up to which a collection is stored as one row, which a change rewrites whole.</summary>
+    public const int BundledRecordsMax = 512;
+
+    /// <summary>About how many bytes they may take in that row.</summary>
+    public const int BundleBytesMax = 3840;
+
     /// <summary>Bytes up to which a collection is held as a whole; it grows with <c>memory.residentElements</c>.</summary>
     public const int ResidentCollectionBytesMax = 1024 * 1024;
 

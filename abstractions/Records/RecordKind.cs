@@ -55,7 +55,7 @@ public sealed class RecordKind
     public ElementOrder Order { get; init; }
 
     /// <summary>The number of elements up to which a key keeps their insertion order (<see cref="Key.ScanInserted"/>); 0 if it
-    /// does not. Only for kinds without a merge function.</summary>
+    /// does not. Only for kinds without a merge function, and at most about a thousand: each walk sorts them.</summary>
     public int InsertionOrderMax { get; init; }
 
     /// <summary>Whether elements are asked for by rank, or their ranks: then the keyspace keeps counts that make this cheap

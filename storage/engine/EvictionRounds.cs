@@ -76,7 +76,7 @@ internal sealed class EvictionRounds
         }
         else
         {
-            _data.Ledger = new KeyLedger(marks, _data.Allowance);
+            _data.Ledger = new KeyLedger(marks, _data.Allowance, _data.Types);
         }
 
         _data.Allowance.Revoke();
@@ -102,7 +102,7 @@ internal sealed class EvictionRounds
     private Task EvictAsync()
     {
         Interlocked.Exchange(ref _isAsked, 0);
-        if (_data.Ledger is { IsComplete: false } or { Sizes.Unmeasured.IsEmpty: false })
+        if (_data.Ledger is { IsComplete: false })
         {
             _ = _censuses.RunAsync();
         }

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
@@ -70,15 +69,6 @@ public sealed class BundleTests
         await runner.Keyspace.CheckpointAsync();
         Assert.AreEqual(0, CountRecords(store));
     }
-
-    [TestMethod]
-    [DataRow("")]
-    [DataRow("0000007C291F940101000100")]
-    [DataRow("0000007C291F940101000100" + "120506C86E616D650076616C75")]
-    [DataRow("0000007C291F940101000100" + "120100C8")]
-    [DataRow("0000007C291F940101000100" + "020100C9" + "020100C8")]
-    public void Row_ThatIsNoBundle_IsRefused(string row) =>
-        Assert.ThrowsExactly<RecordFormatException>(() => ElementBundle.Check(Convert.FromHexString(row)));
 
     private static KeyspaceRunner Open(bool stagesEagerly) => new(
         new RunnerSettings(Shards: 1, ResidentElementsMax: BundledMax, StagesEagerly: stagesEagerly), new SortedStore(),

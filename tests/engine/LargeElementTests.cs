@@ -22,7 +22,7 @@ public sealed class LargeElementTests
     [DataRow("HSET k # @", "HLEN k", "HGET k 7", "HDEL k 8", "HSCAN k 0 COUNT 1")]
     [DataRow("SADD k @", "SCARD k", "SISMEMBER k @", "SREM k @", "SSCAN k 0 COUNT 1")]
     [DataRow("ZADD k # @", "ZCARD k", "ZPOPMIN k", "ZRANGE k -1 -1", "ZSCORE k @")]
-    [DataRow("XADD k #-1 f @", "XLEN k", "XRANGE k 50 + COUNT 1", "XDEL k 9-1")]
+    [DataRow("XADD k #-1 f @", "XLEN k", "XRANGE k 50 + COUNT 1", "XDEL k 60-1")]
     public async Task Commands_OnAKeyOfSeveralTimesTheBound_ReadFewElements(string add, string count, params string[] others)
     {
         await using KeyspaceRunner runner = await FillAsync(add);

@@ -123,7 +123,7 @@ public sealed class StoredFormatTests
     [TestMethod]
     public async Task Rows_OfASmallCollection_HaveTheseBytes() => Assert.AreEqual(
         $"""
-        10 0000 {HashOfK} 6B = 6B C8 {Deadline} 17 050001 01000100 0100007C291F9401 {Deadline} {Dot} 22 0903 C8 C24A77D5 6E616D65 00 00 06
+        10 0000 {HashOfK} 6B = 6B C8 {Deadline} 17 050001 01000100 0100007C291F9401 {Deadline} {Dot} C801C024 0001 0006 0004 6E616D65
         13 0000 0773 = slice
         14 000001941F297FE8 0773 6B =
         16 6F = 0000000000000000

@@ -115,7 +115,7 @@ internal sealed class BlockWriter(KeyRows rows)
             }
 
             Span<byte> block = shard.Resting.At(slot.Place);
-            rows.WriteBlock(shard.Resting.HashOf(block), block, shard.Resting.Form);
+            rows.WriteBlock(shard.Resting.HashOf(block), block);
             RestingForm.SetDeadlineStored(block, isStored: true);
             shard.SetBlockDirty(slot, isDirty: false);
             marks[at] = SlotMarks.Flushing;

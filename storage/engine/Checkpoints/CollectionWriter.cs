@@ -32,7 +32,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
 
     /// <summary>Whether it is worth writing a part of it ahead.</summary>
     public static bool IsLarge(Collection elements) =>
-        elements.Tree.DirtyLeaves > LeavesAtOnce || elements.RemovedCount > RemovedAtOnce;
+        (elements.Tree.DirtyLeaves > LeavesAtOnce && !elements.Tree.CanEncode) || elements.RemovedCount > RemovedAtOnce;
 
     /// <summary>Writes the element rows that changed; the head row has to follow.</summary>
     /// <param name="shard">Where the collection is; its lock is held.</param>

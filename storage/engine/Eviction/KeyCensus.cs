@@ -2,8 +2,8 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Eviction;
 
-/// <summary>Tells a new ledger of the keys that were there before it, and measures collections that are larger than
-/// memory. It reads the store beside the clients, and brings nothing into memory.</summary>
+/// <summary>Tells a new ledger of the keys that were there before it. It reads the store beside the clients,
+/// and brings nothing into memory.</summary>
 internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineClock clock)
 {
     private const int PageRows = 1000;
@@ -18,12 +18,6 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
             // In this order: a key that has left memory is in the store.
             data.VisitPages((shard, index, page) => EnterResident(ledger, shard, index, page));
             Array.ForEach(data.Databases.SpacesInUse, space => EnterStored(ledger, space));
-        }
-
-        while (data.Ledger == ledger && ledger.Sizes.Unmeasured.TryPeek(out ColdKey key))
-        {
-            Measure(ledger, key);
-            ledger.Sizes.Unmeasured.TryDequeue(out _);
         }
 
         // A bulk load tells only the ledger that there was when it made its rows.
@@ -81,27 +75,6 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
                 }
 
                 version = shard.StoreVersion;
-            }
-        }
-    }
-
-    private void Measure(KeyLedger ledger, ColdKey key)
-    {
-        (long bytes, long count) = (0, 0);
-        KeyEntry entry = reader.Keys.Read(key);
-        foreach (StoredElement element in reader.ReadFrom(entry, []).TakeWhile(_ => data.Ledger == ledger))
-        {
-            if (element.State.IsVisible && element.Suffix[0] != StorageKeys.RunTag)
-            {
-                (bytes, count) = (bytes + KeySizes.Of(element), count + 1);
-            }
-        }
-
-        if (count > 0)
-        {
-            lock (data.ShardOf(key.Partition).Lock)
-            {
-                ledger.Correct(key, (double)bytes / count);
             }
         }
     }

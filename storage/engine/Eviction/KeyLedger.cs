@@ -13,7 +13,8 @@ namespace Marekvs.Storage.Engine.Eviction;
 /// that leaves memory does not forget when it was used.</remarks>
 /// <param name="marks">How keys are put in order.</param>
 /// <param name="allowance">Is told by how much the data grows.</param>
-internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
+/// <param name="types">The record kinds.</param>
+internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, KeyTypeCatalog types)
 {
     private const long TransitBytes = 64 * 1024 * 1024;
 
@@ -21,8 +22,6 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
 
     /// <summary>Replaced only by marks of the same order.</summary>
     public UsageMarks Marks { get; set; } = marks;
-
-    public KeySizes Sizes { get; } = new();
 
     /// <summary>Uses that have yet to be reported to peers; null if the policy ignores uses.</summary>
     public UsageLog? Uses { get; } = marks.Order is EvictionOrder.LeastRecentlyUsed or EvictionOrder.LeastFrequentlyUsed ? new() : null;
@@ -57,7 +56,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
         uint mark = before.IsEmpty ? Marks.First(entry.Deadline)
             : isWritten ? Marks.Changed(before.Mark, entry.Deadline)
             : before.Mark;
-        if (Put(entry, before.Bytes, mark) - before.Bytes is > 0 and long growth)
+        if (Put(entry, mark) - before.Bytes is > 0 and long growth)
         {
             allowance.Spend(growth);
         }
@@ -68,16 +67,7 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
     {
         if (entry.HasContent && RowOf(entry).IsEmpty)
         {
-            Put(entry, before: 0, Marks.First(entry.Deadline, idleMilliseconds));
-        }
-    }
-
-    /// <summary>Enters what a paged collection was found to take.</summary>
-    public void Correct(ColdKey key, double bytesPerElement)
-    {
-        if (Sizes.Correct(key, bytesPerElement) is { } bytes && this[key.Partition].Find(key.Hash) is { IsEmpty: false } row)
-        {
-            this[key.Partition].TableOf(StoredName.SpaceOf(key.Name)).Put(new LedgerRow(key.Hash, bytes, row.IsVolatile, row.Mark));
+            Put(entry, Marks.First(entry.Deadline, idleMilliseconds));
         }
     }
 
@@ -94,17 +84,13 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance)
         : RowOf(entry) is { IsEmpty: false } row ? Marks.FrequencyIn(row.Mark)
         : UsageMarks.FirstFrequency;
 
-    public void Remove(ushort partition, ulong hash)
-    {
-        this[partition].Remove(hash);
-        Sizes.Forget(hash);
-    }
+    public void Remove(ushort partition, ulong hash) => this[partition].Remove(hash);
 
     private ref LedgerRow RowOf(KeyEntry entry) => ref this[entry.Partition].Find(entry.Hash);
 
-    private long Put(KeyEntry entry, long before, uint mark)
+    private long Put(KeyEntry entry, uint mark)
     {
-        var row = new LedgerRow(entry.Hash, Sizes.Of(entry, before), entry.Deadline != Cell.NoDeadline, mark);
+        var row = new LedgerRow(entry.Hash, KeySizes.Of(types, entry), entry.Deadline != Cell.NoDeadline, mark);
         this[entry.Partition].TableOf(StoredName.SpaceOf(entry.Name)).Put(row);
         return row.Bytes;
     }

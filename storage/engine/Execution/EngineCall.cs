@@ -5,6 +5,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -927,6 +928,7 @@ internal sealed class EngineCall : KeyspaceCall
         KeyEntry? entry = Find(key);
         return entry is null ? 0
             : Keys.Resting.BlockOf(entry) is not 0 and uint block ? _data.ShardOf(entry.Partition).Resting.CostOf(block)
+            : entry.Elements is not null ? KeySizes.Of(_types, entry)
             : entry.Cost;
     }
 

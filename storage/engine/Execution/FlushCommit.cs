@@ -77,7 +77,6 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
             data.Partitions.Remove(space);
         }
 
-        data.Ledger?.Sizes.ForgetSpace(space);
         data.Purge.Request(space, isDropped, withDeadlines: data.Partitions.Spaces.Length == 0);
         return isWhole;
     }

@@ -1,3 +1,5 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Resident;
@@ -10,7 +12,7 @@ internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, ki
 {
     // In the order of suffixes.
     private readonly List<ElementTree.Position> _elements = [];
-    private ulong[] _stamps = [];
+    private long[] _stamps = [];
     private int[] _order = [];
     private int _next;
     private ElementTree.Position _current;
@@ -18,7 +20,7 @@ internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, ki
 
     public bool IsOpen => _elements.Count > 0;
 
-    public override ReadOnlySpan<byte> Element => ElementSuffix.NameIn(Kind, _current.SuffixBytes);
+    public override ReadOnlySpan<byte> Element => _current.NameOf(Kind);
 
     public override ulong Position => ElementSuffix.HashIn(_current.SuffixBytes);
 
@@ -42,19 +44,20 @@ internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, ki
     public InsertionCursor? Open(RecordKind kind, ElementTree tree)
     {
         (Kind, _next) = (kind, 0);
-        long bytes = 0;
-        for (ElementTree.Position at = tree.FirstOf(kind.Tag); at.IsValid && at.SuffixBytes is var suffix && suffix[0] == kind.Tag;
-            at = at.Next())
+        long bytesAtMost = 0;
+        for (ElementTree.Position at = tree.FirstOf(kind.Tag); at.IsValid && at.Tag == kind.Tag; at = at.Next())
         {
             if (at.IsVisible)
             {
-                Add(at, at.ReadInserted(out int length).Value);
-                bytes += suffix.Length + length;
+                Add(at, at.Inserted.Value);
+                bytesAtMost += at.IsPacked ? PackedElements.BytesMax / 2 : at.Length;
             }
         }
 
         Sort(_stamps.AsSpan(0, _elements.Count), _order.AsSpan(0, _elements.Count));
-        return bytes <= Limits.InsertionOrderBytesMax ? this : null;
+        return bytesAtMost <= Limits.InsertionOrderBytesMax || _elements.Sum(static at => at.Length) <= Limits.InsertionOrderBytesMax
+            ? this
+            : null;
     }
 
     /// <summary>Sorts copies of the elements of another walk.</summary>
@@ -97,16 +100,27 @@ internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, ki
         return true;
     }
 
-    private static void Sort(Span<ulong> stamps, Span<int> order)
+    /// <summary>A stable sort that counts the earlier stamps of each. That is quadratic, but vectorised and free of the
+    /// mispredicted branches that make a comparison sort cost as much as the reply.</summary>
+    private static void Sort(ReadOnlySpan<long> stamps, Span<int> order)
     {
-        stamps.Sort(order);
-        for (int from = 0, to = 1; to <= stamps.Length; to++)
+        order.Fill(-1);
+        ReadOnlySpan<Vector<long>> vectors = MemoryMarshal.Cast<long, Vector<long>>(stamps);
+        for (int i = 0; i < stamps.Length; i++)
         {
-            if (to == stamps.Length || stamps[to] != stamps[from])
+            (Vector<long> own, Vector<long> earlier) = (new Vector<long>(stamps[i]), Vector<long>.Zero);
+            foreach (Vector<long> others in vectors)
             {
-                order[from..to].Sort();
-                from = to;
+                earlier -= Vector.LessThan(others, own);
             }
+
+            int rank = (int)Vector.Sum(earlier);
+            foreach (long other in stamps[(vectors.Length * Vector<long>.Count)..])
+            {
+                rank += other < stamps[i] ? 1 : 0;
+            }
+
+            order[order[rank] < 0 ? rank : rank + order[rank..].IndexOf(-1)] = i;
         }
     }
 
@@ -119,7 +133,7 @@ internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, ki
             Array.Resize(ref _order, _stamps.Length);
         }
 
-        (_stamps[index], _order[index]) = (inserted, index);
+        _stamps[index] = (long)inserted;
         _elements.Add(element);
     }
 }

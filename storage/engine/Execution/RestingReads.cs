@@ -48,7 +48,7 @@ internal sealed class RestingReads
         if (RestingForm.HasElements(bytes))
         {
             entry.Value = default;
-            entry.Elements = keys.Form.ReadElements(bytes);
+            entry.Elements = keys.Form.ViewElements(bytes, copy.Elements ??= new BundleReader());
             return entry;
         }
 
@@ -84,6 +84,7 @@ internal sealed class RestingReads
     {
         public readonly KeyEntry Entry = new([], 0, 0);
         public byte[] Room = [];
+        public BundleReader? Elements;
         public uint Block;
     }
 }

@@ -14,7 +14,7 @@ internal sealed class TreeCursor(EngineCall call) : RecordCursor(call, kind: nul
     private byte[]? _removed;
     private RecordState _unpacked;
 
-    public override ReadOnlySpan<byte> Element => ElementSuffix.NameIn(Kind, _current.SuffixBytes);
+    public override ReadOnlySpan<byte> Element => _current.NameOf(Kind);
 
     public override ulong Position => ElementSuffix.HashIn(_current.SuffixBytes);
 

@@ -145,7 +145,7 @@ public sealed class KeyspaceSnapshot : IDisposable
 
         if (!head.Bundle.IsEmpty)
         {
-            ElementBundle.Read(head.Bundle).ForEach(element => call.Add(element.Suffix, element.State));
+            ElementBundle.Read(_types, head.Bundle).ForEach(element => call.Add(element.Suffix, element.State));
         }
     }
 

@@ -203,7 +203,8 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
         }
         else if (_isDamaged)
         {
-            head.Bundle = _bundle;
+            // The zeros make sure that it does not decode in the new encoding either.
+            head.Bundle = (byte[])[.. new byte[2 * ElementBundle.HeaderBytes], .. _bundle];
         }
     }
 

@@ -26,18 +26,18 @@ internal static class StoredChunks
 
     private static void WriteBundle(RecordWriter chunk, in PassedKey key, KeyTypeCatalog types)
     {
-        ReadOnlySpan<byte> bundle = key.First;
+        ElementTree elements = ElementBundle.Expand(types, key.First);
         ReadOnlySpan<byte> register = key.Register;
-        int records = ElementBundle.Check(bundle) + (register.IsEmpty ? 0 : 1);
-        for (int at = PackedElements.First; at < bundle.Length; at = PackedElements.Next(bundle, at))
+        int records = elements.Count + (register.IsEmpty ? 0 : 1);
+        for (ElementTree.Position at = elements.First(); at.IsValid; at = at.Next())
         {
-            records -= types.IsDerived(PackedElements.SuffixAt(bundle, at)[0]) ? 1 : 0;
+            records -= types.IsDerived(at.Tag) ? 1 : 0;
         }
 
         KeyChunk.WriteHead(chunk, key.Name, from: [], to: null, records);
-        for (int at = PackedElements.First; at < bundle.Length; at = PackedElements.Next(bundle, at))
+        for (ElementTree.Position at = elements.First(); at.IsValid; at = at.Next())
         {
-            ReadOnlySpan<byte> suffix = PackedElements.SuffixAt(bundle, at);
+            ReadOnlySpan<byte> suffix = at.SuffixBytes;
             if (suffix[0] > StorageKeys.RegisterTag)
             {
                 WriteRegister(chunk, ref register);
@@ -46,7 +46,7 @@ internal static class StoredChunks
             if (!types.IsDerived(suffix[0]))
             {
                 int token = KeyChunk.BeginRecord(chunk, suffix);
-                PackedElements.WriteRecord(bundle, at, chunk);
+                PackedElements.WriteRecord(at.Block, at.Place, chunk);
                 KeyChunk.EndRecord(chunk, token);
             }
         }

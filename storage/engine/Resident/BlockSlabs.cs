@@ -16,7 +16,7 @@ namespace Marekvs.Storage.Engine.Resident;
 internal sealed unsafe class BlockSlabs
 {
     /// <summary>The largest block.</summary>
-    public const int BlockBytesMax = 2048;
+    public const int BlockBytesMax = 4096;
 
     private const int SlabBits = 20;
     private const int SlabBytes = 1 << SlabBits;

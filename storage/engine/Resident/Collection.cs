@@ -137,9 +137,9 @@ internal sealed class Collection(ElementTree? tree = null)
 
     public bool IsBlank => !IsPaged && Tree.Count == 0 && Register.IsEmpty;
 
-    /// <summary>Whether one packed block and at most a plain deadline are all there is to say of it.</summary>
+    /// <summary>Whether a bundle and at most a plain deadline are all there is to say of it.</summary>
     public bool IsSimple =>
-        !IsPaged && ObjectId == 0 && Tree.IsPacked && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
+        !IsPaged && ObjectId == 0 && Tree.CanEncode && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
         (Register.IsEmpty || Register.IsDeadline);
 
     public ref readonly ElementCounts Counts => ref _visible;
@@ -164,27 +164,12 @@ internal sealed class Collection(ElementTree? tree = null)
         return paged;
     }
 
-    /// <summary>A collection of elements that the store has as they are.</summary>
-    /// <param name="elements">Packed; taken over.</param>
+    /// <summary>A collection of the elements of an <see cref="ElementBundle"/>.</summary>
+    /// <param name="elements">Expanded, or a view; taken over.</param>
     /// <param name="register">Its time to live.</param>
     /// <param name="hasCounters">See <see cref="HasCounters"/>.</param>
-    /// <param name="isBundled">See <see cref="IsBundled"/>.</param>
-    public static Collection Packed(byte[] elements, in RecordState register, bool hasCounters, bool isBundled)
-    {
-        ElementCounts counts = default;
-        for (int at = PackedElements.First; at < elements.Length; at = PackedElements.Next(elements, at))
-        {
-            counts.Add(PackedElements.SuffixAt(elements, at)[0], 1);
-        }
-
-        return new Collection(new ElementTree(elements, (int)counts.Total))
-        {
-            _visible = counts,
-            Register = register,
-            HasCounters = hasCounters,
-            IsBundled = isBundled,
-        };
-    }
+    public static Collection Bundled(ElementTree elements, in RecordState register, bool hasCounters) =>
+        new(elements) { _visible = elements.CountKinds(), Register = register, HasCounters = hasCounters, IsBundled = true };
 
     public long CountOf(byte tag) => _visible.Of(tag);
 
@@ -666,11 +651,7 @@ internal sealed class Collection(ElementTree? tree = null)
 
     private static long BytesOf(ReadOnlySpan<byte> suffix, int payloadLength) => ElementOverhead + (long)suffix.Length + payloadLength;
 
-    private static long BytesOf(ElementTree.Position at)
-    {
-        at.ReadInserted(out int payloadLength);
-        return at.IsVisible ? BytesOf(at.SuffixBytes, payloadLength) : 0;
-    }
+    private static long BytesOf(ElementTree.Position at) => at.IsVisible ? ElementOverhead + at.Length : 0;
 
     private static ulong HashOf(ReadOnlySpan<byte> suffix) =>
         System.IO.Hashing.XxHash3.HashToUInt64(suffix) >> 1;

@@ -1,56 +1,137 @@
+using System.Buffers.Binary;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// All elements of a small collection in its <see cref="HeadRow"/>: a block of
-/// <see cref="PackedElements"/> in which each is marked as stored.
+/// The elements of a small collection in their compact encoding, which is the same in an off-heap block and in the head row. It is
+/// columnar, so one element can be read without the others. Hashes of names and the entries of indexes are recomputed.
+/// <code>
+/// bundle:   newest timestamp u64 | origin u32 | one section for each tag, ascending
+/// section:  tag u8 | rows varint | parts u16 | the present BundleColumns, in the order of Column | names | payloads (BundleStrings)
+/// parts:    bits 0 to 8 the columns | 9 and 10 the parts of names | 11 and 12 those of payloads | 13 hashed | 14 ordered | 15 derived
+/// </code>
+/// Rows are in the order of their suffixes. <see cref="BundleWriter"/> encodes, and <see cref="BundleReader"/> decodes.
 /// </summary>
-/// <remarks>A store works by the row, whatever its length: with one for each field, sorting and merging a million sessions
-/// cost more than to take them in. A collection has a bundle or rows of elements.</remarks>
 internal static class ElementBundle
 {
-    /// <summary>Checks a row.</summary>
-    /// <returns>How many elements it has.</returns>
-    /// <exception cref="RecordFormatException">It is no bundle.</exception>
-    public static int Check(ReadOnlySpan<byte> row)
+    public const int HeaderBytes = sizeof(ulong) + sizeof(uint);
+    public const int Columns = (int)Column.Source + 1;
+    public const int NamesShift = Columns;
+    public const int PayloadsShift = NamesShift + BundleStrings.PartBits;
+
+    /// <summary>The suffixes of the section have the hash of the name in front of it.</summary>
+    public const int Hashed = 1 << 13;
+
+    /// <summary>The section has insertion timestamps, or generations of counters.</summary>
+    public const int Ordered = 1 << 14;
+
+    /// <summary>The section lists the elements of another in the order of an index; it has only <see cref="Column.Source"/>.</summary>
+    public const int Derived = 1 << 15;
+
+    /// <summary>Where a name may repeat its element's dot, big-endian, as list positions do. Those bytes are left out.</summary>
+    public const int DotInNameAt = 1;
+
+    public const int DotBytes = sizeof(ulong) + sizeof(uint);
+
+    /// <summary>The numbers of an element. Timestamps and origins are split, because their halves vary independently.</summary>
+    public enum Column
     {
-        (int count, int at) = (0, PackedElements.First);
-        try
-        {
-            for (ReadOnlySpan<byte> before = []; at < row.Length; at = PackedElements.Next(row, at), count++)
-            {
-                ReadOnlySpan<byte> suffix = PackedElements.SuffixAt(row, at);
-                PackedElements.HeadAt(row, at, out _);
-                if (suffix.SequenceCompareTo(before) <= 0)
-                {
-                    break;
-                }
+        /// <summary>Milliseconds before the newest timestamp.</summary>
+        Age,
+        Logical,
+        InsertedAge,
+        InsertedLogical,
 
-                before = suffix;
-            }
-        }
-        catch (Exception e) when (e is IndexOutOfRangeException or ArgumentOutOfRangeException)
-        {
-            // Blocks in memory are read without a look at their lengths.
-            count = 0;
-        }
+        /// <summary>The halves of the origin, XOR that of the bundle.</summary>
+        OriginHigh,
+        OriginLow,
+        Form,
 
-        return count > 0 && at == row.Length && at <= PackedElements.BytesMax
-            ? count
-            : throw new RecordFormatException("the elements of a small collection are damaged");
+        /// <summary>The total of a counter, in zigzag coding.</summary>
+        Total,
+
+        /// <summary>The row, counted through all sections, that an index entry is derived from.</summary>
+        Source,
     }
 
-    /// <summary>The elements of a row, as they would be in rows of their own.</summary>
-    /// <exception cref="RecordFormatException">It is no bundle.</exception>
-    public static List<StoredElement> Read(ReadOnlySpan<byte> row)
+    public enum Form
     {
-        var elements = new List<StoredElement>(Check(row));
-        for (int at = PackedElements.First; at < row.Length; at = PackedElements.Next(row, at))
+        Value,
+        Counter,
+        DotInName,
+        InvertedDotInName,
+    }
+
+    /// <summary>The newest timestamp of all dots and insertions.</summary>
+    public static Stamp NewestIn(ReadOnlySpan<byte> bundle) => new(BinaryPrimitives.ReadUInt64LittleEndian(bundle));
+
+    /// <summary>Validates a bundle and decodes it into elements that can be changed, all marked as stored.</summary>
+    /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
+    public static ElementTree Expand(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
+    {
+        try
         {
-            elements.Add(new StoredElement(PackedElements.SuffixAt(row, at).ToArray(), PackedElements.StateAt(row, at)));
+            ElementTree elements = Expand(BundleReader.OfThread.Open(types, bundle));
+            elements.NoteBundleBytes(bundle.Length);
+            return elements;
+        }
+        catch (Exception e) when (e is IndexOutOfRangeException or ArgumentException)
+        {
+            // The reader relies on bounds checks.
+            throw Damaged();
+        }
+    }
+
+    /// <summary>The elements of a bundle, as they would be in rows of their own.</summary>
+    /// <exception cref="RecordFormatException">The bundle is damaged.</exception>
+    public static List<StoredElement> Read(KeyTypeCatalog types, ReadOnlySpan<byte> bundle)
+    {
+        ElementTree tree = Expand(types, bundle);
+        var elements = new List<StoredElement>(tree.Count);
+        for (ElementTree.Position at = tree.First(); at.IsValid; at = at.Next())
+        {
+            elements.Add(new StoredElement(at.Suffix, at.State));
         }
 
         return elements;
+    }
+
+    public static RecordFormatException Damaged() => new("the elements of a small collection are damaged");
+
+    private static ElementTree Expand(BundleReader bundle)
+    {
+        Span<byte> packed = stackalloc byte[PackedElements.BytesMax];
+        PackedElements.Empty.CopyTo(packed);
+        int end = PackedElements.First;
+        ElementTree? tree = null;
+        if (bundle.Count > ElementNode.Fanout)
+        {
+            (tree = new ElementTree()).Unpack();
+        }
+
+        ReadOnlySpan<byte> previous = [];
+        for (int row = 0; row < bundle.Count; row++)
+        {
+            ReadOnlySpan<byte> suffix = bundle.SuffixAt(row);
+            RecordState state = bundle.BorrowStateAt(row);
+            if (!PackedElements.CanHold(suffix, state) || suffix.SequenceCompareTo(previous) <= 0)
+            {
+                throw Damaged();
+            }
+
+            previous = suffix;
+            if (tree is null && PackedElements.SizeOf(packed, suffix, state) is int size && end + size <= packed.Length)
+            {
+                PackedElements.Put(packed, end, suffix, state, ElementMarks.Stored);
+                end += size;
+            }
+            else
+            {
+                (tree ??= new ElementTree(packed[..end].ToArray(), row)).Add(suffix, state, ElementMarks.Stored);
+            }
+        }
+
+        return tree ?? new ElementTree(packed[..end].ToArray(), bundle.Count);
     }
 }

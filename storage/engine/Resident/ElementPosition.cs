@@ -8,13 +8,15 @@ internal sealed partial class ElementTree
     /// <summary>A place in the tree; valid until the tree changes. The default is "no element".</summary>
     internal readonly struct Position
     {
-        // A leaf, or the packed block.
+        // A leaf, the packed block, or a bundle.
         private readonly object? _holder;
         private readonly int _at;
 
         public Position(ElementLeaf leaf, int at) => (_holder, _at) = (leaf, at);
 
         public Position(byte[] packed, int at) => (_holder, _at) = (packed, at);
+
+        public Position(BundleReader bundle, int row) => (_holder, _at) = (bundle, row);
 
         public bool IsValid => _holder is not null && _at >= 0;
 
@@ -33,15 +35,17 @@ internal sealed partial class ElementTree
 
         /// <summary>The element's suffix, to be looked at; it outlasts changes of the tree.</summary>
         public ReadOnlySpan<byte> SuffixBytes =>
-            _holder is ElementLeaf leaf ? leaf.SuffixAt(_at) : PackedElements.SuffixAt(Packed, _at);
+            _holder is ElementLeaf leaf ? leaf.SuffixAt(_at)
+            : _holder is BundleReader bundle ? bundle.SuffixAt(_at)
+            : PackedElements.SuffixAt(Packed, _at);
 
-        public byte Tag => SuffixBytes[0];
+        public byte Tag => _holder is BundleReader bundle ? bundle.TagAt(_at) : SuffixBytes[0];
 
         /// <summary>The record of an element that is not packed.</summary>
         public ref readonly RecordState Unpacked => ref Leaf!.AsideAt(_at).State;
 
         /// <summary>The element's record.</summary>
-        public RecordState State => IsPacked ? PackedElements.StateAt(Block, Place) : Unpacked;
+        public RecordState State => IsPacked ? PackedElements.WithCopy(ReadHead(out ReadOnlySpan<byte> payload), payload) : Unpacked;
 
         public bool IsVisible => IsPacked || Unpacked.IsVisible;
 
@@ -54,7 +58,9 @@ internal sealed partial class ElementTree
         /// <summary>What else is known of the element. Setting it tells nobody that the element has changed.</summary>
         public ElementMarks Marks
         {
-            get => _holder is ElementLeaf leaf ? leaf.MarksAt(_at) : PackedElements.MarksAt(Packed, _at);
+            get => _holder is ElementLeaf leaf ? leaf.MarksAt(_at)
+                : _holder is BundleReader ? ElementMarks.Stored | ElementMarks.Used
+                : PackedElements.MarksAt(Packed, _at);
             set
             {
                 if (_holder is ElementLeaf leaf)
@@ -76,26 +82,34 @@ internal sealed partial class ElementTree
 
         private byte[] Packed => (byte[])_holder!;
 
+        /// <summary>The element's name, for which a bundle need not compute the hash.</summary>
+        public ReadOnlySpan<byte> NameOf(RecordKind? kind) =>
+            _holder is BundleReader bundle ? bundle.NameAt(_at) : ElementSuffix.NameIn(kind, SuffixBytes);
+
         public bool Has(ElementMarks mark) => (Marks & mark) != 0;
 
         /// <summary>What a reader is shown.</summary>
-        public ElementValue ToValue() => IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
+        public ElementValue ToValue() =>
+            _holder is BundleReader bundle ? bundle.ValueAt(_at) : IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
 
         /// <summary>The record of a packed element with an empty payload, and the payload in its place.</summary>
-        public RecordState ReadHead(out ReadOnlySpan<byte> payload) => PackedElements.HeadAt(Block, Place, out payload);
-
-        /// <summary>See <see cref="RecordState.Inserted"/>.</summary>
-        /// <param name="length">The length of the payload.</param>
-        public Stamp ReadInserted(out int length)
+        public RecordState ReadHead(out ReadOnlySpan<byte> payload)
         {
-            if (IsPacked)
+            if (_holder is not BundleReader bundle)
             {
-                return PackedElements.InsertedAt(Block, Place, out length);
+                return PackedElements.HeadAt(Block, Place, out payload);
             }
 
-            length = Unpacked.Visible.Length;
-            return Unpacked.Inserted;
+            payload = bundle.PayloadAt(_at);
+            return bundle.HeadAt(_at);
         }
+
+        /// <summary>See <see cref="RecordState.Inserted"/>.</summary>
+        public Stamp Inserted =>
+            _holder is BundleReader bundle ? bundle.InsertedAt(_at) : IsPacked ? PackedElements.InsertedAt(Block, Place) : Unpacked.Inserted;
+
+        /// <summary>The length of the suffix and the visible payload.</summary>
+        public long Length => (long)SuffixBytes.Length + ToValue().Payload.Length;
 
         /// <summary>Writes a record into the place of the one of a packed element, if it fills that. The store has to
         /// be told of it.</summary>
@@ -125,12 +139,22 @@ internal sealed partial class ElementTree
                 return new Position(leaf, _at + 1).Settle();
             }
 
+            if (_holder is BundleReader bundle)
+            {
+                return _at + 1 < bundle.Count ? new Position(bundle, _at + 1) : default;
+            }
+
             int next = PackedElements.Next(Packed, _at);
             return next < Packed.Length ? new Position(Packed, next) : default;
         }
 
         public Position Previous()
         {
+            if (_holder is BundleReader bundle)
+            {
+                return _at > 0 ? new Position(bundle, _at - 1) : default;
+            }
+
             if (_holder is not ElementLeaf leaf)
             {
                 int before = PackedElements.Previous(Packed, _at);

@@ -9,7 +9,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// little is left are joined with their neighbours, so that a tree most of which was taken out gives its memory back.
 /// <para>
 /// A few simple elements are no tree but one packed block. It becomes a tree when it has grown too large, or when a
-/// record comes in that a block cannot hold, and a block again once that is long over.
+/// record comes in that a block cannot hold, and a block again once that is long over. A command that only reads an off-heap key
+/// gets a read-only view of its <see cref="ElementBundle"/> instead.
 /// </para>
 /// </summary>
 internal sealed partial class ElementTree
@@ -27,9 +28,19 @@ internal sealed partial class ElementTree
     /// <summary>Elements from which on <see cref="TreeFingers"/> are worth their memory.</summary>
     private const int FingersFrom = 512;
 
+    /// <summary>A tree that takes more memory is not encoded: its bundle would hardly be small.</summary>
+    private const int EncodedBytesMax = 48 * 1024;
+
+    /// <summary>The bundle of fewer elements is about as long as their packed block.</summary>
+    private const int MeasuredFrom = 16;
+
+    private readonly BundleReader? _view;
     private byte[] _packed = PackedElements.Empty;
     private ElementNode? _root;
     private LeafRow _leaves = null!;
+
+    // The memory of the elements and the length of their bundle when they were last encoded or decoded.
+    private (int Tree, int Bundle) _measured;
 
     public ElementTree()
     {
@@ -40,19 +51,55 @@ internal sealed partial class ElementTree
     /// <param name="count">How many elements are in it.</param>
     public ElementTree(byte[] packed, int count) => (_packed, Count) = (packed, count);
 
+    /// <summary>Makes a read-only view of a bundle.</summary>
+    public ElementTree(BundleReader bundle) => (_view, Count) = (bundle, bundle.Count);
+
     public int Count { get; private set; }
 
     /// <summary>Visible elements.</summary>
     public int Weight => _root is null ? Count : _root.Weight;
 
     /// <summary>Whether the elements are in one block.</summary>
-    public bool IsPacked => _root is null;
+    public bool IsPacked => _root is null && _view is null;
 
     /// <summary>That block, if there is one.</summary>
     public ReadOnlySpan<byte> Packed => _packed;
 
     /// <summary>About how much memory the elements take.</summary>
     public long Bytes => _root is null ? _packed.Length : _leaves.Bytes;
+
+    /// <summary>Whether the elements are few and simple enough for an <see cref="ElementBundle"/>.</summary>
+    public bool CanEncode
+    {
+        get
+        {
+            bool areFew = Count is > 0 and <= Limits.BundledRecordsMax && Bytes <= EncodedBytesMax && _view is null;
+            ElementLeaf? leaf = areFew ? First().Leaf : null;
+            while (leaf is { PackedBytes: not null })
+            {
+                leaf = leaf.Next;
+            }
+
+            return areFew && leaf is null;
+        }
+    }
+
+    /// <summary>Estimates the length of their bundle. It is measured again whenever their size has changed by a quarter.</summary>
+    /// <returns>Null if they cannot be encoded, or would exceed <see cref="Limits.BundleBytesMax"/>.</returns>
+    public long? EstimateBundle(KeyTypeCatalog types)
+    {
+        if (!CanEncode)
+        {
+            return null;
+        }
+
+        long bytes = IsPacked && Count < MeasuredFrom ? Bytes
+            : Math.Abs(Bytes - _measured.Tree) > _measured.Tree / 4 ? BundleWriter.Encode(types, this).Length
+            : _measured.Bundle * Bytes / _measured.Tree;
+        return bytes <= Limits.BundleBytesMax ? bytes : null;
+    }
+
+    public void NoteBundleBytes(int length) => _measured = ((int)Bytes, length);
 
     /// <summary>Where the element with a suffix is. When there is none it is not valid, and tells where to add it.
     /// </summary>
@@ -61,7 +108,7 @@ internal sealed partial class ElementTree
     {
         if (_root is not { } node)
         {
-            return new Position(_packed, PackedElements.Search(_packed, suffix));
+            return Flat(_view?.Search(suffix) ?? PackedElements.Search(_packed, suffix));
         }
 
         if (Count < FingersFrom)
@@ -93,7 +140,7 @@ internal sealed partial class ElementTree
         Position missed, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks, bool isQueued = false)
     {
         int at = ~missed.Index;
-        Invariant.That(at >= 0, "an element is added once");
+        Invariant.That(at >= 0 && _view is null, "an element is added once, and not to a view");
         if (missed.Leaf is not { } leaf)
         {
             return AddPacked(at, suffix, state, marks);
@@ -254,12 +301,26 @@ internal sealed partial class ElementTree
         }
     }
 
+    /// <summary>Counts the elements of each kind; all are visible.</summary>
+    public ElementCounts CountKinds()
+    {
+        ElementCounts counts = default;
+        for (Position at = First(); at.IsValid;)
+        {
+            int run = _view?.EndOfKindAt(at.Index) - at.Index ?? 1;
+            counts.Add(at.Tag, run);
+            at = _view is null ? at.Next() : PositionAt(at.Index + run);
+        }
+
+        return counts;
+    }
+
     /// <summary>Visible elements before a suffix.</summary>
     public int Rank(ReadOnlySpan<byte> suffix)
     {
         if (_root is null)
         {
-            return PackedElements.CountBefore(_packed, suffix);
+            return _view?.Search(suffix) is int row ? Math.Max(row, ~row) : PackedElements.CountBefore(_packed, suffix);
         }
 
         Position found = Find(suffix);
@@ -293,7 +354,7 @@ internal sealed partial class ElementTree
             return inclusive ? found : found.Previous();
         }
 
-        return (found.Leaf is { } leaf ? new Position(leaf, ~found.Index) : new Position(_packed, ~found.Index)).Previous();
+        return (found.Leaf is { } leaf ? new Position(leaf, ~found.Index) : Flat(~found.Index)).Previous();
     }
 
     /// <summary>The visible element at a position, or the end.</summary>
@@ -306,7 +367,7 @@ internal sealed partial class ElementTree
 
         if (_root is null)
         {
-            return new Position(_packed, PackedElements.Select(_packed, index));
+            return Flat(_view is null ? PackedElements.Select(_packed, index) : index);
         }
 
         ElementNode node = _root;
@@ -343,7 +404,7 @@ internal sealed partial class ElementTree
     {
         if (_root is null)
         {
-            return PositionAt(PackedElements.First);
+            return PositionAt(_view is null ? PackedElements.First : 0);
         }
 
         ElementNode node = _root;
@@ -371,7 +432,7 @@ internal sealed partial class ElementTree
     {
         if (_root is null)
         {
-            return new Position(_packed, _packed.Length).Previous();
+            return Flat(FlatEnd).Previous();
         }
 
         ElementNode node = _root;
@@ -383,7 +444,12 @@ internal sealed partial class ElementTree
         return node.Count == 0 ? default : new Position((ElementLeaf)node, node.Count - 1);
     }
 
-    private Position PositionAt(int place) => place < _packed.Length ? new Position(_packed, place) : default;
+    private int FlatEnd => _view?.Count ?? _packed.Length;
+
+    /// <summary>A place in the one block, or a row of the bundle.</summary>
+    private Position Flat(int place) => _view is null ? new Position(_packed, place) : new Position(_view, place);
+
+    private Position PositionAt(int place) => place < FlatEnd ? Flat(place) : default;
 
     private Position AddPacked(int place, ReadOnlySpan<byte> suffix, in RecordState state, ElementMarks marks)
     {

@@ -180,11 +180,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
     }
 
-    private static Collection ReadBundle(in HeadRow head, in RecordState register)
-    {
-        ElementBundle.Check(head.Bundle);
-        return Collection.Packed(head.Bundle.ToArray(), register, head.HasCounters, isBundled: true);
-    }
+    private Collection ReadBundle(in HeadRow head, in RecordState register) =>
+        Collection.Bundled(ElementBundle.Expand(data.Types, head.Bundle), register, head.HasCounters);
 
     private void ReadRuns(KeyEntry entry, Collection elements)
     {

@@ -44,14 +44,14 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     }
 
     /// <summary>Writes the head row and the deadline row of a packed key.</summary>
-    public void WriteBlock(ulong hash, ReadOnlySpan<byte> block, RestingForm form)
+    public void WriteBlock(ulong hash, ReadOnlySpan<byte> block)
     {
         ReadOnlySpan<byte> name = RestingForm.NameIn(block);
         scoped var head = new HeadRow { TypeOrder = RestingForm.TypeIn(block), Deadline = RestingForm.DeadlineIn(block) };
         MoveDeadline(KeyHash.PartitionOf(hash), name, RestingForm.StoredDeadlineIn(block), head.Deadline);
         if (RestingForm.HasElements(block))
         {
-            head.Bundle = form.ReadBundle(block, out RecordState register);
+            head.Bundle = RestingForm.BundleIn(block, out RecordState register);
             head.Register = Encode(register, _register);
             head.HasCounters = RestingForm.HasCounters(block);
         }
@@ -114,8 +114,10 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     }
 
     /// <summary>Whether the elements of a collection belong into an <see cref="ElementBundle"/>.</summary>
+    /// <remarks>One that has element rows must be well below the limits, so that it does not change its form at every checkpoint.</remarks>
     public bool CanBundle(Collection elements) =>
-        elements is { IsPaged: false, Tree: { IsPacked: true, Count: > 0 and int count } } && count <= bundledMax;
+        elements is { IsPaged: false, Tree: var tree } && tree.Count <= bundledMax && tree.EstimateBundle(types) is long bytes &&
+        (elements.ObjectId == 0 || (tree.Count <= Limits.BundledRecordsMax / 2 && bytes <= Limits.BundleBytesMax / 2));
 
     /// <summary>Deletes the element rows of a key from one suffix up to another.</summary>
     public void RemoveRange(KeyEntry entry, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
@@ -139,9 +141,8 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         }
         else if (elements.Tree.Count > 0)
         {
-            Invariant.That(CanBundle(elements), "a collection without element rows fits into its head row");
-            _elements.WriteBytes(elements.Tree.Packed);
-            PackedElements.MarkStored(_elements.At(0, _elements.Length));
+            Invariant.That(!elements.IsPaged, "a collection without element rows is in memory");
+            _elements.WriteBytes(BundleWriter.Encode(types, elements.Tree));
             head.Bundle = _elements.Written;
             head.HasCounters = elements.HasCounters;
         }

@@ -7,7 +7,7 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
-/// The elements of a small collection in one block of memory, in the order of their suffixes. As objects, five fields
+/// The elements of a small collection while it is being changed: one array, in the order of their suffixes. As objects, five fields
 /// of a session would take ten times as much, and the garbage collector would have to look at each.
 /// <code>
 /// block:    stamp u64 | origin u32 | elements
@@ -24,8 +24,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 /// <remarks>Each change of an element makes a new block, so whoever still reads an old value, or walks, is not
 /// disturbed. Only a record as long as the one before is written into its place, when nobody reads that any more: old
-/// memory would else refer to new after each write, and every young collection would have to look at it. Blocks reach the
-/// store (<see cref="ElementBundle"/>), so a change of this layout is a new format.</remarks>
+/// memory would else refer to new after each write, and every young collection would have to look at it.</remarks>
 internal static class PackedElements
 {
     /// <summary>Bytes that a block may have: a search reads half of it, a change copies it.</summary>
@@ -133,30 +132,6 @@ internal static class PackedElements
     public static void SetMarks(Span<byte> block, int at, ElementMarks marks) =>
         block[at] = (byte)((block[at] & ~MarkBits) | (byte)marks);
 
-    /// <summary>Notes of all elements that the store has them as they are.</summary>
-    public static void MarkStored(Span<byte> block)
-    {
-        for (int at = HeaderBytes; at < block.Length; at = Next(block, at))
-        {
-            SetMarks(block, at, ElementMarks.Stored);
-        }
-    }
-
-    /// <summary>Whether the store has yet to be told of some element.</summary>
-    public static bool HasDirty(ReadOnlySpan<byte> block)
-    {
-        int at = HeaderBytes;
-        while (at < block.Length && (MarksAt(block, at) & ElementMarks.Dirty) == 0)
-        {
-            at = Next(block, at);
-        }
-
-        return at < block.Length;
-    }
-
-    /// <summary>What the first byte of an element says besides its marks.</summary>
-    public static byte FormAt(ReadOnlySpan<byte> block, int at) => (byte)(block[at] & (FormBits | ForeignBit));
-
     public static bool IsCounterAt(ReadOnlySpan<byte> block, int at) => (Form)(block[at] & FormBits) == Form.Counter;
 
     /// <summary>What an element has besides its suffix.</summary>
@@ -166,43 +141,12 @@ internal static class PackedElements
         return block[frame.Content..frame.End];
     }
 
-    /// <summary>Writes an element that the store has.</summary>
-    /// <param name="block">The block.</param>
-    /// <param name="at">Where it is to be; then where it ends.</param>
-    /// <param name="form">What <see cref="FormAt"/> said, among other bits.</param>
-    /// <param name="suffix">Its suffix.</param>
-    /// <param name="content">What <see cref="ContentAt"/> said.</param>
-    public static void Write(
-        Span<byte> block, ref int at, byte form, ReadOnlySpan<byte> suffix, ReadOnlySpan<byte> content)
-    {
-        block[at++] = (byte)((form & (FormBits | ForeignBit)) | (byte)ElementMarks.Stored);
-        WriteVarint(block, ref at, (ulong)suffix.Length);
-        WriteVarint(block, ref at, (ulong)content.Length);
-        suffix.CopyTo(block[at..]);
-        content.CopyTo(block[(at + suffix.Length)..]);
-        at += suffix.Length + content.Length;
-    }
-
-    /// <summary>What a derived element takes.</summary>
-    public static int SizeOfDerived(int suffixLength) => 1 + (suffixLength > 0x7F ? 2 : 1) + 1 + suffixLength;
-
-    /// <summary>The newest stamp of all dots and insertions.</summary>
-    public static Stamp NewestIn(ReadOnlySpan<byte> block)
-    {
-        Stamp newest = Stamp.Zero;
-        for (int at = HeaderBytes; at < block.Length; at = Next(block, at))
-        {
-            Open(block, at, out Dot dot, out Stamp generation, out _);
-            newest = Stamp.Max(newest, Stamp.Max(dot.Stamp, generation));
-        }
-
-        return newest;
-    }
-
     /// <summary>The record of an element; its payload is a copy.</summary>
-    public static RecordState StateAt(ReadOnlySpan<byte> block, int at)
+    public static RecordState StateAt(ReadOnlySpan<byte> block, int at) => WithCopy(HeadAt(block, at, out ReadOnlySpan<byte> payload), payload);
+
+    /// <summary>Completes a record that has an empty payload with a copy of its own.</summary>
+    public static RecordState WithCopy(RecordState state, ReadOnlySpan<byte> payload)
     {
-        RecordState state = HeadAt(block, at, out ReadOnlySpan<byte> payload);
         if (payload.Length > 0)
         {
             (state.Payload, state.Length) = (payload.ToArray(), payload.Length);
@@ -222,10 +166,10 @@ internal static class PackedElements
             : new RecordState { Payload = [], Stamp = dot.Stamp, Origin = dot.Origin, Generation = generation };
     }
 
-    /// <summary>The <see cref="RecordState.Inserted"/> of an element, and the length of its payload.</summary>
-    public static Stamp InsertedAt(ReadOnlySpan<byte> block, int at, out int length)
+    /// <summary>The <see cref="RecordState.Inserted"/> of an element.</summary>
+    public static Stamp InsertedAt(ReadOnlySpan<byte> block, int at)
     {
-        length = Open(block, at, out Dot dot, out Stamp generation, out ReadOnlySpan<byte> content) == Form.Counter ? 0 : content.Length;
+        Open(block, at, out Dot dot, out Stamp generation, out _);
         return generation == Stamp.Zero ? dot.Stamp : generation;
     }
 

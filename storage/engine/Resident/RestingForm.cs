@@ -14,10 +14,10 @@ namespace Marekvs.Storage.Engine.Resident;
 /// counter:   stamp u64 | origin u32 | under flag 08: stamp of the deadline u64
 ///            | signed varints: how much older its generation is, total
 /// row:       the record as the store has it
-/// elements:  under flag 08: stamp of the deadline u64, its origin u32 | RestingElements, or PackedElements under flag 80
+/// elements:  under flag 08: stamp of the deadline u64, its origin u32 | ElementBundle
 /// flags:     bits 0 and 1 the kind of content | 04 some element counts, or once did | 08 has a deadline
 ///            | 10 this node never wrote the key | 20 it wrote later than the content says
-///            | 40 used since the hand passed | 80 see elements
+///            | 40 used since the hand passed
 /// </code>
 /// </summary>
 /// <remarks>One object serves one shard.</remarks>
@@ -37,11 +37,8 @@ internal sealed class RestingForm(KeyTypeCatalog types)
 
     private const int DotBytes = sizeof(ulong) + sizeof(uint);
 
-    private readonly RestingElements _elements = new(types);
-
     /// <summary>A row, or elements, of the key that <see cref="LengthOf"/> was asked about.</summary>
     private readonly RecordWriter _content = new();
-    private bool _isVerbatim;
 
     [Flags]
     private enum Flags : byte
@@ -55,7 +52,6 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         NeverWritten = 0x10,
         WrittenLater = 0x20,
         IsUsed = 0x40,
-        Verbatim = 0x80,
     }
 
     /// <summary>What the store's deadline index has for the key.</summary>
@@ -74,7 +70,6 @@ internal sealed class RestingForm(KeyTypeCatalog types)
             return 0;
         }
 
-        _isVerbatim = false;
         int content = entry.Value.IsVisible ? LengthOfValue(entry) : LengthOfElements(entry);
         if (content is 0 or > BlockSlabs.BlockBytesMax)
         {
@@ -95,7 +90,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     /// <param name="typeOrder">The order of the type that it shows.</param>
     public void Write(Span<byte> block, KeyEntry entry, int length, byte typeOrder)
     {
-        Flags flags = FlagsOf(entry) | (_isVerbatim ? Flags.Verbatim : 0);
+        Flags flags = FlagsOf(entry);
         DeadlineRow row = RowOf(entry);
         if (row == DeadlineRow.Other)
         {
@@ -137,9 +132,11 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public void Read(ReadOnlySpan<byte> block, KeyEntry entry)
     {
         Flags flags = FlagsIn(block);
+        ReadOnlySpan<byte> bundle = default;
         if (HasElements(block))
         {
-            entry.Elements = ReadElements(block);
+            bundle = BundleIn(block, out RecordState register);
+            entry.Elements = Collection.Bundled(ElementBundle.Expand(types, bundle), register, HasCounters(block));
         }
         else
         {
@@ -153,7 +150,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         ContentOf(block, out _, out Stamp writtenLater);
         entry.WrittenThrough = (flags & Flags.NeverWritten) != 0 ? Stamp.Zero
             : (flags & Flags.WrittenLater) != 0 ? writtenLater
-            : NewestOf(entry);
+            : NewestOf(entry, bundle);
         entry.LastUsedSeconds = LastUsedIn(block);
         entry.StoredAttention = StoredDeadlineIn(block);
         entry.IsUsed = true;
@@ -189,12 +186,12 @@ internal sealed class RestingForm(KeyTypeCatalog types)
     public static Span<byte> PayloadIn(Span<byte> block, int length) =>
         block[..LengthIn(block)][^length..];
 
-    /// <summary>The elements of a key that has some.</summary>
-    public Collection ReadElements(ReadOnlySpan<byte> block) =>
-        Collection.Packed(ReadBundle(block, out RecordState register), register, HasCounters(block), isBundled: true);
+    /// <summary>A read-only view of the elements, valid until the reader is used again.</summary>
+    public Collection ViewElements(ReadOnlySpan<byte> block, BundleReader reader) =>
+        Collection.Bundled(new ElementTree(reader.Open(types, BundleIn(block, out RecordState register))), register, HasCounters(block));
 
-    /// <summary>The same as an <see cref="ElementBundle"/>.</summary>
-    public byte[] ReadBundle(ReadOnlySpan<byte> block, out RecordState register)
+    /// <summary>The <see cref="ElementBundle"/> of a key that has elements.</summary>
+    public static ReadOnlySpan<byte> BundleIn(ReadOnlySpan<byte> block, out RecordState register)
     {
         ReadOnlySpan<byte> content = ContentOf(block, out long deadline, out _);
         register = default;
@@ -204,7 +201,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
             register = RecordState.Register(new CellDeadline(new Origin(ReadUInt32(ref content)), stamp, deadline));
         }
 
-        return (FlagsIn(block) & Flags.Verbatim) != 0 ? content.ToArray() : _elements.Read(content);
+        return content;
     }
 
     /// <summary>The value of a key without elements, encoded as a cell.</summary>
@@ -315,22 +312,12 @@ internal sealed class RestingForm(KeyTypeCatalog types)
             return 0;
         }
 
-        // Marks of change may be left over from calls that were taken back.
-        Span<byte> packed = stackalloc byte[PackedElements.BytesMax];
-        packed = packed[..elements.Tree.Packed.Length];
-        elements.Tree.Packed.CopyTo(packed);
-        PackedElements.MarkStored(packed);
         _content.Clear();
-        _isVerbatim = !_elements.TryWrite(packed, _content);
-        if (_isVerbatim)
-        {
-            _content.WriteBytes(packed);
-        }
-
+        _content.WriteBytes(BundleWriter.Encode(types, elements.Tree));
         return (elements.Register.IsEmpty ? 0 : DotBytes) + _content.Length;
     }
 
-    private static Flags FlagsOf(KeyEntry entry)
+    private Flags FlagsOf(KeyEntry entry)
     {
         Flags flags = !entry.Value.IsVisible ? Flags.Elements
             : entry.Value.Cell is not null ? Flags.Row
@@ -340,15 +327,15 @@ internal sealed class RestingForm(KeyTypeCatalog types)
             (entry.Elements is { HasCounters: true } ? Flags.HasCounters : 0) |
             (entry.GivenDeadline != Cell.NoDeadline ? Flags.HasDeadline : 0) |
             (entry.WrittenThrough == Stamp.Zero ? Flags.NeverWritten
-                : entry.Value.Cell is not null || entry.WrittenThrough != NewestOf(entry) ? Flags.WrittenLater
+                : entry.Value.Cell is not null || entry.WrittenThrough != NewestOf(entry, _content.Written) ? Flags.WrittenLater
                 : 0) |
             (entry.IsUsed ? Flags.IsUsed : 0);
     }
 
     /// <summary>The newest stamp of what is simple, which is mostly that of the last write here.</summary>
-    private static Stamp NewestOf(KeyEntry entry) => entry.Value.IsVisible
+    private static Stamp NewestOf(KeyEntry entry, ReadOnlySpan<byte> bundle) => entry.Value.IsVisible
         ? Stamp.Max(entry.Value.Stamp, entry.Value.DeadlineStamp)
-        : Stamp.Max(entry.Elements!.Register.DeadlineStamp, PackedElements.NewestIn(entry.Elements.Tree.Packed));
+        : Stamp.Max(entry.Elements!.Register.DeadlineStamp, ElementBundle.NewestIn(bundle));
 
     private static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> block, out long deadline, out Stamp writtenLater)
     {

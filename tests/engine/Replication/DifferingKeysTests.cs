@@ -74,7 +74,7 @@ public sealed class DifferingKeysTests : IAsyncDisposable
         const int Keys = 40;
         for (int i = 0; i < Keys; i++)
         {
-            string pairs = string.Join(' ', Enumerable.Range(0, 300).Select(element => $"{element} {element:D50}"));
+            string pairs = string.Join(' ', Enumerable.Range(0, 300).Select(element => $"{element} {element}{0:D50}"));
             _runner.Run(i % 2 == 0 ? $"HSET {{p}}{i} {pairs}" : $"ZADD {{p}}{i} {pairs}");
             _runner.Run($"EXPIRE {{p}}{3 * i} 1000");
         }
