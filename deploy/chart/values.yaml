@@ -34,6 +34,7 @@ storage:
   size: 10Gi
   className: ""
 
+# A node divides the memory limit between its data, caches and buffers; give it at least 256Mi. See docs/sizing.md.
 resources:
   requests:
     cpu: "1"

@@ -18,8 +18,11 @@ public sealed class MemoryGovernor
     /// <summary>A process that stays above its target is collected again after this much growth, or after <see cref="RetryAfter"/>.</summary>
     private const long GrowthBytesMin = 8 * Megabyte;
 
-    /// <summary>A larger heap is collected in the background, because compacting it would stop the node for too long.</summary>
-    private const long CompactedBytesMax = 256 * Megabyte;
+    /// <summary>A larger heap is collected in the background, and compacted only if that fails to keep the target.</summary>
+    private const long SmallHeapBytesMax = 256 * Megabyte;
+
+    /// <summary>A larger heap is never compacted here: that stops the node for up to a second per gigabyte.</summary>
+    private const long CompactedBytesMax = 1024 * Megabyte;
 
     /// <summary>The ceiling gains one in this many bytes of the headroom per <see cref="RaiseEvery"/>.</summary>
     private const int RaiseShare = 16;
@@ -30,7 +33,7 @@ public sealed class MemoryGovernor
     private readonly Lock _lock = new();
     private readonly IProcessMemory _process;
     private readonly TimeProvider _time;
-    private Func<long> _keyBytes = static () => 0;
+    private Func<(long All, long OnHeap)> _keyBytes = static () => default;
     private Action<long>? _limitKeys;
     private long _targetBytes;
     private long _youngBytes;
@@ -91,21 +94,18 @@ public sealed class MemoryGovernor
             _process.CollectYoung(_youngBytes);
             (long resident, long heap) = (_process.ResidentBytes, _process.HeapBytes);
             (_residentLow, _heapLow) = (Math.Min(_residentLow, resident), Math.Min(_heapLow, heap));
-            bool isLarge = heap > CompactedBytesMax;
-
-            // A background collection must start early, because allocation continues beside it.
-            long headroom = _targetBytes - MarginBytes - resident - (isLarge ? heap / 8 : 0);
-            if (headroom > comingBytes)
+            long headroom = _targetBytes - MarginBytes - resident;
+            if (headroom <= comingBytes && heap <= CompactedBytesMax)
             {
-                RaiseCeiling(headroom);
+                Compact(resident);
             }
-            else if (isLarge)
+            else if (heap > SmallHeapBytesMax)
             {
-                CollectInBackground(resident, heap);
+                GovernLargeHeap(resident, heap);
             }
             else
             {
-                Compact(resident);
+                RaiseCeiling(headroom);
             }
         }
     }
@@ -113,11 +113,11 @@ public sealed class MemoryGovernor
     /// <summary>Subjects a keyspace to the ceiling.</summary>
     /// <param name="keyspace">The keyspace.</param>
     public void Attach(Keyspace keyspace) => Attach(
-        () => keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes),
+        () => (keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes), keyspace.Data.AwakeBytes),
         bytes => keyspace.Data.Memory.Ceiling = bytes);
 
     /// <summary>Neither function may take a lock.</summary>
-    internal void Attach(Func<long> keyBytes, Action<long> limitKeys)
+    internal void Attach(Func<(long All, long OnHeap)> keyBytes, Action<long> limitKeys)
     {
         lock (_lock)
         {
@@ -128,7 +128,7 @@ public sealed class MemoryGovernor
 
     private void Compact(long resident)
     {
-        bool hasGrown = resident - _residentLow >= Math.Max(GrowthBytesMin, _heapLow / 8) + Math.Max(0, _residentLow - _targetBytes);
+        bool hasGrown = resident - _residentLow >= Math.Max(GrowthBytesMin, _heapLow / 16) + Math.Max(0, _residentLow - _targetBytes);
         if (hasGrown || (_mayRetry && _time.GetElapsedTime(_collectedAt) >= RetryAfter))
         {
             _process.Compact();
@@ -139,13 +139,18 @@ public sealed class MemoryGovernor
         }
     }
 
-    private void CollectInBackground(long resident, long heap)
+    private void GovernLargeHeap(long resident, long heap)
     {
-        // Free space within the heap stays resident, but will be reused.
+        // Free space within the heap stays resident, but will be reused. The collection starts early, as allocation continues beside it.
         long beside = resident - Math.Max(heap, _process.CommittedBytes);
-        if (beside + heap + (heap / 8) >= _targetBytes - MarginBytes && heap - _heapLow >= _heapLow / 16)
+        long headroom = _targetBytes - MarginBytes - beside - heap - (heap / 5);
+        if (headroom > 0)
         {
-            FitKeys(beside, Math.Min(heap, Math.Max(_heapLow, _keyBytes() - beside)));
+            RaiseCeiling(headroom);
+        }
+        else if (heap - _heapLow >= _heapLow / 16)
+        {
+            FitKeys(beside, _keyBytes().OnHeap);
             _process.CollectInBackground();
             Collections++;
             _heapLow = heap;
@@ -156,7 +161,7 @@ public sealed class MemoryGovernor
     private void FitKeys(long besideHeap, long liveHeap)
     {
         long spare = _targetBytes - MarginBytes - besideHeap - liveHeap - Math.Max(GarbageBytesMin, liveHeap / 2);
-        SetCeiling(Math.Max(_keyBytesMin, _keyBytes() + (spare / 3 * 2)));
+        SetCeiling(Math.Max(_keyBytesMin, _keyBytes().All + (spare / 3 * 2)));
     }
 
     private void RaiseCeiling(long headroom)

@@ -16,7 +16,7 @@ public sealed class MemoryGovernorTests
     public MemoryGovernorTests()
     {
         _governor = new MemoryGovernor(_process, _time);
-        _governor.Attach(() => _process.Keys, static _ => { });
+        _governor.Attach(() => (_process.Keys, _process.Keys), static _ => { });
     }
 
     [TestMethod]
@@ -27,7 +27,7 @@ public sealed class MemoryGovernorTests
     {
         SetTarget(keyMegabytes, keyMegabytes + 190);
         Assert.IsLessThan(keyMegabytes + 190, Write(20 * keyMegabytes));
-        Assert.IsLessThan(100, _governor.Collections);
+        Assert.IsLessThan(200, _governor.Collections);
         Assert.IsGreaterThan(_keyBytesMax / 2, _process.Keys);
         Assert.AreEqual(keyMegabytes < 1000, _process.Compactions > 0, "only a small heap is compacted");
     }
