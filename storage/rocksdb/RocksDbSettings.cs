@@ -88,8 +88,8 @@ internal static class RocksDbSettings
         "memtable_whole_key_filtering=true",
         "memtable_prefix_bloom_size_ratio=0.02",
 
-        // New rows look for their place from where the last one with the same beginning went: those of a key, and of a
-        // partition, come together. From the top it takes twice as many steps, each a miss of the cache.
+        // New rows look for their place from where the last one with the same beginning went: within a table, a
+        // checkpoint writes them in order. From the top it takes twice as many steps, each a miss of the cache.
         "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3");
 
     /// <summary>The two upper levels are small and soon rewritten, so compressing them would only cost CPU time.</summary>

@@ -14,9 +14,9 @@ internal ref struct RowKey
 {
     public const int StackBytes = 256;
 
-    /// <summary>How much of a stored key the filters of files know by itself. The rows of a partition have it in common.
-    /// </summary>
-    public const int PrefixBytes = 4;
+    /// <summary>How much of a stored key the filters of files know by itself. The elements of a collection have it in
+    /// common: table, database and partition.</summary>
+    public const int PrefixBytes = 6;
 
     private const byte RowPrefix = 1;
 

@@ -304,10 +304,10 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
         {
             for (byte partition = 0; partition < 100; partition++)
             {
-                batch.Put([1, 0, partition, 7], "small"u8);
+                batch.Put([1, 0, 0, 0, partition, 7], "small"u8);
             }
 
-            batch.Put([1, 0, 200, 7], new byte[Large]);
+            batch.Put([1, 0, 0, 0, 200, 7], new byte[Large]);
             batch.Sort();
         });
         store.Flush();
@@ -315,8 +315,8 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
         long before = BytesReadByThread();
         for (byte partition = 0; partition < 200; partition++)
         {
-            Assert.HasCount(partition < 100 ? 1 : 0, Rows(store, [1, 0, partition], [1, 0, (byte)(partition + 1)]));
-            Assert.AreEqual(partition < 100, store.Get([1, 0, partition, 7]) is not null);
+            Assert.HasCount(partition < 100 ? 1 : 0, Rows(store, [1, 0, 0, 0, partition], [1, 0, 0, 0, (byte)(partition + 1)]));
+            Assert.AreEqual(partition < 100, store.Get([1, 0, 0, 0, partition, 7]) is not null);
         }
 
         // Filters err now and then.
@@ -348,8 +348,8 @@ public sealed class RocksDbTests : StorageContract<RocksDbProvider>
     public void Scan_BetweenShortKeysOfSeveralFiles_MissesNothing()
     {
         byte[] digits = [0, 1, 255];
-        List<byte[]> keys = [[]];
-        for (int i = 0; keys[i].Length < 4; i++)
+        List<byte[]> keys = [[7, 7]];
+        for (int i = 0; keys[i].Length < 6; i++)
         {
             keys.AddRange([.. digits.Select(digit => (byte[])[.. keys[i], digit])]);
         }

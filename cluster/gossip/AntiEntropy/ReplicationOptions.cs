@@ -86,6 +86,9 @@ internal sealed record ReplicationOptions
     /// <summary>A node that was not heard of for so long no longer holds back what waits for all.</summary>
     public long EvictMilliseconds { get; init; } = 600_000;
 
+    /// <summary>The windows of all senders to one peer in another region, which is taken to have as much memory as this node.</summary>
+    public long RegionWindowsBytes { get; init; } = Math.Min(Limits.RegionWindowsBytesMax, HeapRoom.OfProcess.Capacity / 8);
+
     /// <summary>A mistake that a test plants.</summary>
     public ExchangeFault Fault { get; init; }
 
@@ -93,5 +96,5 @@ internal sealed record ReplicationOptions
     /// <param name="roundTrip">Milliseconds.</param>
     /// <param name="senders">Nodes outside that peer's region, which share its receive queue.</param>
     public int WindowScale(long roundTrip, int senders) => (int)Math.Max(1, Math.Min(
-        roundTrip / WindowRoundTripMilliseconds, Math.Min(Limits.RegionWindowBytesMax, Limits.RegionWindowsBytesMax / senders) / WindowBytes));
+        roundTrip / WindowRoundTripMilliseconds, Math.Min(Limits.RegionWindowBytesMax, RegionWindowsBytes / senders) / WindowBytes));
 }

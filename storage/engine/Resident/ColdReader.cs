@@ -14,13 +14,10 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </summary>
 internal sealed class ColdReader : IDisposable
 {
-    /// <summary>Reading ahead ends at one in so many bytes of the bound of memory: more would be dropped before its turn.
-    /// </summary>
-    private const int ReadAheadShare = 256;
-
     private readonly KeyspaceData _data;
     private readonly ILogger _logger;
     private readonly ElementReader _elements;
+    private readonly KeyPrefetcher _prefetcher;
     private readonly CallCounts _counts;
     private readonly BlockingCollection<Action> _requests = [];
     private readonly HashSet<ElementStream> _streams = [];
@@ -43,6 +40,7 @@ internal sealed class ColdReader : IDisposable
         _counts = counts;
         _elements = new ElementReader(store, data.Room);
         Keys = new KeyReader(data, store, _elements);
+        _prefetcher = new KeyPrefetcher(data, store, Keys);
         _logger = logger;
         _threadCount = isInline ? 0 : threads;
     }
@@ -106,16 +104,8 @@ internal sealed class ColdReader : IDisposable
 
     /// <summary>Brings in keys that calls will probably miss, as far as the store may have them. Nothing keeps them.</summary>
     /// <returns>Completes on the thread that has read them, whatever came of it.</returns>
-    public Task ReadAhead(IEnumerable<byte[]> names) => ReadAhead(
-        () =>
-        {
-            long bytes = 0;
-            foreach (ColdKey key in names.Select(name => new ColdKey(_data.HashOf(name), KeyspaceData.PartitionOf(name), name)))
-            {
-                bytes += bytes < _data.Memory.BytesMax / ReadAheadShare && IsCold(key) ? Load(key).AccountedCost : 0;
-            }
-        },
-        done: null);
+    public Task ReadAhead(IEnumerable<byte[]> names) =>
+        ReadAhead(() => _prefetcher.Load([.. names.Select(Identify)], mayEvict: true), done: null);
 
     /// <summary>Opens a stream over elements of a paged collection; the lock of its key is held.</summary>
     /// <param name="entry">The key.</param>
@@ -360,7 +350,10 @@ internal sealed class ColdReader : IDisposable
     {
         try
         {
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            PackEarlierLoads(request);
             _data.Room.Retry(() => Fetch(request, mayEvict: true));
+            _data.Room.Pace(GC.GetAllocatedBytesForCurrentThread() - before);
         }
         catch (Exception e) when (IsFailure(e))
         {
@@ -380,22 +373,22 @@ internal sealed class ColdReader : IDisposable
         }
     }
 
-    /// <summary>Whether a key may be in the store alone. It is not waited for a shard that a script holds.</summary>
-    private bool IsCold(in ColdKey key)
+    private ColdKey Identify(byte[] name)
     {
-        Shard shard = _data.ShardOf(key.Partition);
-        if (!shard.Lock.TryEnter(millisecondsTimeout: 1))
-        {
-            return false;
-        }
+        KeyIdentity key = _data.Identify(name);
+        return new ColdKey(key.Hash, key.Partition, name);
+    }
 
-        try
+    /// <summary>Otherwise only writes would pack entries, and those of a read-only load would reach the old generation.</summary>
+    private void PackEarlierLoads(ColdRequest request)
+    {
+        if (!_isInline && request.Keys is [ColdKey first, ..])
         {
-            return shard.IsCold(key.Hash, key.Name);
-        }
-        finally
-        {
-            shard.Lock.Exit();
+            Shard shard = _data.ShardOf(first.Partition);
+            lock (shard.Lock)
+            {
+                _data.Packing.PackRecent(shard);
+            }
         }
     }
 
@@ -463,6 +456,11 @@ internal sealed class ColdReader : IDisposable
         var meter = new HeapMeter(_data.Room);
         for (int i = 0; i < request.Keys.Length && !request.Supplies.IsExhausted; i++)
         {
+            if (i % KeyPrefetcher.KeysMax == 0 && request.Keys.Length - i is > 1 and int left)
+            {
+                _prefetcher.Load(request.Keys.AsSpan(i, Math.Min(left, KeyPrefetcher.KeysMax)), mayEvict);
+            }
+
             long bytes = Load(request.Keys[i], request.Supplies, mayEvict).AccountedCost;
             request.Supplies.Bytes += CallSupplies.ItemBytes + bytes;
             meter.Add(bytes);

@@ -324,7 +324,7 @@ internal sealed class Shard
     }
 
     /// <summary>From now on the keys of the store are listed to <see cref="Learn"/>.</summary>
-    public void BeginLearning() => _nextFilter = StoredKeyFilter.For(HasColdKeys ? Keys : 0);
+    public void BeginLearning() => _nextFilter = StoredKeyFilter.For(HasColdKeys ? Keys : 0, StoredFilter.BytesMax);
 
     /// <summary>Some of the keys that the store has.</summary>
     /// <param name="hashes">Their hashes.</param>

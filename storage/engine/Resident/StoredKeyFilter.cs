@@ -4,7 +4,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// Tells keys, or elements of one key, that the store surely does not have from those it may have, so that a write of
 /// a new one needs no disk.
 /// A blocked Bloom filter (Putze, Sanders, Singler, "Cache-, Hash- and Space-Efficient Bloom Filters", 2007): seven bits
-/// of one 64-byte block each. It grows by stages of doubling size; a key is looked up in all. Keys are never taken
+/// of one 64-byte block each. It grows by stages of four times the size; a key is looked up in all. Keys are never taken
 /// out: one that was deleted costs a look into the store, until the filter is worn and learnt anew. At <see cref="BytesMax"/> it
 /// stops growing, and false positives become more frequent instead.
 /// </summary>
@@ -57,7 +57,7 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
         if (_room <= 0 && (_stages.Count == 0 || RoomLeft >= UsualRoom))
         {
             AddStage(_stageRoom);
-            _stageRoom *= 2;
+            _stageRoom *= 4;
         }
 
         _room--;

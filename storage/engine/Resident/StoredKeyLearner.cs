@@ -12,6 +12,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <param name="logger">Told of a failure.</param>
 internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isInline, ILogger logger) : IDisposable
 {
+    /// <summary>The filters take at most one in this many bytes of the memory limit.</summary>
+    private const int MemoryShare = 8;
+
     private Thread? _learner;
     private volatile bool _hasFailed;
     private volatile bool _closing;
@@ -22,7 +25,7 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
     /// <summary>Begins, if a shard needs it.</summary>
     public void LearnIfDue()
     {
-        if (_learner is { IsAlive: true } || _hasFailed || !data.Shards.Any(NeedsLearning))
+        if (_learner is { IsAlive: true } || _hasFailed || Array.FindAll(data.Shards, NeedsLearning) is [])
         {
             return;
         }
@@ -51,10 +54,11 @@ internal sealed class StoredKeyLearner(KeyspaceData data, IStore store, bool isI
         _learner?.Join();
     }
 
-    private static bool NeedsLearning(Shard shard)
+    private bool NeedsLearning(Shard shard)
     {
         lock (shard.Lock)
         {
+            shard.StoredFilter.BytesMax = data.Memory.BytesMax / MemoryShare / data.Shards.Length;
             if (!shard.HasColdKeys && !shard.StoredFilter.IsComplete)
             {
                 shard.BeginLearning();

@@ -1,0 +1,75 @@
+using Marekvs.Abstractions.Storage;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>Loads keys that commands are about to use, with one <see cref="IStore.MultiGet"/> for their head rows. It pins nothing and
+/// never retries: a key that it leaves out is loaded by the command that misses it.</summary>
+internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader reader)
+{
+    /// <summary>The keys of one batch.</summary>
+    public const int KeysMax = 32;
+
+    /// <summary>A batch loads at most one in this many bytes of the memory limit: more would be unloaded before it is used.</summary>
+    private const int MemoryShare = 256;
+
+    /// <param name="keys">The keys, cold or not.</param>
+    /// <param name="mayEvict">Whether other keys may be packed or unloaded.</param>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public void Load(ReadOnlySpan<ColdKey> keys, bool mayEvict)
+    {
+        List<(ColdKey Key, long Version)> cold = new(keys.Length);
+        foreach (ColdKey key in keys)
+        {
+            if (VersionIfCold(key) is { } version)
+            {
+                cold.Add((key, version));
+            }
+        }
+
+        byte[]?[] rows = cold.Count == 0 ? [] : store.MultiGet(cold.ConvertAll(static wanted => KeyReader.RowKey(wanted.Key)));
+        long bytes = 0;
+        for (int i = 0; i < rows.Length && bytes < data.Memory.BytesMax / MemoryShare; i++)
+        {
+            KeyEntry entry = reader.Decode(cold[i].Key, rows[i]);
+            bytes += entry.Cost;
+            Admit(entry, cold[i].Version, mayEvict);
+        }
+
+        data.Room.Pace(bytes);
+    }
+
+    /// <summary>The shard's <see cref="Shard.StoreVersion"/> if only the store can have the key. Does not wait for a script.</summary>
+    private long? VersionIfCold(in ColdKey key)
+    {
+        Shard shard = data.ShardOf(key.Partition);
+        if (!shard.Lock.TryEnter(millisecondsTimeout: 1))
+        {
+            return null;
+        }
+
+        try
+        {
+            return shard.IsCold(key.Hash, key.Name) && !data.Purge.IsPending ? shard.StoreVersion : null;
+        }
+        finally
+        {
+            shard.Lock.Exit();
+        }
+    }
+
+    private void Admit(KeyEntry entry, long version, bool mayEvict)
+    {
+        Shard shard = data.ShardOf(entry.Partition);
+        lock (shard.Lock)
+        {
+            if (shard.StoreVersion == version && !data.Purge.IsPending && !shard.Has(entry.Hash, entry.Name))
+            {
+                data.Resident.Admit(shard, entry, mayEvict);
+                if (mayEvict)
+                {
+                    data.Packing.PackRecent(shard);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+using System.Text;
+using Marekvs.Modules.Hashes;
+using Marekvs.Modules.Strings;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>Cold keys cost one lookup each, in batches.</summary>
+[TestClass]
+public sealed class KeyPrefetcherTests
+{
+    private static readonly string[] Names = [.. Enumerable.Range(0, 16).Select(i => $"k{i}")];
+
+    private readonly SortedStore _store = new();
+
+    [TestMethod]
+    [DataRow("SET", "GET", "")]
+    [DataRow("HSET", "HGET", " f")]
+    public async Task Pipeline_IsReadInOneBatch(string write, string read, string field)
+    {
+        await using KeyspaceRunner runner = await OpenColdAsync(name => $"{write} {name}{field} v");
+        long before = _store.Lookups;
+        await ReadAheadAsync(runner, Names);
+
+        Array.ForEach(Names, name => Assert.AreEqual("$1\r\nv\r\n", runner.Run($"{read} {name}{field}")));
+        Assert.AreEqual((1, 16L, 0L), (_store.MultiGets, _store.Lookups - before, runner.Keyspace.Statistics.ColdCalls));
+    }
+
+    [TestMethod]
+    public async Task CommandWithSeveralKeys_IsReadInOneBatch()
+    {
+        await using KeyspaceRunner runner = await OpenColdAsync(name => $"SET {name} {name}");
+        long before = _store.Lookups;
+        Assert.AreEqual("*3\r\n$2\r\nk1\r\n$2\r\nk2\r\n$2\r\nk3\r\n", runner.Run("MGET k1 k2 k3"));
+        Assert.AreEqual((1, 3L), (_store.MultiGets, _store.Lookups - before));
+    }
+
+    [TestMethod]
+    [DataRow("SET k0 new", false, "$3\r\nnew\r\n")]
+    [DataRow("SET k0 new", true, "$3\r\nnew\r\n")]
+    [DataRow("FLUSHALL", false, "$-1\r\n")]
+    [DataRow("FLUSHALL", true, "$-1\r\n")]
+    public async Task RowThatIsOutdatedDuringTheBatch_IsDiscarded(string write, bool unloads, string expected)
+    {
+        await using KeyspaceRunner runner = await OpenColdAsync(name => $"SET {name} old");
+        int lookups = 0;
+        _store.BeforeGet = () =>
+        {
+            if (Interlocked.Increment(ref lookups) == 2)
+            {
+                runner.Run(write);
+                (unloads ? UnloadAsync(runner) : Task.CompletedTask).Wait();
+            }
+        };
+
+        await ReadAheadAsync(runner, ["k0", "k1"]);
+        Assert.AreEqual(expected, runner.Run("GET k0"));
+    }
+
+    private static async Task ReadAheadAsync(KeyspaceRunner runner, string[] names)
+    {
+        await runner.Keyspace.ReadAheadAsync(0, names.Select(Encoding.ASCII.GetBytes));
+
+        // Leaves the reader's thread.
+        await Task.Yield();
+    }
+
+    private static async Task UnloadAsync(KeyspaceRunner runner)
+    {
+        await runner.Keyspace.CheckpointAsync();
+        runner.Keyspace.Data.Memory.DropClean();
+    }
+
+    private async Task<KeyspaceRunner> OpenColdAsync(Func<string, string> write)
+    {
+        var runner = new KeyspaceRunner(new RunnerSettings(), _store, new StringsModule(), new HashesModule(), new FlushModule());
+        Array.ForEach(Names, name => runner.Run(write(name)));
+        await UnloadAsync(runner);
+        return runner;
+    }
+}
