@@ -102,7 +102,7 @@ internal static class StreamEntries
             return Reply.WrongType;
         }
 
-        long removed = stream.Trim(trim);
+        long removed = stream.Trim(trim, mayRunInSlices: true);
         NotifyTrim(call, stream, removed);
         return Reply.Integer(removed);
     }

@@ -134,8 +134,10 @@ internal readonly ref struct StreamKey
     }
 
     /// <summary>Removes the oldest entries as a trim asks.</summary>
-    /// <returns>How many went.</returns>
-    internal long Trim(in TrimOptions trim)
+    /// <param name="trim">The options.</param>
+    /// <param name="mayRunInSlices">Whether the command writes nothing else, and may be deferred by a <see cref="WriteMeter"/>.</param>
+    /// <returns>How many went; 0 if it is deferred.</returns>
+    internal long Trim(in TrimOptions trim, bool mayRunInSlices = false)
     {
         long excess = trim.Strategy switch
         {
@@ -152,7 +154,9 @@ internal readonly ref struct StreamKey
         var references = new EntryReferences(_call.Keyspace, Key, trim.Policy);
         StreamHead head = Head;
         StreamId last = LastIdOf(head);
-        long removed = references.IsEmpty && OldestEntries.TryRemove(Key, count) ? count : RemoveUnreferenced(trim, references, count);
+        long removed = references.IsEmpty && OldestEntries.TryRemove(Key, count)
+            ? count
+            : RemoveUnreferenced(trim, references, count, mayRunInSlices && trim.Policy == ReferencePolicy.Acknowledged);
         if (removed > 0)
         {
             SetHead(head with { LastId = last, Removed = head.Removed + removed });
@@ -161,15 +165,30 @@ internal readonly ref struct StreamKey
         return removed;
     }
 
-    private long RemoveUnreferenced(in TrimOptions trim, EntryReferences references, long count)
+    private long RemoveUnreferenced(in TrimOptions trim, EntryReferences references, long count, bool mayRunInSlices)
     {
+        var meter = new WriteMeter(_call.Keyspace);
+        long removed = 0;
         EntryWalk walk = EntryWalk.Forward(Key, StreamId.Zero, references.LastRemovable);
         List<(uint Origin, StreamId Id)> going = [];
-        while (going.Count < count && walk.MoveNext() && (trim.Strategy != TrimStrategy.MinId || walk.Id < trim.MinId))
+        while (removed + going.Count < count && walk.MoveNext() && (trim.Strategy != TrimStrategy.MinId || walk.Id < trim.MinId))
         {
-            if (!references.Hold(walk.Origin, walk.Id))
+            if (references.Hold(walk.Origin, walk.Id))
             {
-                going.Add((walk.Origin, walk.Id));
+                continue;
+            }
+
+            if (mayRunInSlices && !meter.TryAdd(walk.Payload.Length))
+            {
+                return 0;
+            }
+
+            going.Add((walk.Origin, walk.Id));
+            if (_call.Keyspace.IsSliced)
+            {
+                // There, writes do not disturb the walk.
+                removed += RemoveAll(going);
+                going.Clear();
             }
         }
 
@@ -178,7 +197,7 @@ internal readonly ref struct StreamKey
             references.Drop(id);
         }
 
-        return RemoveAll(going);
+        return removed + RemoveAll(going);
     }
 
     /// <summary>Whether an entry with an id is there.</summary>

@@ -20,7 +20,9 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     /// <summary>The memory budget for each empty record that may await a checkpoint; they then take about a sixteenth.</summary>
     private const int BudgetPerEmptied = 4096;
 
+    /// <summary>Fewer are not worth a checkpoint when the last sweep ends.</summary>
     private const int EmptiedMin = 4096;
+
     private const int EmptiedMax = 128 * 1024;
 
     private static readonly byte[] Stalled = [.. "TRYAGAIN removing a trimmed range of this key has failed and will be retried; see the log"u8];
@@ -154,7 +156,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
                 return;
             }
 
-            if (sweep.NeedsCheckpoint || _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, EmptiedMin, EmptiedMax))
+            if (sweep.NeedsCheckpoint || _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, EmptiedMax))
             {
                 Store();
                 sweep.NeedsCheckpoint = false;

@@ -15,7 +15,8 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
     public long ThresholdOf(KeyEntry entry, RecordKind order)
     {
         Collection elements = entry.Elements!;
-        long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (SweepSlices.BytesMax / elements.AverageBytes));
+        long bytesMax = Math.Min(SweepSlices.BytesMax, call.WorkingBytes / 4);
+        long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
         bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
             data.Kinds.RefusalOf(RangeTombstone.Tag) is null && entry.Doubt is null && (!elements.HasCounters || call.IsAlone) &&
             (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&

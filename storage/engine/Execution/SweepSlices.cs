@@ -17,7 +17,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     private readonly RecordWriter _suffix = new(64);
 
     /// <summary>The elements that are visited while a lock is held.</summary>
-    public int Length { get; } = Math.Max(1, data.RangeSweeps.Threshold / 4);
+    public int Length { get; } = Math.Max(1, data.RangeSweeps.Threshold / 8);
 
     /// <summary>Runs one slice, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>

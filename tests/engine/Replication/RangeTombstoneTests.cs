@@ -155,6 +155,24 @@ public sealed class RangeTombstoneTests
     }
 
     [TestMethod]
+    public async Task XtrimAcked_OfMoreThanACallMayHold_KeepsWhatGroupsNeed()
+    {
+        await using var sites = new Sites(1, new RunnerSettings(MemoryMax: 1 << 20));
+        for (int id = 1; id <= Elements; id++)
+        {
+            sites.A.Run($"XADD k {id} f {new string('v', 2000)}");
+        }
+
+        sites.A.Run("XGROUP CREATE k g 0");
+        sites.A.Run("XREADGROUP GROUP g c COUNT 2 STREAMS k >");
+        sites.A.Run("XREADGROUP GROUP g c COUNT 195 NOACK STREAMS k >");
+
+        Assert.AreEqual(Resp.Integer(195), sites.A.Run("XTRIM k MAXLEN 0 ACKED"));
+        sites.AssertAll(Resp.Integer(5), "XLEN k");
+        Assert.Contains("entries-added\r\n:200", sites.A.Run("XINFO STREAM k"));
+    }
+
+    [TestMethod]
     public async Task Sweep_OfAPagedCollection_UnloadsWhatItHasRemoved()
     {
         await using var sites = new Sites(1, new RunnerSettings { RunsInline = true });
