@@ -109,7 +109,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
     public ElementCursor Scan(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> from, bool reverse)
     {
         RecordCursor walk = verbs.Scan(entry, kind, from, reverse);
-        return InOrderOf(entry, kind) is { } hidden ? new SkippingCursor(call, verbs, entry, kind, hidden, walk, reverse) : walk;
+        return InOrderOf(entry, kind) is { } hidden ? Skipping(entry, kind, hidden, walk, reverse) : walk;
     }
 
     public ElementCursor ScanAt(KeyEntry entry, RecordKind kind, long index)
@@ -126,7 +126,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         }
 
         return verbs.ScanAt(entry, kind, index) is RecordCursor walk
-            ? new SkippingCursor(call, verbs, entry, kind, hidden, walk, reverse: false)
+            ? Skipping(entry, kind, hidden, walk, reverse: false)
             : NoElements.Cursor;
     }
 
@@ -148,6 +148,9 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         // A miss makes the rank 0.
         return Math.Max(0, rank);
     }
+
+    private SkippingCursor Skipping(KeyEntry entry, RecordKind kind, HiddenRanges hidden, RecordCursor walk, bool reverse) =>
+        new(call, kind, hidden, walk, range => verbs.ScanFrom(entry, kind, reverse ? range.From : range.To, reverse));
 
     /// <summary>The engine's own calls have no session, and see all elements.</summary>
     private HiddenRanges? HiddenOf(KeyEntry entry) => entry.Elements?.Hidden is { } hidden && call.Session is not null ? hidden : null;

@@ -15,7 +15,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// Every write is three steps: the delta goes into the entry to be, the state in memory takes the delta in, and what
 /// was there is remembered until the call has committed.
 /// </summary>
-internal sealed class EngineCall : KeyspaceCall
+internal sealed class EngineCall : KeyspaceCall, ICursorContext
 {
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;

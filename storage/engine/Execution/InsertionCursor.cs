@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Walks the elements of a small collection by insertion timestamp, and by suffix where those are equal.</summary>
 /// <param name="call">The call whose clock decides which elements have expired; null if none has.</param>
-internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, kind: null)
+internal sealed class InsertionCursor(ICursorContext? call) : RecordCursor(call!, kind: null)
 {
     // In the order of suffixes.
     private readonly List<ElementTree.Position> _elements = [];
@@ -37,7 +37,7 @@ internal sealed class InsertionCursor(EngineCall? call) : RecordCursor(call!, ki
         }
     }
 
-    public override bool IsSeen => Call?.IsSeen(_current) != false;
+    public override bool IsSeen => _current.IsPacked || Call?.IsSeen(_current.Unpacked) != false;
 
     /// <summary>Sorts the elements of one kind.</summary>
     /// <returns>The cursor, or null if they exceed <see cref="Limits.InsertionOrderBytesMax"/>.</returns>

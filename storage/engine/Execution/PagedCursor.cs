@@ -14,6 +14,7 @@ internal sealed class PagedCursor : RecordCursor
     /// <summary>A larger page is not loaded into the collection.</summary>
     private const int RowsAdoptedMax = 512;
 
+    private readonly EngineCall _call;
     private readonly KeyEntry _entry;
     private readonly byte _tag;
     private readonly bool _reverse;
@@ -31,7 +32,7 @@ internal sealed class PagedCursor : RecordCursor
     private PagedCursor(EngineCall call, KeyEntry entry, byte tag, byte[] bound, bool reverse, bool isFromEnd)
         : base(call, call.KindOf(tag))
     {
-        (_entry, _tag, _reverse) = (entry, tag, reverse);
+        (_call, _entry, _tag, _reverse) = (call, entry, tag, reverse);
         _isAdopting = isFromEnd && !call.IsReading;
         _place = (bound, IsPassed: false);
     }
@@ -140,12 +141,12 @@ internal sealed class PagedCursor : RecordCursor
     private bool TryEnterPage(byte[] bound)
     {
         bool isAtEnd = _reverse ? bound.AsSpan().SequenceCompareTo([_tag]) <= 0 : bound[0] != _tag;
-        if (isAtEnd || FindPage(Call, _entry, _tag, bound, _reverse) is not { } page)
+        if (isAtEnd || FindPage(_call, _entry, _tag, bound, _reverse) is not { } page)
         {
             return false;
         }
 
-        if (_isAdopting && page is { IsResident: false, Rows.Length: <= RowsAdoptedMax } && Call.Needs.IsEmpty)
+        if (_isAdopting && page is { IsResident: false, Rows.Length: <= RowsAdoptedMax } && _call.Needs.IsEmpty)
         {
             _entry.Elements!.Adopt(page);
         }

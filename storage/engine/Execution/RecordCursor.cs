@@ -6,12 +6,12 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <summary>Walks elements of one kind: a module sees those that readers see, the engine may look at all.</summary>
 /// <param name="call">The call whose clock decides what is seen.</param>
 /// <param name="kind">The elements' kind, or null for derived records of the engine's own.</param>
-internal abstract class RecordCursor(EngineCall call, RecordKind? kind) : ElementCursor
+internal abstract class RecordCursor(ICursorContext call, RecordKind? kind) : ElementCursor
 {
     public override ReadOnlySpan<byte> Element => ElementSuffix.NameIn(Kind, Suffix);
 
     /// <summary>The call whose clock decides what is seen.</summary>
-    protected EngineCall Call => call;
+    protected ICursorContext Call => call;
 
     /// <summary>Whether readers see the current record.</summary>
     public virtual bool IsSeen => call.IsSeen(State);

@@ -5,7 +5,7 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>A walk that seeks past the <see cref="HiddenRanges"/> of a collection.</summary>
 internal sealed class SkippingCursor(
-    EngineCall call, ElementVerbs verbs, KeyEntry entry, RecordKind kind, HiddenRanges hidden, RecordCursor walk, bool reverse)
+    ICursorContext call, RecordKind kind, HiddenRanges hidden, RecordCursor walk, Func<RangeTombstone, RecordCursor> seekPast)
     : RecordCursor(call, kind)
 {
     private RecordCursor _walk = walk;
@@ -29,7 +29,7 @@ internal sealed class SkippingCursor(
             // In reverse, the seek lands on the first element of the range.
             if (range != passed)
             {
-                (_walk, passed) = (verbs.ScanFrom(entry, Kind!, reverse ? range.From : range.To, reverse), range);
+                (_walk, passed) = (seekPast(range), range);
             }
         }
 

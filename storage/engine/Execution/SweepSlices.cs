@@ -46,14 +46,14 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         {
             call.Begin(Moment.At(-1), dot: default, readOnly: true, _ticket);
             KeyEntry? entry = shard.Find(hash, sweep.Name);
-            if (entry?.Elements is { } elements)
+            if (entry is null ? shard.MayHaveCold(hash) : data.Unswept.IsStale(entry))
+            {
+                call.Needs.Add(new ColdKey(hash, sweep.Partition, sweep.Name));
+            }
+            else if (entry?.Elements is { } elements)
             {
                 sweep.Pins.Pin(entry);
                 Sweep(sweep, entry, elements, emptied);
-            }
-            else if (entry is null && shard.MayHaveCold(hash))
-            {
-                call.Needs.Add(new ColdKey(hash, sweep.Partition, sweep.Name));
             }
             else
             {

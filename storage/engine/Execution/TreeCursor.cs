@@ -4,7 +4,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Walks a resident collection; used for one walk after the other.</summary>
-internal sealed class TreeCursor(EngineCall call) : RecordCursor(call, kind: null)
+internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind: null)
 {
     private Collection? _elements;
     private byte _tag;
@@ -36,7 +36,7 @@ internal sealed class TreeCursor(EngineCall call) : RecordCursor(call, kind: nul
         }
     }
 
-    public override bool IsSeen => Call.IsSeen(_current);
+    public override bool IsSeen => _current.IsPacked || Call.IsSeen(_current.Unpacked);
 
     protected override bool IsVisible => _current.IsVisible;
 

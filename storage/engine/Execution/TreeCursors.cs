@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Execution;
 /// is the dearest part of a short call.</summary>
 /// <remarks>Allocating is the dearest part of a short command, because fresh memory is cleared, faulted in and
 /// collected. So the call of a shard keeps its cursors.</remarks>
-internal sealed class TreeCursors(EngineCall call)
+internal sealed class TreeCursors(ICursorContext call)
 {
     private const int Kept = 8;
 

@@ -59,7 +59,7 @@ public sealed class RangeTombstoneTests
             "ZADD z @", "ZADD z @", "ZADD z # #", "ZREMRANGEBYSCORE z # #", "ZREMRANGEBYRANK z # -#", "ZREMRANGEBYRANK z 0 #", "ZRANK z #", "ZCARD z",
             "ZSCORE z #", "ZCOUNT z # #", "ZREVRANGE z # # WITHSCORES", "ZREM z #", "ZPOPMIN z #", "ZUNION 1 z", "ZRANGEBYSCORE z # +inf",
             "XADD x #-* f v", "XADD x 99-* f v", "XADD x 99-* f v", "XADD x 99-* f v", "XTRIM x MAXLEN 2", "XRANGE x - +", "XLEN x", "XDEL x 99-#",
-            "DBSIZE", seed == 1 ? "DEL z" : "ZINCRBY z # #",
+            "DBSIZE", "RENAME l c", seed == 1 ? "DEL z" : "ZINCRBY z # #", seed == 1 ? "FLUSHDB" : "TYPE z",
         ];
         await using var sites = new Sites(1, Settings with { RangeTombstoneElements = 3, RunsInline = runsInline });
         await using var plain = new Sites(1);
@@ -119,6 +119,21 @@ public sealed class RangeTombstoneTests
         await sites.B.CrashAsync();
 
         sites.AssertAll(Resp.Bulks("e200"), "LRANGE k 0 -1");
+    }
+
+    [TestMethod]
+    public async Task Flush_OfAPeer_DuringASweep_LeavesWhatNeitherRemoved()
+    {
+        await using Sites sites = Filled(2, "RPUSH k e#");
+        sites.PullAll();
+        sites.B.Run("FLUSHALL");
+        sites.A.Run("RPUSH k a b c d e f g h i j");
+        sites.A.Run("LTRIM k 0 -10");
+
+        sites.PullAll();
+        SweepsOf(sites.A).FinishAll();
+
+        sites.AssertAll(Resp.Bulks("a"), "LRANGE k 0 -1");
     }
 
     [TestMethod]
