@@ -43,10 +43,10 @@ public static class Limits
     /// <summary>A batch on its way to the store is committed at about this size.</summary>
     public const int BatchBytes = 512 * 1024;
 
-    /// <summary>A collection that takes more memory to rewrite is <see cref="Records.Key.IsLarge"/>.</summary>
+    /// <summary>A collection that takes more memory to rewrite, or more than <see cref="WorkingBytes"/>, is <see cref="Records.Key.IsLarge"/>.</summary>
     public const int LargeKeyBytes = 4 * 1024 * 1024;
 
-    /// <summary>The same in a cluster, if the node has plenty of memory.</summary>
+    /// <summary>The same in a cluster.</summary>
     public const int LargeKeyBytesInCluster = 32 * 1024 * 1024;
 
     /// <summary>Handlers of sliced commands that run at once, each on its own thread.</summary>

@@ -305,6 +305,11 @@ public abstract class KeyspaceCall
     /// <param name="destination">A key without content.</param>
     public abstract void Copy(Key source, Key destination);
 
+    /// <summary>See <see cref="Key.TryRename"/>.</summary>
+    /// <param name="source">An existing key.</param>
+    /// <param name="destination">Another key.</param>
+    public virtual bool TryRename(Key source, Key destination) => false;
+
     /// <summary>See <see cref="Key.MoveTo"/>.</summary>
     /// <param name="source">The key to move.</param>
     /// <param name="destination">Another key, without content.</param>

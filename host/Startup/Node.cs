@@ -220,6 +220,13 @@ internal sealed class Node : IAsyncDisposable
         var knowledge = new ClusterKnowledge();
         blueprint.Shared.Load(data.Shared, (ushort)settings.Get(SettingTable.NodeId));
         Keyspace keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
+        if (keyspace.HasMovedKeys && blueprint.Plugins.Cluster!.IsDistributed)
+        {
+            await keyspace.DisposeAsync();
+            await RewriteMovedKeysAsync(blueprint, data);
+            keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
+        }
+
         blueprint.Server.Swapped.Open(keyspace);
         blueprint.Following.Open(keyspace);
         PeerExecutor executor = NodeRouting.CreateExecutor(blueprint, keyspace);
@@ -260,6 +267,14 @@ internal sealed class Node : IAsyncDisposable
         blueprint.Server.FollowCluster();
         blueprint.Sampler.Start();
         return (keyspace, cluster);
+    }
+
+    private static async Task RewriteMovedKeysAsync(NodeBlueprint blueprint, DataDirectory data)
+    {
+        blueprint.Logs.CreateLogger("Marekvs").LogInformation("Rewriting the large collections that were renamed while this node was standalone");
+        await using Keyspace alone = OpenKeyspace(blueprint, data, ClusterKnowledge.Alone, repairJournal: false);
+        alone.ActiveExpiry = false;
+        await alone.RewriteMovedKeysAsync();
     }
 
     private static async Task InheritAsync(NodeBlueprint blueprint, InheritedDump dump)

@@ -147,14 +147,18 @@ internal static class KeyCopies
             return false;
         }
 
-        if (source.IsLarge && call.Keyspace.TryRunInSlices())
+        (KeyType? before, KeyType? after) = (destination.Type, source.Type);
+        if (!source.TryRename(destination))
         {
-            return false;
+            if (source.IsLarge && call.Keyspace.TryRunInSlices())
+            {
+                return false;
+            }
+
+            destination.Delete();
+            source.MoveTo(destination);
         }
 
-        (KeyType? before, KeyType? after) = (destination.Type, source.Type);
-        destination.Delete();
-        source.MoveTo(destination);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "rename_from", source.Name);
         call.Keyspace.Notify(KeyspaceEvents.Generic, "rename_to", destination.Name);
         call.Keyspace.NotifyReplaced(destination.Name, before, after);

@@ -126,6 +126,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
                 _data, _context, _reader, _tombstones, _notifications, _refusals, locks, NewRandom())),
         ];
         _changes = new ChangeCommit(_data, _notifications);
+        _data.Moves.HasReplicas = () => _changes.Propagate is not null;
         var expiry = new Expiry(_context, _changes);
         var commit = new CallCommit(_data, _context, journal, _changes, expiry, options.EntryBytesMax);
         var outside = new OutsideCall(_data, _context, NewRandom, time);
@@ -483,6 +484,21 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// Call it once <see cref="KeyspaceOptions.Cluster"/> answers.</summary>
     public void ResumeCommands() => _sliced.Resume();
 
+    /// <summary>Whether collections were renamed in a way that peers cannot follow. See <see cref="RewriteMovedKeysAsync"/>.</summary>
+    public bool HasMovedKeys => _data.Moves.HasMovedKeys;
+
+    /// <summary>Prepares the data of a standalone node for a cluster. No client may run meanwhile; reopen the keyspace afterwards.</summary>
+    /// <exception cref="IOException">The disk is full.</exception>
+    public async Task RewriteMovedKeysAsync()
+    {
+        // An interrupted rewrite ends first.
+        _sliced.Commits.Between(static () => { }, CancellationToken.None);
+        await CheckpointAsync().ConfigureAwait(false);
+        await MovedKeyRewriter.RunAsync(_store, _sliced).ConfigureAwait(false);
+        _data.Moves.NoteRewritten(_journal.End);
+        await CheckpointAsync().ConfigureAwait(false);
+    }
+
     /// <summary>Runs a transaction. The reply is an array of all replies; a nil array when a watched key had changed,
     /// and then nothing was run.</summary>
     /// <param name="transaction">The commands and the watched keys.</param>
@@ -817,6 +833,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             new StoreMigration(_data, _store, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);
         }
 
+        _data.Moves.Load(_store);
+        _journalReader.Floor = _data.Moves.FirstForPeers;
         recovery.LoadPartitions(_store);
         _sweeper.Resume(_store);
         if (state is null)

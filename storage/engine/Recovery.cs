@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
@@ -83,6 +84,9 @@ internal sealed class Recovery(
             case JournalEntry.HoldingTag:
                 holdings.Replay(record.Partition, HoldingChange.Read(record.Delta));
                 return;
+            case JournalEntry.MoveTag:
+                Move(record.Name, record.Element);
+                return;
             case JournalEntry.AdoptedTag:
                 Adopt(record.Delta);
                 return;
@@ -125,6 +129,30 @@ internal sealed class Recovery(
         locks.Enter(locks.All);
         _joins.ClearEverything(clear, dot.Stamp, isOwn: dot.Origin.Node == context.Origin.Node);
         locks.Leave(locks.All);
+    }
+
+    /// <summary>The store has nothing of a move that is replayed: see <see cref="HeadMoves"/>.</summary>
+    private void Move(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        data.RangeSweeps.FinishAll();
+        var supplies = new CallSupplies();
+        (KeyEntry source, KeyEntry destination) = (Load(from), Load(to));
+        var locks = new ShardLocks(data.Shards);
+        locks.Enter(locks.All);
+        try
+        {
+            Invariant.That(data.Moves.TryAdd(source.Partition, destination.Partition), "no checkpoint runs beside a replay");
+            HeadMove.Apply(data, _joins.Effects, source, destination);
+            context.Clears.Drop(destination.Partition, HeadMove.IsDeleteOf(destination));
+            changes.Conclude(_joins.Effects, ChangeCause.Replay);
+        }
+        finally
+        {
+            locks.Leave(locks.All);
+            supplies.Release();
+        }
+
+        KeyEntry Load(ReadOnlySpan<byte> name) => reader.Load(new ColdKey(data.HashOf(name), KeyspaceData.PartitionOf(name), name.ToArray()), supplies);
     }
 
     private void Adopt(ReadOnlySpan<byte> delta)

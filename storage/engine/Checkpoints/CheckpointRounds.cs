@@ -277,9 +277,19 @@ internal sealed class CheckpointRounds(
     public void Run(long? watermark, Action<Action>? atOnce = null)
     {
         Volatile.Write(ref _keys, data.Keys);
-        (CheckpointState taken, long position) = state.Take(watermark);
-        _checkpointer.Run(taken, position, atOnce, _giveUp.Token);
-        Volatile.Write(ref _position, position);
+        bool isStored = false;
+        data.Moves.BeginCheckpoint(partition => data.ShardOf(partition).Lock);
+        try
+        {
+            (CheckpointState taken, long position) = state.Take(watermark);
+            _checkpointer.Run(taken, position, atOnce, _giveUp.Token);
+            Volatile.Write(ref _position, position);
+            isStored = true;
+        }
+        finally
+        {
+            data.Moves.EndCheckpoint(isStored);
+        }
     }
 
     public void Dispose()

@@ -77,6 +77,7 @@ internal sealed class Checkpointer
             WriteTombstones(_data.Tombstones.Unwritten);
             state.Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
+            _data.Moves.Write(_batch);
             _batch.Watermark = (ulong)watermark;
             Commit();
             _data.Tombstones.EndCheckpoint();
@@ -105,13 +106,9 @@ internal sealed class Checkpointer
         for (int next = Array.IndexOf(queued, true); next >= 0; next = Array.IndexOf(queued, true, next + 1))
         {
             cancellation.ThrowIfCancellationRequested();
-            ushort partition = (ushort)next;
-            Shard shard = _data.ShardOf(partition);
-            TakeAhead(shard, partition);
-            lock (shard.Lock)
+            if (!_data.Moves.Partitions.Contains((ushort)next))
             {
-                BeginPurge();
-                TakePartition(shard, partition);
+                Take((ushort)next);
             }
 
             if (inParts ? IsBatchFull : _batch.ByteCount >= BytesAtOnceMax)
@@ -120,9 +117,25 @@ internal sealed class Checkpointer
             }
         }
 
+        foreach (ushort partition in _data.Moves.Partitions)
+        {
+            Take(partition);
+        }
+
         lock (_data.Shards[0].Lock)
         {
             BeginPurge();
+        }
+    }
+
+    private void Take(ushort partition)
+    {
+        Shard shard = _data.ShardOf(partition);
+        TakeAhead(shard, partition);
+        lock (shard.Lock)
+        {
+            BeginPurge();
+            TakePartition(shard, partition);
         }
     }
 
@@ -199,7 +212,8 @@ internal sealed class Checkpointer
                 _batch.Delete(_key.Written);
             }
 
-            if (IsBatchFull)
+            // Moved heads must not reach the store before the watermark.
+            if (IsBatchFull && _data.Moves.Partitions.Count == 0)
             {
                 Commit();
             }

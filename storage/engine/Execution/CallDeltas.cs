@@ -306,6 +306,10 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         _hasRemoved = true;
     }
 
+    /// <summary>Writes a <see cref="HeadMove"/>.</summary>
+    public void Move(KeyEntry source, KeyEntry destination) =>
+        EndRecord(JournalEntry.BeginRecord(effects.Body, source.Partition, source.Name, JournalEntry.MoveTag, destination.Name));
+
     /// <summary>Writes an <see cref="OverwriteRecord"/>.</summary>
     public void Overwrite(KeyEntry entry, ReadOnlySpan<byte> element)
     {

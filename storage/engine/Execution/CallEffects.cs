@@ -67,6 +67,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>The newest timestamp of the peer's stream entry that is being joined; zero for any other change.</summary>
     public Stamp Streamed { get; set; }
 
+    /// <summary>The keys that have exchanged their collections, with the source's former digest seed.</summary>
+    public List<(KeyEntry Source, KeyEntry Destination, long Seed)> Swaps { get; } = [];
+
     public bool IsEmpty => Records == 0 && Touched.Count == 0;
 
     /// <summary>Asked before a call takes much; nobody is while it is not given.</summary>
@@ -341,6 +344,17 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         }
     }
 
+    /// <summary>Exchanges a collection for an empty one. Both keys are touched, and have no register.</summary>
+    public void SwapElements(KeyEntry source, KeyEntry destination)
+    {
+        Collection moved = source.Elements!;
+        _filling = -1;
+        Swaps.EnsureCapacity(Swaps.Count + 1);
+        Remember(source, UndoKind.Swapped);
+        Swaps.Add((source, destination, moved.DigestSeed));
+        Swap(source, destination, moved.DigestSeed == 0 ? source.DigestSeed : moved.DigestSeed);
+    }
+
     /// <summary>Removes an element whose time is up; the key with the last.</summary>
     /// <returns>False when that was the last.</returns>
     public bool VanishElement(KeyEntry entry, ReadOnlySpan<byte> suffix)
@@ -432,6 +446,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
                     entry.Elements!.RemoveAll();
                     ToggleElement(entry, step.Change);
                     break;
+                case UndoKind.Swapped:
+                    Swap(Swaps[^1].Destination, entry, Swaps[^1].Seed);
+                    Swaps.RemoveAt(Swaps.Count - 1);
+                    break;
                 case UndoKind.Register:
                     entry.Elements!.Register = step.State;
                     ToggleElement(entry, step.Change);
@@ -519,6 +537,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             _savedPatches.Clear();
         }
 
+        if (Swaps.Count > 0)
+        {
+            Swaps.Clear();
+        }
+
         _saved.Clear();
         _savedElements.Clear();
         _checkAt = HeapRoom.AskFrom;
@@ -529,6 +552,14 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Body.Clear();
         Records = 0;
         Refusal = null;
+    }
+
+    private void Swap(KeyEntry from, KeyEntry to, long seed)
+    {
+        Collection moved = from.Elements!;
+        Toggle(from, moved.DigestSum);
+        Toggle(to, moved.DigestSum);
+        (from.Elements, to.Elements, moved.DigestSeed) = (to.Elements, moved, seed);
     }
 
     private void DropElements(KeyEntry entry)

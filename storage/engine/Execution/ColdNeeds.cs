@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Storage.Engine.Resident;
 
@@ -73,6 +74,20 @@ internal sealed class ColdNeeds
     public void Add(ElementPageRequest page) => Note(_elementPages, page, page.Bound);
 
     public void Add(KeyName unleased) => _unleased.Add(unleased);
+
+    /// <summary>A rename was rolled back: what is missing of the collection is loaded under its old name.</summary>
+    public void Retarget(Collection elements, KeyEntry entry)
+    {
+        foreach (ref ColdElement element in CollectionsMarshal.AsSpan(_elements))
+        {
+            element = element.Elements == elements ? element with { Entry = entry } : element;
+        }
+
+        foreach (ref ElementPageRequest page in CollectionsMarshal.AsSpan(_elementPages))
+        {
+            page = page.Elements == elements ? page with { Entry = entry } : page;
+        }
+    }
 
     public void Clear()
     {

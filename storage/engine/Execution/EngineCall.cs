@@ -734,6 +734,35 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return SeenUnswept(key) is { } entry && _elements.Expire(entry, kind, element, deadline);
     }
 
+    public override bool TryRename(Key source, Key destination)
+    {
+        // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
+        if (!IsAlone || !IsLarge(source) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
+            StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
+        {
+            return false;
+        }
+
+        // Looking at a key also waits for background work on it.
+        _ = Seen(destination);
+        KeyEntry from = Seen(source)!;
+        if (Needs.IsEmpty && !_data.Moves.TryAdd(from.Partition, KeyspaceData.PartitionOf(destination.Name)))
+        {
+            Needs.Obstacle = _data.Moves;
+        }
+
+        if (Needs.IsEmpty)
+        {
+            (KeyEntry to, Collection moved) = (Keys.ForWrite(destination), from.Elements!);
+            OnTakeBack(() => Needs.Retarget(moved, from));
+            AfterCommit(() => _context.Clears.Drop(to.Partition, HeadMove.IsDeleteOf(to)));
+            _deltas.Move(from, to);
+            HeadMove.Apply(_data, _effects, from, to);
+        }
+
+        return true;
+    }
+
     public override void Copy(Key source, Key destination)
     {
         KeyEntry? from = Seen(source);

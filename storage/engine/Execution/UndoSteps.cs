@@ -16,6 +16,9 @@ internal enum UndoKind : byte
 
     /// <summary>Any number of changes of a collection that had no elements.</summary>
     Filled,
+
+    /// <summary>The key has exchanged its collection with another.</summary>
+    Swapped,
 }
 
 /// <summary>What was there before a step of a call.</summary>

@@ -45,6 +45,17 @@ internal sealed class ChangeCommands(KeyspaceData data, KeyCommands keys)
 
     private void AddKeys(CallEffects effects, CallFlushes? flushes, long passed)
     {
+        if (effects.Swaps is [var (source, destination, _)])
+        {
+            // A replica may lack a key that has expired, or whose type cannot be sent.
+            bool isThere = destination.Deadline > passed && data.Types.TypeOf(destination) is not (null or { Rdb: null, Propagate: null });
+            ReplicaCommands rename = new ReplicaCommands().Begin(isThere ? "RENAME" : "DEL");
+            Add(
+                rename.Add(StoredName.ForClients(source.Name)).Add(StoredName.ForClients(destination.Name)),
+                data.Databases.NumberOf(StoredName.SpaceOf(source.Name)));
+            return;
+        }
+
         ILookup<KeyEntry, int>? steps = effects.Touched.Count > 1 || flushes is { HasAny: true } ? StepsByKey(effects) : null;
         foreach (KeyEntry entry in effects.Touched)
         {

@@ -42,6 +42,9 @@ internal static class JournalEntry
     public const byte GapTag = 4;
     public const byte HoldingTag = 5;
 
+    /// <summary>The key's collection replaces the content of the key that the element names. Never sent to peers.</summary>
+    public const byte MoveTag = 6;
+
     public static long Padded(long length) => (length + 7) & ~7L;
 
     /// <summary>Fills in a header in front of a body that is already in place.</summary>

@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Redo;
 
 /// <summary>Applies a committed redo file, one frame per journal entry.</summary>
 /// <remarks>Reservations do not hold up peers. If one has changed a key since its delete was recorded, the delete is replaced by
-/// a sweep that removes only the observed records.</remarks>
+/// a sweep that removes only the observed records. So is a delete that would have to name every counter in one entry.</remarks>
 internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
 {
     private long _position = RedoFile.FirstFrame;
@@ -43,7 +43,8 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
         {
             RedoOperations.Apply(frame.Content.Span, call, key);
         }
-        else if (frame.Content.IsEmpty || !key.Exists || call.DigestOf(key) == BinaryPrimitives.ReadUInt64LittleEndian(frame.Content.Span))
+        else if (frame.Content.IsEmpty || !key.Exists ||
+            (call.DigestOf(key) == BinaryPrimitives.ReadUInt64LittleEndian(frame.Content.Span) && !call.IsCostlyToDiscard(key)))
         {
             key.Delete();
         }

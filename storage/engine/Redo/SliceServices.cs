@@ -13,5 +13,7 @@ internal sealed record SliceServices(
 {
     public CommitGate Commits { get; } = new();
 
+    public int SliceBytes => Data.LargeKeys.SliceBytes(Data.Memory.BytesMax);
+
     public CancellationToken Closing { get; init; }
 }

@@ -193,7 +193,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
         _notices.Begin();
         _reply.Clear();
         _reply.ProtocolVersion = request.ProtocolVersion;
-        var redo = new RedoWriter(_file, services.Data.LargeKeys.SliceBytes, services.Journal.Room);
+        var redo = new RedoWriter(_file, services.SliceBytes, services.Journal.Room);
         var call = new SlicedCall(services, _slices, request.Spaces, new Random(request.Seed), redo, _notices) { Database = request.Database };
         var session = new NodeSession { Database = request.Database };
         try

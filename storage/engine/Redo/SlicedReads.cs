@@ -37,9 +37,12 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
 
     protected SliceServices Services { get; } = services;
 
-    public override Key Open(ReadOnlySpan<byte> name)
+    public override Key Open(ReadOnlySpan<byte> name) => OpenStored(StoredNameOf(name));
+
+    public Key OpenStored(byte[] stored)
     {
-        var handle = new SlicedKey(StoredNameOf(name), slices.Ticket.Reservation!.Includes(name));
+        ReadOnlySpan<byte> name = StoredName.ForClients(stored);
+        var handle = new SlicedKey(stored, slices.Ticket.Reservation!.Includes(name));
         slices.Read(handle.Name, (_, live) => (handle.Type, handle.Deadline, handle.IsLarge) = (live.Type, live.Deadline, live.IsLarge));
         return new Key(this, name, handle);
     }
@@ -131,7 +134,7 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     private ElementCursor Walk(Key key, RecordKind kind, Func<Key, ElementCursor> start, bool reverse = false)
     {
         SlicedKey handle = HandleOf(key);
-        return key.Exists ? new SlicedCursor(work => Run(handle, work), kind, start, reverse, Services.Data.LargeKeys.SliceBytes) : NoElements.Cursor;
+        return key.Exists ? new SlicedCursor(work => Run(handle, work), kind, start, reverse, Services.SliceBytes) : NoElements.Cursor;
     }
 
     private void Run(SlicedKey key, SliceWork work)

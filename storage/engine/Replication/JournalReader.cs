@@ -31,6 +31,11 @@ internal sealed class JournalReader(
     /// <summary>The first position that peers need.</summary>
     public long Retained => Volatile.Read(ref _retained);
 
+    /// <summary>Peers get by repair what lies before this position.</summary>
+    public long Floor { get; set; }
+
+    private long First => Math.Max(journal.First, Floor);
+
     public JournalCursor End => new(journal.Identity, context.Origin.Incarnation, journal.End);
 
     public long OwnEnd => journal.OwnEnd;
@@ -41,13 +46,12 @@ internal sealed class JournalReader(
     {
         if (reader.Journal != journal.Identity)
         {
-            long first = journal.First;
-            return first == 0 ? JournalSegment.HeaderBytes : -1;
+            return First == 0 ? JournalSegment.HeaderBytes : -1;
         }
 
         // Under a later incarnation other entries may stand where the reader has read.
         long position = Math.Min(reader.Position, starts.FirstAfter(reader.Incarnation));
-        return position >= journal.First && position <= journal.End ? position : -1;
+        return position >= First && position <= journal.End ? position : -1;
     }
 
     public (long Position, Stamp Floor) Jump()
@@ -110,7 +114,7 @@ internal sealed class JournalReader(
         long end = journal.End;
         Stamp lastClosed = Stamp.Zero;
         int skipped = context.Faults.HasFlag(ReplicationFault.SkipEntry) && from % 3 == 0 ? 1 : 0;
-        long to = journal.ReadWhile(from, BytesReadMax, entry =>
+        long to = from < Floor ? -1 : journal.ReadWhile(from, BytesReadMax, entry =>
         {
             Origin origin = JournalEntry.OriginOf(entry);
             bool isOwn = origin.Node == own.Node ||

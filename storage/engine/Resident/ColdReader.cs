@@ -512,7 +512,7 @@ internal sealed class ColdReader : IDisposable
             var states = new RecordState[next - first];
             for (int i = 0; i < states.Length; i++)
             {
-                states[i] = _elements.Read(entry, missed[first + i].Suffix);
+                states[i] = _elements.Read(missed[first + i]);
                 meter.Add(missed[first + i].Suffix.Length + states[i].Length);
                 bytes += states[i].Length;
             }

@@ -108,6 +108,9 @@ internal sealed class Collection(ElementTree? tree = null)
     /// </summary>
     public ulong DigestSum { get; set; }
 
+    /// <summary>The <see cref="KeyEntry.DigestSeed"/> of its first name, if its head has moved; otherwise 0.</summary>
+    public long DigestSeed { get; set; }
+
     /// <summary>A time before which no element's own deadline passes, exact while the collection is resident;
     /// <see cref="Cell.NoDeadline"/> when no element has one.</summary>
     public long NextDeadline { get; private set; } = Cell.NoDeadline;
@@ -139,7 +142,7 @@ internal sealed class Collection(ElementTree? tree = null)
 
     /// <summary>Whether a bundle and at most a plain deadline are all there is to say of it.</summary>
     public bool IsSimple =>
-        !IsPaged && ObjectId == 0 && Tree.CanEncode && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
+        !IsPaged && ObjectId == 0 && DigestSeed == 0 && Tree.CanEncode && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
         (Register.IsEmpty || Register.IsDeadline);
 
     public ref readonly ElementCounts Counts => ref _visible;
@@ -291,6 +294,7 @@ internal sealed class Collection(ElementTree? tree = null)
             _pagedBytes,
             _removed,
             DigestSum,
+            DigestSeed,
             HasCounters,
             Register,
             IsPurgePending,
@@ -310,7 +314,7 @@ internal sealed class Collection(ElementTree? tree = null)
         Hidden = null;
         Generation++;
         _visible = default;
-        DigestSum = 0;
+        (DigestSum, DigestSeed) = (0, 0);
         HasCounters = false;
         NextDeadline = Cell.NoDeadline;
         Register = default;
@@ -331,7 +335,7 @@ internal sealed class Collection(ElementTree? tree = null)
 
         _removed = before.Removed;
         _runs = before.Runs;
-        DigestSum = before.DigestSum;
+        (DigestSum, DigestSeed) = (before.DigestSum, before.DigestSeed);
         HasCounters = before.HasCounters;
         Register = before.Register;
         IsPurgePending = before.IsPurgePending;
@@ -667,6 +671,7 @@ internal sealed record CollectionContent(
     long PagedBytes,
     RemovedElements? Removed,
     ulong DigestSum,
+    long DigestSeed,
     bool HasCounters,
     RecordState Register,
     bool IsPurgePending,

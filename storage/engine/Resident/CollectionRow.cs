@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// What a head row says of the key's element rows, so that neither a count nor a delete has to read them.
 /// <code>
 /// flags varint (1: some element is a counter, or once was) | n u8 | n x { tag u8, count varint } | digest u64 | payload bytes varint
-/// | under flag 2: a time before which no element expires, i64
+/// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64
 /// </code>
 /// </summary>
 internal sealed record CollectionRow(
@@ -14,6 +14,10 @@ internal sealed record CollectionRow(
 {
     private const int CountersFlag = 1;
     private const int DeadlinesFlag = 2;
+    private const int SeedFlag = 4;
+
+    /// <inheritdoc cref="Collection.DigestSeed"/>
+    public long DigestSeed { get; init; }
 
     /// <summary>An estimate of the bytes in the suffixes and values of the element rows.</summary>
     public long PayloadBytes { get; init; }
@@ -29,7 +33,11 @@ internal sealed record CollectionRow(
             counts.Add((tag, elements.CountOf(tag)));
         }
 
-        return new CollectionRow(counts, elements.DigestSum, elements.HasCounters, elements.NextDeadline) { PayloadBytes = elements.PayloadBytes };
+        return new CollectionRow(counts, elements.DigestSum, elements.HasCounters, elements.NextDeadline)
+        {
+            PayloadBytes = elements.PayloadBytes,
+            DigestSeed = elements.DigestSeed,
+        };
     }
 
     /// <exception cref="RecordFormatException">The bytes are no such row.</exception>
@@ -47,12 +55,13 @@ internal sealed record CollectionRow(
         {
             PayloadBytes = (long)reader.ReadVarint(),
             NextDeadline = (flags & DeadlinesFlag) != 0 ? reader.ReadInt64() : Cell.NoDeadline,
+            DigestSeed = (flags & SeedFlag) != 0 ? reader.ReadInt64() : 0,
         };
     }
 
     public void Write(RecordWriter row)
     {
-        row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0));
+        row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0) | (DigestSeed != 0 ? SeedFlag : 0));
         row.WriteByte((byte)Counts.Count);
         foreach ((byte tag, long count) in Counts)
         {
@@ -65,6 +74,11 @@ internal sealed record CollectionRow(
         if (NextDeadline != Cell.NoDeadline)
         {
             row.WriteInt64(NextDeadline);
+        }
+
+        if (DigestSeed != 0)
+        {
+            row.WriteInt64(DigestSeed);
         }
     }
 }

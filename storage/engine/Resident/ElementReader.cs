@@ -13,9 +13,14 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
     /// <summary>One element; an empty record when the store has none.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public RecordState Read(KeyEntry entry, ReadOnlySpan<byte> suffix)
+    public RecordState Read(KeyEntry entry, ReadOnlySpan<byte> suffix) => Read(entry, ObjectOf(entry), suffix);
+
+    /// <summary>The same without the key's lock, when a rename may give the entry another collection.</summary>
+    public RecordState Read(in ColdElement element) => Read(element.Entry, element.Elements.ObjectId, element.Suffix);
+
+    private RecordState Read(KeyEntry entry, ulong id, ReadOnlySpan<byte> suffix)
     {
-        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), ObjectOf(entry), suffix));
+        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), id, suffix));
         return value is null ? default : RecordState.Read(value);
     }
 
@@ -27,7 +32,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         byte[] low = request.Reverse ? request.Limit ?? [request.Tag] : request.Bound;
         byte[] high = request.Reverse ? request.Bound : request.Limit ?? [(byte)(request.Tag + 1)];
         var rows = new List<StoredElement>();
-        using IStoreScan scan = Open(request.Entry, low, high, request.Reverse, out int prefix);
+        using IStoreScan scan = Open(request.Entry, request.Elements.ObjectId, low, high, request.Reverse, out int prefix);
         long bytes = 0;
         long granted = HeapRoom.AskFrom;
         List<long> skipped = [];
@@ -118,9 +123,12 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <param name="reverse">From the last down.</param>
     /// <param name="prefix">How much of a row's key comes before the suffix.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public IStoreScan Open(KeyEntry entry, byte[] low, byte[] high, bool reverse, out int prefix)
+    public IStoreScan Open(KeyEntry entry, byte[] low, byte[] high, bool reverse, out int prefix) =>
+        Open(entry, ObjectOf(entry), low, high, reverse, out prefix);
+
+    private IStoreScan Open(KeyEntry entry, ulong id, byte[] low, byte[] high, bool reverse, out int prefix)
     {
-        (int space, ulong id) = (StoredName.SpaceOf(entry.Name), ObjectOf(entry));
+        int space = StoredName.SpaceOf(entry.Name);
         prefix = StorageKeys.PrefixBytes;
         return store.Scan(StorageKeys.Element(space, id, low), StorageKeys.Element(space, id, high), reverse);
     }

@@ -170,6 +170,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         Collection elements = entry.Elements =
             data.NeedsPaging(summary.Elements, summary.PayloadBytes) ? Collection.Paged(summary) : new Collection();
         (elements.ObjectId, elements.Register, elements.DigestSum) = (head.ObjectId, register, summary.DigestSum);
+        elements.DigestSeed = summary.DigestSeed;
         if (elements.IsPaged)
         {
             ReadRuns(entry, elements);

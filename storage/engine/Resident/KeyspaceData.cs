@@ -93,6 +93,8 @@ internal sealed class KeyspaceData
     /// <summary>The keys of the commands that run in slices.</summary>
     public KeyReservations Reservations { get; } = new();
 
+    public HeadMoves Moves { get; } = new();
+
     public LargeKeyLimits LargeKeys { get; init; }
 
     /// <summary>Asks for a checkpoint.</summary>

@@ -10,13 +10,14 @@ internal readonly struct LargeKeyLimits(int? records)
     public const int RecordCost = 256;
 
     private const int SlicesPerLargeKey = 16;
-    private const int MemoryShare = 16;
+    private const int SlicesInWorkingMemory = 4;
 
-    public int SliceBytes => ((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey;
+    public int SliceBytes(long memoryMax) =>
+        (int)Math.Min(((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey, Limits.WorkingBytes(memoryMax) / SlicesInWorkingMemory);
 
     /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
     public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit
         ? elements.Counts.Total > limit
         : Math.Max(elements.Counts.Total * RecordCost, elements.PayloadBytes) >
-            Math.Clamp(isAlone ? 0 : memoryMax / MemoryShare, Limits.LargeKeyBytes, Limits.LargeKeyBytesInCluster);
+            Math.Min(Limits.WorkingBytes(memoryMax), isAlone ? Limits.LargeKeyBytes : Limits.LargeKeyBytesInCluster);
 }

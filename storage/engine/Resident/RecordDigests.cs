@@ -65,7 +65,10 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
     /// <summary>By how much the digest changes when a record does.</summary>
     public ulong ChangeOf(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState was, in RecordState state)
     {
-        ulong address = AddressOf(entry, suffix);
+        ulong address = entry.Elements is { DigestSeed: not 0 and long seed } &&
+            suffix[0] != StorageKeys.RegisterTag && suffix[0] != types.Single?.Kind.Tag
+            ? XxHash3.HashToUInt64(suffix, seed)
+            : AddressOf(entry, suffix);
         return Of(address, suffix[0], was) ^ Of(address, suffix[0], state);
     }
 }

@@ -1,0 +1,38 @@
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>Renames a collection in constant time, for a call or a replay. Its element rows, dots and digest stay as they are, which
+/// only a node without peers can afford.</summary>
+internal static class HeadMove
+{
+    /// <summary>Selects the remembered deletes that must be dropped: their vectors may cover the dots that have moved in.</summary>
+    public static Predicate<PendingClear> IsDeleteOf(KeyEntry destination) => clear => destination.Name.AsSpan().SequenceEqual(clear.Name);
+
+    /// <summary>Replaces the content of one key by the collection of another in the same space; both shards are locked.</summary>
+    public static void Apply(KeyspaceData data, CallEffects effects, KeyEntry source, KeyEntry destination)
+    {
+        // The register belongs to the head, and its digest to the name.
+        RecordState register = source.Elements?.Register ?? default;
+        effects.Drop(destination);
+        effects.SetRegister(source, default);
+        effects.SetRegister(destination, default);
+        effects.SwapElements(source, destination);
+        effects.SetRegister(destination, register);
+
+        // Each entry now answers for rows of the other, so the next checkpoint must not skip it.
+        source.IsUnwritten = destination.IsUnwritten = false;
+        if (source.Partition != destination.Partition)
+        {
+            int space = StoredName.SpaceOf(source.Name);
+            data.Partitions.SliceOf(space, source.Partition).SharesObjects = true;
+            data.Partitions.SliceOf(space, destination.Partition).SharesObjects = true;
+        }
+
+        (KeyEntry Entry, byte[] Suffix)[] tombstones =
+            [.. effects.Tombstones, .. data.Tombstones.In(source.Partition).Select(static record => (record.Entry, record.Suffix))];
+        effects.Tombstones.AddRange(tombstones.Where(record => record.Entry == source).Select(record => (destination, record.Suffix)));
+    }
+}
