@@ -1,0 +1,60 @@
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.EndToEnd.Faults;
+
+/// <summary>RENAME and COPY of large collections in real processes.</summary>
+[TestClass]
+public sealed class LargeRenameTests
+{
+    [TestMethod]
+    [TestCategory(RedisServer.Category)]
+    public async Task Follower_WithASmallHeap_KeepsItsLink()
+    {
+        const int Elements = 1500;
+        using var ports = new ReservedPorts();
+        int port = ports.Next();
+        using var master = new RedisServer(port: port, options: ["--repl-diskless-sync-delay", "0"]);
+        using var data = new TemporaryDirectory();
+        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
+        {
+            DataDirectory = data.Path,
+            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x8000000", ["MAREKVS_REPLICAOF"] = $"127.0.0.1:{port}" },
+        });
+        await Eventually.HoldsAsync("the link is up", () => master.Run("INFO replication").Contains("state=online", StringComparison.Ordinal));
+
+        for (int i = 0; i < Elements; i++)
+        {
+            master.Connection.RunArguments("RPUSH", "a", new string('v', 40_000));
+        }
+
+        Array.ForEach(["RENAME a b", "MULTI", "INCR n", "COPY b c", "INCR n", "EXEC"], line => master.Run(line));
+        using RespClient client = node.Connect();
+        await Eventually.HoldsAsync("all has arrived", () => client.Call("EXISTS", "n", "c").Text == "2" && client.Call("GET", "n").Text == "2");
+        Assert.AreEqual(Elements, client.Call("LLEN", "c").Integer);
+        Assert.Contains("sync_full:1\r\n", master.Run("INFO stats"));
+    }
+
+    [TestMethod]
+    public async Task StandaloneNode_ThatHasRenamed_GrowsIntoACluster()
+    {
+        const int Members = 17_000;
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(1);
+        NodeProcess first = cluster.Nodes[0];
+        first.Kill();
+        cluster.Wipe(first);
+        using (NodeProcess alone = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = cluster.DirectoryOf(first) }))
+        {
+            ProcessCluster.Ask(alone, ["SADD", "a", .. Enumerable.Range(0, Members).Select(static i => $"{i}")]);
+            ProcessCluster.Ask(alone, "RENAME", "a", "b");
+            alone.Kill();
+        }
+
+        await first.RestartAsync();
+        await cluster.AddAsync();
+        await cluster.WaitForMembersAsync(2);
+
+        Assert.Contains("Rewriting the large collections", first.Log);
+        await cluster.WaitAsync("it has the set", node => ProcessCluster.Ask(node, "SCARD", "b") == $"{Members}" && ProcessCluster.Ask(node, "EXISTS", "a") == "0");
+    }
+}
