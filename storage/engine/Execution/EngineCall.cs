@@ -743,9 +743,15 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return false;
         }
 
-        // Looking at a key also waits for background work on it.
-        _ = Seen(destination);
+        // A range sweep goes by name, and would remove elements that have moved in. Nor may this call start one there.
         KeyEntry from = Seen(source)!;
+        Needs.Obstacle ??= _data.RangeSweeps.Find(StoredNameOf(destination));
+        if (Find(destination) is { IsTouched: true } && !_ticket!.AvoidsRangeTombstones)
+        {
+            _ticket.AvoidsRangeTombstones = true;
+            Needs.Obstacle ??= _data.Moves;
+        }
+
         if (Needs.IsEmpty && !_data.Moves.TryAdd(from.Partition, KeyspaceData.PartitionOf(destination.Name)))
         {
             Needs.Obstacle = _data.Moves;

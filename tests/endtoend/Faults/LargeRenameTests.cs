@@ -19,7 +19,7 @@ public sealed class LargeRenameTests
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
         {
             DataDirectory = data.Path,
-            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x8000000", ["MAREKVS_REPLICAOF"] = $"127.0.0.1:{port}" },
+            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x8000000", ["MAREKVS_REPLICAOF"] = $"127.0.0.1 {port}" },
         });
         await Eventually.HoldsAsync("the link is up", () => master.Run("INFO replication").Contains("state=online", StringComparison.Ordinal));
 
@@ -30,7 +30,7 @@ public sealed class LargeRenameTests
 
         Array.ForEach(["RENAME a b", "MULTI", "INCR n", "COPY b c", "INCR n", "EXEC"], line => master.Run(line));
         using RespClient client = node.Connect();
-        await Eventually.HoldsAsync("all has arrived", () => client.Call("EXISTS", "n", "c").Text == "2" && client.Call("GET", "n").Text == "2");
+        await Eventually.HoldsAsync("all has arrived", () => client.Call("GET", "n").TextOrNull == "2");
         Assert.AreEqual(Elements, client.Call("LLEN", "c").Integer);
         Assert.Contains("sync_full:1\r\n", master.Run("INFO stats"));
     }

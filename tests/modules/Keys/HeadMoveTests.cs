@@ -10,7 +10,8 @@ namespace Marekvs.Modules.Tests.Keys;
 [TestClass]
 public sealed class HeadMoveTests
 {
-    private static readonly RunnerSettings Moving = new(ResidentElementsMax: 16, ScrubRecordsPerSecond: 1_000_000) { LargeKeyRecords = 20, RunsInline = true };
+    private static readonly RunnerSettings Moving =
+        new(ResidentElementsMax: 16, ScrubRecordsPerSecond: 1_000_000) { LargeKeyRecords = 20, RangeTombstoneElements = 8, RunsInline = true };
 
     private static readonly string[] Commands =
     [
@@ -54,6 +55,22 @@ public sealed class HeadMoveTests
         Fill(node, "DEL b; RENAME a b; SREM b 7", count: 1);
         await node.CrashAsync();
         Assert.AreEqual(":99\r\n", node.Run("SCARD b"));
+    }
+
+    [TestMethod]
+    [DataRow(0)]
+    [DataRow(1)]
+    public async Task RangeTombstone_OfTheNewName_SparesTheMovedElements(int beforeTransaction)
+    {
+        await using KeyspaceRunner node = ModuleSet.Open(Moving);
+        Fill(node, "ZADD a # m#; ZADD b # m#");
+        string[] commands = ["ZREMRANGEBYRANK b 0 90", "DEL b", "RENAME a b"];
+        Array.ForEach(commands[..beforeTransaction], line => node.Run(line));
+        node.Connection.RunTransaction(commands[beforeTransaction..].Select(CommandLine.Split));
+        await node.Keyspace.TickAsync();
+        Assert.AreEqual(":100\r\n", node.Run("ZCARD b"));
+        await node.CrashAsync();
+        Assert.AreEqual(":100\r\n", node.Run("ZCARD b"));
     }
 
     [TestMethod]
