@@ -2,7 +2,6 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine;
-using Marekvs.Storage.Engine.Journal;
 using Marekvs.Testing;
 
 namespace Marekvs.Modules.Tests.Keys;
