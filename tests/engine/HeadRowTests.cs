@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Hashes;
@@ -79,6 +80,12 @@ public sealed class HeadRowTests : IAsyncDisposable
         (string drawn, long rows) = RunCounted("RANDOMKEY");
         Assert.Contains(drawn, all);
         Assert.IsLessThanOrEqualTo(10, rows);
+
+        // What a peer asks for when the cluster is sharded.
+        long before = Store.RowsRead;
+        KeyListing? listing = await _runner.Keyspace.Copies.ListAsync(
+            new KeyQuery(small, PartitionSet.All, From: 0, Limit: 100, [(byte)'*']), static () => { });
+        Assert.AreEqual((10, 10L), (listing!.Keys.Count, Store.RowsRead - before));
     }
 
     [TestMethod]

@@ -71,17 +71,17 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
 
     private void AddSlice(ushort partition, ulong from, ulong to)
     {
-        foreach (ColdKey key in reader.Keys.KeysOf(partition))
+        foreach (PassedKey key in reader.Keys.Pass(query.Space, partition))
         {
             ulong position = PositionOf(partition, key.Name);
-            if (position < from || position >= to || StoredName.SpaceOf(key.Name) != query.Space)
+            if (position < from || position >= to)
             {
                 continue;
             }
 
             _looked++;
             ReadOnlySpan<byte> name = StoredName.ForClients(key.Name);
-            if (Matches(query.Pattern, name) && FindType(key) is byte type)
+            if (Matches(query.Pattern, name) && FindType(partition, key) is byte type)
             {
                 _keys.Add(new ListedKey(position, type, name.ToArray()));
             }
@@ -89,8 +89,9 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
     }
 
     /// <summary>The type of a key that readers see. The key stays where it is.</summary>
-    private byte? FindType(in ColdKey key)
+    private byte? FindType(ushort partition, in PassedKey passed)
     {
+        var key = new ColdKey(data.HashOf(partition, passed.Name), partition, passed.Name);
         Shard shard = data.ShardOf(key.Partition);
         lock (shard.Lock)
         {
@@ -108,6 +109,12 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
             if (!shard.MayHaveCold(key.Hash))
             {
                 return null;
+            }
+
+            if (!passed.Head.IsEmpty && passed.StoreVersion == shard.StoreVersion)
+            {
+                HeadRow head = HeadRow.Read(passed.Head.Span);
+                return now.IsPast(head.Deadline) ? null : head.TypeOrder;
             }
         }
 
