@@ -26,11 +26,9 @@ internal sealed class Recovery(
     /// <exception cref="StorageException">The store failed.</exception>
     public void LoadPartitions(IStore store)
     {
-        using IStoreScan scan = store.Scan([StorageKeys.Slices], [StorageKeys.Slices + 1]);
-        while (scan.MoveNext())
+        foreach ((int space, ushort partition, Slice slice) in SliceRows.ReadAll(store))
         {
-            (int space, ushort partition) = StorageKeys.ReadSlice(scan.Key);
-            data.AddStored(space, partition, Slice.Read(scan.Value));
+            data.AddStored(space, partition, slice);
         }
     }
 

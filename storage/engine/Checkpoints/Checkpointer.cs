@@ -309,6 +309,11 @@ internal sealed class Checkpointer
         _blocks.RollBack();
         _taken.Clear();
         _collections.GiveBack();
+        foreach ((_, Slice slice) in _partitions.SelectMany(_data.Partitions.SlicesOf))
+        {
+            slice.Saved = SavedRows.Unknown;
+        }
+
         _partitions.ForEach(partition => _data.ShardOf(partition).QueuePartition(partition));
         _partitions.Clear();
         _batch.Clear();

@@ -201,7 +201,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
             head.ObjectId = _objectId;
             head.Summary = Summarize(legacy?.Counts);
         }
-        else if (_isDamaged)
+        else if (_isDamaged && _bundle.Length > 0)
         {
             // The zeros make sure that it does not decode in the new encoding either.
             head.Bundle = (byte[])[.. new byte[2 * ElementBundle.HeaderBytes], .. _bundle];

@@ -78,11 +78,7 @@ internal sealed class LoadedRows
         (int Space, Slice Slice)[] added = [.. _sums.SlicesOf(partition).Where(static one => one.Slice.Keys > 0)];
         foreach ((int space, Slice slice) in added)
         {
-            byte[] key = StorageKeys.Slice(space, partition);
-            Slice sum = store.Get(key) is { } stored ? Slice.Read(stored) : new Slice();
-            sum.Add(slice);
-            sum.Write(_scratch);
-            _batch.Put(key, _scratch.Written);
+            SliceRows.Add(StorageKeys.Slice(space, partition), slice, store, _batch, _scratch);
         }
 
         return added;

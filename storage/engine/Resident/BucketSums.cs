@@ -7,26 +7,45 @@ namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
 /// The buckets of a digest as a sparse array, so that a small database takes little memory and small rows.
-/// <code>{ bucket u8 | sum u64 }       the buckets that are not 0</code>
+/// <code>{ bucket u8 | sum u64 }       the buckets that are not 0, or those that changed</code>
 /// </summary>
 internal struct BucketSums
 {
     private const int WordBits = 64;
 
+    /// <summary>Changes are few while they touch at most one in this many buckets.</summary>
+    private const int FewShare = 4;
+
     private Bitmap _isPresent;
+    private Bitmap _isChanged;
     private ulong[]? _sums;
     private int _count;
 
-    /// <summary>Reads to the end.</summary>
-    public static BucketSums Read(ref RecordReader reader)
+    /// <summary>Whether few buckets have changed since <see cref="ForgetChanges"/>.</summary>
+    public readonly bool HasFewChanges
     {
-        BucketSums sums = default;
+        get
+        {
+            int changed = 0;
+            foreach (ulong word in _isChanged)
+            {
+                changed += BitOperations.PopCount(word);
+            }
+
+            return FewShare * changed <= _count;
+        }
+    }
+
+    public void ForgetChanges() => _isChanged = default;
+
+    /// <summary>Reads to the end, and replaces the buckets that are listed.</summary>
+    public void Read(ref RecordReader reader)
+    {
         while (reader.Remaining > 0)
         {
-            sums.Toggle(reader.ReadByte(), reader.ReadUInt64());
+            byte bucket = reader.ReadByte();
+            Toggle(bucket, reader.ReadUInt64() ^ (Has(_isPresent, bucket) ? _sums![IndexOf(bucket)] : 0));
         }
-
-        return sums;
     }
 
     /// <summary>Adds or removes a contribution of the key that has this <see cref="KeyEntry.DigestSeed"/>.</summary>
@@ -34,7 +53,8 @@ internal struct BucketSums
     {
         int bucket = (int)(keyHash % Limits.DigestBuckets);
         int at = IndexOf(bucket);
-        if ((_isPresent[bucket / WordBits] & (1UL << bucket)) != 0)
+        _isChanged[bucket / WordBits] |= 1UL << bucket;
+        if (Has(_isPresent, bucket))
         {
             _sums![at] ^= contribution;
         }
@@ -77,20 +97,23 @@ internal struct BucketSums
         }
     }
 
-    public readonly void Write(RecordWriter writer)
+    public readonly void Write(RecordWriter writer, bool changedOnly)
     {
         for (int word = 0, at = 0; at < _count; word++)
         {
             for (ulong bits = _isPresent[word]; bits != 0; bits &= bits - 1)
             {
-                if (_sums![at++] is not 0 and ulong sum)
+                (int bucket, ulong sum) = ((word * WordBits) + BitOperations.TrailingZeroCount(bits), _sums![at++]);
+                if (changedOnly ? Has(_isChanged, bucket) : sum != 0)
                 {
-                    writer.WriteByte((byte)((word * WordBits) + BitOperations.TrailingZeroCount(bits)));
+                    writer.WriteByte((byte)bucket);
                     writer.WriteUInt64(sum);
                 }
             }
         }
     }
+
+    private static bool Has(in Bitmap buckets, int bucket) => (buckets[bucket / WordBits] & (1UL << bucket)) != 0;
 
     private readonly int IndexOf(int bucket)
     {

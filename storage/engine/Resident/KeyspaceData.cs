@@ -199,8 +199,7 @@ internal sealed class KeyspaceData
         foreach ((int space, Slice slice) in Partitions.SlicesOf(partition))
         {
             Count(space, partition, slice);
-            slice.Write(row);
-            batch.Put(StorageKeys.Slice(space, partition), row.Written);
+            SliceRows.Write(StorageKeys.Slice(space, partition), slice, batch, row);
         }
     }
 

@@ -29,14 +29,20 @@ internal sealed class Slice
     /// with the whole space.</summary>
     public bool SharesObjects;
 
+    /// <summary>Not stored; used only by whoever writes to the store.</summary>
+    public SavedRows Saved;
+
+    /// <param name="row">A full row or a delta row.</param>
+    /// <param name="digest">The buckets that a delta row overrides; taken over.</param>
     /// <exception cref="RecordFormatException">The row is damaged.</exception>
-    public static Slice Read(ReadOnlySpan<byte> row)
+    public static Slice Read(ReadOnlySpan<byte> row, BucketSums digest = default)
     {
         var reader = new RecordReader(row);
         var slice = new Slice { Keys = reader.ReadInt64(), KeysWithDeadline = reader.ReadInt64(), ChangedThrough = new Stamp(reader.ReadUInt64()) };
         byte flags = reader.ReadByte();
         (slice.AwaitedFlush, slice.SharesObjects) = (flags & UnsweptFlag, (flags & SharesObjectsFlag) != 0);
-        slice.Digest = BucketSums.Read(ref reader);
+        slice.Digest = digest;
+        slice.Digest.Read(ref reader);
         return slice;
     }
 
@@ -50,15 +56,16 @@ internal sealed class Slice
         AwaitedFlush = Math.Max(AwaitedFlush, other.AwaitedFlush);
         SharesObjects |= other.SharesObjects;
         Digest.Toggle(other.Digest);
+        Saved = SavedRows.Unknown;
     }
 
-    public void Write(RecordWriter row)
+    public void Write(RecordWriter row, bool changedOnly = false)
     {
         row.Clear();
         row.WriteInt64(Keys);
         row.WriteInt64(KeysWithDeadline);
         row.WriteUInt64(ChangedThrough.Value);
         row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0)));
-        Digest.Write(row);
+        Digest.Write(row, changedOnly);
     }
 }

@@ -13,7 +13,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x11 space u16 | object ID u64 | suffix          an element (a Cell) of a collection that is too large for its head row;
 ///                                                  the suffix is a tag and a name, see ElementSuffix
 /// 0x12 space u16 | hash u64 | key                  a value (a Cell) that is too large for its head row
-/// 0x13 space u16 | partition u16                   Slice: key counts and digest
+/// 0x13 space u16 | partition u16                   key counts and digest, see SliceRows
 /// 0x14 deadline u64 | partition u16 | key          the earliest deadline of a key and its elements; empty value
 /// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones (TombstoneSweeper); empty value
 /// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
