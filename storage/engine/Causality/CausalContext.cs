@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Journal;
@@ -150,6 +151,8 @@ internal sealed class CausalContext
 
     /// <summary>The vector of a flush at a dot. It covers every record here, also those that arrived out of order,
     /// and so the earlier writes of their origins in those partitions.</summary>
+    /// <remarks>Not optimized, or the JIT would recompile its loop while all shards are locked.</remarks>
+    [MethodImpl(MethodImplOptions.NoOptimization)]
     public ClearVector AppliedEverywhere(Dot dot)
     {
         VersionVector common = AppliedWith(JournalEntry.EveryPartition, dot);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -46,6 +47,8 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
         return emptied;
     }
 
+    /// <remarks>Not optimized, or the JIT would recompile its loops while all shards are locked, which takes ten times as long as they do.</remarks>
+    [MethodImpl(MethodImplOptions.NoOptimization)]
     private bool Apply(int space, ClearVector vector, bool isOwn)
     {
         bool[] isDropped = new bool[Limits.Partitions];

@@ -86,7 +86,6 @@ internal sealed class FlushSweeper(
     private async Task SweepAsync(int space, ushort partition, Slice slice, int flush)
     {
         Shard shard = data.ShardOf(partition);
-        PassYield pass = default;
         foreach (PassedKey key in reader.Keys.Pass(space, partition))
         {
             if (_isEnding || slice.AwaitedFlush != flush)
@@ -95,7 +94,6 @@ internal sealed class FlushSweeper(
             }
 
             await SweepAsync(shard, new ColdKey(data.HashOf(key.Name), partition, key.Name)).ConfigureAwait(false);
-            pass.After(keys: 1);
         }
 
         lock (shard.Lock)
