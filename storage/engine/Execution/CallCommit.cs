@@ -3,7 +3,6 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
