@@ -62,10 +62,10 @@ public sealed class ListValueTests
         await runner.Keyspace.CheckpointAsync();
 
         // "bag" is in partition 0x0454; the clock stands at 1735689600000 ms = 0x01941F297C00.
-        using IStoreScan scan = store.Scan([1, 0x04, 0x54], [1, 0x04, 0x55]);
+        using IStoreScan scan = store.Scan([0x11], [0x12]);
         Assert.IsTrue(scan.MoveNext());
         Assert.AreEqual(
-            "010454" + "03626167" + "71" + "52" + "01941F297C000000" + "00010001" + "0000" + "80",
+            "110000" + "0454000000000001" + "71" + "52" + "01941F297C000000" + "00010001" + "0000" + "80",
             Convert.ToHexString(scan.Key));
         Assert.AreEqual("00" + "0000007C291F9401" + "01000100" + "00" + "76616C7565", Convert.ToHexString(scan.Value));
         Assert.IsFalse(scan.MoveNext());

@@ -21,8 +21,8 @@ public sealed class ZsetFormatTests
         CollectionAssert.AreEqual(
             new[]
             {
-                "010454" + "03626167" + "5A" + "BFF8000000000000" + "6E616D65" + " = " + new string('0', 26),
-                "010454" + "03626167" + "7A" + "C24A77D5" + "6E616D65" +
+                "110000" + "0454000000000001" + "5A" + "BFF8000000000000" + "6E616D65" + " = " + new string('0', 26),
+                "110000" + "0454000000000001" + "7A" + "C24A77D5" + "6E616D65" +
                     " = 00" + "0000007C291F9401" + "01000100" + "BFF8000000000000",
             },
             rows);
@@ -35,14 +35,14 @@ public sealed class ZsetFormatTests
         await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, store, new ZsetsModule());
         runner.Run("ZADD bag -inf a -2 b -0.5 c 0 d 1e-9 e 3 f inf g");
         await runner.Keyspace.CheckpointAsync();
-        string[] names = [.. Rows(store).Where(row => row[14..16] == "5A").Select(row => row.Split(' ')[0][^2..])];
+        string[] names = [.. Rows(store).Where(row => row[22..24] == "5A").Select(row => row.Split(' ')[0][^2..])];
         CollectionAssert.AreEqual(new[] { "61", "62", "63", "64", "65", "66", "67" }, names);
     }
 
     private static string[] Rows(SortedStore store)
     {
         var rows = new List<string>();
-        using IStoreScan scan = store.Scan([1, 0x04, 0x54], [1, 0x04, 0x55]);
+        using IStoreScan scan = store.Scan([0x11], [0x12]);
         while (scan.MoveNext())
         {
             rows.Add($"{Convert.ToHexString(scan.Key)} = {Convert.ToHexString(scan.Value)}");

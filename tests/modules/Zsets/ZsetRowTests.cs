@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Zsets;
 using Marekvs.Testing;
@@ -11,8 +12,6 @@ namespace Marekvs.Modules.Tests.Zsets;
 [TestClass]
 public sealed class ZsetRowTests
 {
-    private const string Prefix = "01";
-
     /// <summary>A change here is a new format version.</summary>
     [TestMethod]
     public async Task Rows_OfAZset_HaveTheseBytes()
@@ -74,9 +73,18 @@ public sealed class ZsetRowTests
             }
 
             await runner.Keyspace.CheckpointAsync();
-            string[] rebuilt = [.. new[] { "y", "z" }.SelectMany(key => Entries(runner, key)).Order(StringComparer.Ordinal)];
+
+            // A bundled key has neither member rows nor index rows.
+            IEnumerable<string> withRows = Rows((SortedStore)runner.Store, "7A").Keys.Select(row => row[..1]).Distinct();
+            string[] rebuilt = [.. withRows.SelectMany(key => Entries(runner, key)).Order(StringComparer.Ordinal)];
             string[] stored = [.. Rows((SortedStore)runner.Store, "5A").Keys.Order(StringComparer.Ordinal)];
             CollectionAssert.AreEqual(rebuilt, stored, $"seed {seed}, round {round}");
+            foreach (string key in new[] { "y", "z" })
+            {
+                IEnumerable<string> byScore = Entries(runner, key).Order(StringComparer.Ordinal)
+                    .Select(entry => System.Text.Encoding.Latin1.GetString(Convert.FromHexString(entry[18..])));
+                Assert.AreEqual(Resp.Bulks([.. byScore]), runner.Run($"ZRANGE {key} 0 -1"), $"seed {seed}, round {round}");
+            }
         }
     }
 
@@ -115,15 +123,15 @@ public sealed class ZsetRowTests
     private static Dictionary<string, string> Rows(SortedStore store, string tag)
     {
         var rows = new Dictionary<string, string>();
-        using IStoreScan scan = store.Scan([1], [2]);
+        using IStoreScan scan = store.Scan([0x11], [0x12]);
         while (scan.MoveNext())
         {
-            // Space, partition, length of the key, the key of one letter, the tag.
+            // Table, space, object ID, tag. The ID begins with the partition of the key.
             string key = Convert.ToHexString(scan.Key);
-            Assert.StartsWith(Prefix, key);
-            if (key[10..12] == tag)
+            char name = "xyz".Single(letter => key[6..10] == $"{KeyAddress.PartitionOf([(byte)letter]):X4}");
+            if (key[22..24] == tag)
             {
-                rows.Add($"{(char)scan.Key[4]} {key[12..]}", Convert.ToHexString(scan.Value));
+                rows.Add($"{name} {key[24..]}", Convert.ToHexString(scan.Value));
             }
         }
 
