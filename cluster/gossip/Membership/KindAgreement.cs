@@ -9,6 +9,9 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// </summary>
 internal static class KindAgreement
 {
+    /// <summary>A node also leaves when it is restarted, perhaps with the same version. So it counts for this long afterwards.</summary>
+    public const long RestartMilliseconds = 600_000;
+
     /// <summary>Whether this node may exchange data with a member: each knows what the other one uses, and nobody else
     /// would be left out by that.</summary>
     /// <param name="map">All members, as this node knows them.</param>
@@ -36,7 +39,8 @@ internal static class KindAgreement
     /// <param name="kinds">The kinds of this node.</param>
     /// <param name="unmet">A member that has yet to be heard of, or 0.</param>
     /// <param name="isSettled">Whether it is known who the members are.</param>
-    public static void Settle(MemberMap map, IRecordKinds kinds, ushort unmet, bool isSettled)
+    /// <param name="silenceOf">The milliseconds since a member was last heard of.</param>
+    public static void Settle(MemberMap map, IRecordKinds kinds, ushort unmet, bool isSettled, Func<ushort, long> silenceOf)
     {
         KnownRecordKind[] held = [.. kinds.Known.Where(kind => !kind.IsInUse)];
         if (held.Length == 0 || !isSettled)
@@ -55,7 +59,7 @@ internal static class KindAgreement
         List<byte> agreed = [];
         foreach (KnownRecordKind kind in held)
         {
-            ushort lacking = unmet != 0 ? unmet : WhoLacks(map, kind.Tag, kind.Hash)?.Number ?? 0;
+            ushort lacking = unmet != 0 ? unmet : (WhoLacks(map, kind.Tag, kind.Hash) ?? WhoMayReturnWithout(map, kind, silenceOf))?.Number ?? 0;
             if (lacking == 0)
             {
                 agreed.Add(kind.Tag);
@@ -76,6 +80,13 @@ internal static class KindAgreement
 
     private static MemberRecord? WhoLacks(MemberMap map, byte tag, ushort hash) =>
         Others(map).FirstOrDefault(member => member.Kinds?.Knows(tag, hash) != true);
+
+    /// <summary>Nobody, once another member uses the kind: it is too late then.</summary>
+    private static MemberRecord? WhoMayReturnWithout(MemberMap map, KnownRecordKind kind, Func<ushort, long> silenceOf) =>
+        Others(map).Any(member => member.Kinds?.Uses(kind.Tag) == true)
+            ? null
+            : map.Records.FirstOrDefault(member => member != map.Self &&
+                member.Kinds?.Knows(kind.Tag, kind.Hash) != true && silenceOf(member.Number) < RestartMilliseconds);
 
     private static IEnumerable<MemberRecord> Others(MemberMap map) =>
         map.Records.Where(record => record != map.Self && record.State != MemberState.Left);

@@ -135,7 +135,7 @@ internal sealed class MembershipProtocol
     {
         if (replica.Kinds is { } kinds)
         {
-            KindAgreement.Settle(_map, kinds, _unmet.Count == 0 ? (ushort)0 : _unmet.Min, IsSettled(now));
+            KindAgreement.Settle(_map, kinds, _unmet.Count == 0 ? (ushort)0 : _unmet.Min, IsSettled(now), node => now - _liveness.HeardAt(node));
 
             // Without room for it this node only tells the hash, as those of the first version do.
             byte[] known = MemberKinds.Encode(kinds.Known);

@@ -20,7 +20,7 @@ public sealed class KindAgreementTests
     public void Kind_IsTakenIntoUse_OnceAllKnowIt(string own, string second, string? third, string lacking)
     {
         var kinds = new Kinds(own);
-        KindAgreement.Settle(Map(own, second, third), kinds, unmet: 0, isSettled: true);
+        KindAgreement.Settle(Map(own, second, third), kinds, unmet: 0, isSettled: true, static _ => 0);
 
         Assert.AreEqual(lacking, kinds.Lacking);
         Assert.AreEqual(lacking.Length == 0, kinds.Known.All(kind => kind.IsInUse));
@@ -30,10 +30,24 @@ public sealed class KindAgreementTests
     public void Kind_IsHeld_WhileSomebodyMayBeMissing()
     {
         var kinds = new Kinds("Sb");
-        KindAgreement.Settle(Map("Sb", "Sb", "Sb"), kinds, unmet: 4, isSettled: true);
+        KindAgreement.Settle(Map("Sb", "Sb", "Sb"), kinds, unmet: 4, isSettled: true, static _ => 0);
         Assert.AreEqual("4", kinds.Lacking);
-        KindAgreement.Settle(Map("Sb"), kinds, unmet: 0, isSettled: false);
+        KindAgreement.Settle(Map("Sb"), kinds, unmet: 0, isSettled: false, static _ => 0);
         Assert.IsFalse(kinds.Known.All(kind => kind.IsInUse));
+    }
+
+    [TestMethod]
+    [DataRow("Sb", 0, "3", DisplayName = "it may be restarting")]
+    [DataRow("Sb", KindAgreement.RestartMilliseconds, "", DisplayName = "it was removed")]
+    [DataRow("SB", 0, "", DisplayName = "the kind is in use anyway")]
+    public void Member_ThatHasLeft_HoldsAKindForAWhile(string second, long silence, string lacking)
+    {
+        MemberMap map = Map("Sb", second, "S");
+        map.Find(3)!.Set(MemberKey.State, [(byte)MemberState.Left]);
+        var kinds = new Kinds("Sb");
+        KindAgreement.Settle(map, kinds, unmet: 0, isSettled: true, _ => silence);
+
+        Assert.AreEqual((lacking, lacking.Length == 0), (kinds.Lacking, kinds.Known.All(kind => kind.IsInUse)));
     }
 
     [TestMethod]
@@ -43,7 +57,7 @@ public sealed class KindAgreementTests
         map.Find(2)!.Set(MemberKey.Fingerprint, Bytes(HashOfAll));
         var kinds = new Kinds("Sb");
         Assert.IsFalse(KindAgreement.IsCompatible(map, map.Find(2)!));
-        KindAgreement.Settle(map, kinds, unmet: 0, isSettled: true);
+        KindAgreement.Settle(map, kinds, unmet: 0, isSettled: true, static _ => 0);
 
         Assert.IsTrue(kinds.Known.All(kind => kind.IsInUse));
     }
