@@ -162,6 +162,7 @@ public sealed class KeyspaceConnection : ISession
             {
                 // A call may be resumed on one of the keyspace's own threads, which a test must not go on to close.
                 await Task.Yield();
+                Ticket.MustNotBlock &= !Ticket.TakesLong;
             }
         }
 

@@ -158,6 +158,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
                 if (Ticket is { MustNotBlock: true, TakesLong: true })
                 {
                     await Task.Yield();
+                    Ticket.MustNotBlock = false;
                 }
             }
             else if (Guard.HasEscaped)

@@ -86,6 +86,13 @@ internal sealed class CallKeys(
             return new Key(call, name, TakeAbsent(hash, partition, space));
         }
 
+        if (entry.Elements is { IsPaged: true } && call.Ticket is { MustNotBlock: true })
+        {
+            // Some operations on it read the store directly.
+            call.RunElsewhere();
+            return new Key(call, name, TakeAbsent(hash, partition, space));
+        }
+
         if (entry.Elements is { IsPaged: false } elements && elements.NextDeadline <= call.Moment.Passed &&
             !call.Moment.IsPast(entry.Deadline))
         {

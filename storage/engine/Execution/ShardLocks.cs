@@ -94,7 +94,7 @@ internal sealed class ShardLocks(Shard[] shards)
                 return false;
             }
 
-            if (ticket is { MustNotBlock: true, TakesLong: false })
+            if (ticket.MustNotBlock)
             {
                 ticket.TakesLong = true;
                 ticket.Park();

@@ -36,6 +36,21 @@ public sealed class StalledShardTests : IAsyncDisposable
         Assert.IsEmpty(_stalled.Violations);
     }
 
+    [TestMethod]
+    [DataRow(2, true)]
+    [DataRow(300, false)]
+    public async Task ForwardedCommand_LeavesTheProtocolThread_OnlyForAPagedCollection(int members, bool stays)
+    {
+        _peer.Run($"SADD set {string.Join(' ', Enumerable.Range(0, members))}");
+        await _peer.Runner.Keyspace.ReloadAsync();
+        KeyspaceConnection forwarded = _peer.Runner.Connect();
+        forwarded.Ticket.MustNotBlock = true;
+
+        Assert.AreEqual(":0\r\n", forwarded.Run("SADD set 1"));
+        Assert.AreEqual(stays, forwarded.Ticket.MustNotBlock);
+        Assert.AreEqual($":{members}\r\n", _peer.Run("SCARD set"));
+    }
+
     private static ushort PartitionOf(string key) => KeyAddress.PartitionOf(Encoding.ASCII.GetBytes(key));
 
     private async Task FormAsync()
