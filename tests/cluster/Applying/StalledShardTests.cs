@@ -30,6 +30,9 @@ public sealed class StalledShardTests : IAsyncDisposable
         _stalled.Run($"SADD {fetched} a b");
         _peer.Run($"SADD {source} a");
 
+        // The migration restarts a stream, which needs a pause of all applies.
+        await Eventually.HoldsAsync("both streams run", () => _stalled.Has(_peer) && _peer.Has(_stalled));
+
         await AssertPostponedAsync("a fetch", ":2\r\n", () => _peer.Runner.Connect().Start($"SCARD {fetched}"));
         await AssertPostponedAsync("a forwarded command", ":1\r\n", () => _peer.ForwardAsync(_stalled, $"INCR {counter}"));
         await AssertPostponedAsync("a lock", ":1\r\n", () => _peer.Runner.Connect().Start($"SMOVE {source} {destination} a"));
