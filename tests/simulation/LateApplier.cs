@@ -47,8 +47,11 @@ internal sealed class LateApplier
             Stall(shards: 0);
         }
 
-        for (int left = _random?.Next(4) == 0 ? _random.Next(8) : int.MaxValue; left > 0 && !_inbox.IsIdle; left--)
+        // A job may be waiting for a message that only a later step brings.
+        const int IdleTurnsMax = 64;
+        for (int left = _random?.Next(4) == 0 ? _random.Next(8) : int.MaxValue, idle = 0; left > 0 && idle < IdleTurnsMax && !_inbox.IsIdle; left--)
         {
+            idle = _scheduled.Count > 0 || _inbox.HasDeliverable ? 0 : idle + 1;
             if (_scheduled.Count > 0)
             {
                 Step(_scheduled[_random!.Next(_scheduled.Count)]);

@@ -183,7 +183,7 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
 /// One piece of a partition's records. Pieces are numbered, since a partition counts as brought up to date only when all
 /// of them were joined.
 /// <code>
-/// kind u8 | round u32 | partition u16 | number u32 | is last u8 | { length varint, chunk } to the end
+/// kind u8 | round u32 | partition u16 | number u32 | flags u8 (1: last, 2: has a clock) | clock u64 | { length varint, chunk } to the end
 /// </code>
 /// </summary>
 /// <remarks>Pieces are numbered: a node that joined the last piece but not all of them would adopt a vector that says
@@ -195,6 +195,18 @@ internal sealed record KeysMessage(uint Round, ushort Partition, byte[] Buckets,
 internal readonly record struct RecordsMessage(uint Round, ushort Partition, uint Number, bool IsLast)
 {
     private const int HeadBytes = 12;
+    private const byte ClockFlag = 2;
+
+    /// <summary>The responder's clock after it read the records; zero if it is not stated.</summary>
+    public Stamp Clock { get; private init; }
+
+    /// <summary>Adds a clock to a sealed message.</summary>
+    public static byte[] WithClock(ReadOnlySpan<byte> message, Stamp clock)
+    {
+        Span<byte> stamp = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(stamp, clock.Value);
+        return [.. message[..(HeadBytes - 1)], (byte)(message[HeadBytes - 1] | ClockFlag), .. stamp, .. message[HeadBytes..]];
+    }
 
     /// <summary>Adds a chunk to those of a message.</summary>
     public static void Add(RecordWriter chunks, ReadOnlySpan<byte> chunk)
@@ -223,8 +235,12 @@ internal readonly record struct RecordsMessage(uint Round, ushort Partition, uin
 
     public static RecordsMessage Read(ref RecordReader reader, out ReadOnlySpan<byte> chunks)
     {
-        var message = new RecordsMessage(
-            reader.ReadUInt32(), PartitionCodec.Partition(ref reader), reader.ReadUInt32(), reader.ReadByte() != 0);
+        (uint round, ushort partition, uint number, byte flags) =
+            (reader.ReadUInt32(), PartitionCodec.Partition(ref reader), reader.ReadUInt32(), reader.ReadByte());
+        var message = new RecordsMessage(round, partition, number, IsLast: (flags & ~ClockFlag) != 0)
+        {
+            Clock = (flags & ClockFlag) != 0 ? new Stamp(reader.ReadUInt64()) : Stamp.Zero,
+        };
         chunks = reader.ReadRest();
         return message;
     }

@@ -51,6 +51,8 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     private long _vectorsPause;
     private bool _isUnderWay;
     private bool _wantedVectors;
+    private bool _yieldsToStreams;
+    private long _now;
 
     /// <summary>Runs the joins. By default the calling thread does.</summary>
     public ApplyQueue Applies { get; init; } = new(replica);
@@ -137,6 +139,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
         PartitionSet wereHere = _here;
         _here = shared.Here;
+        _yieldsToStreams = !wantsVectors && !shared.HasHoles && options.Fault != ExchangeFault.OvertakeStreams;
         _candidates.BeginRound(isBehind: wantsVectors || shared.HasHoles, isFlooded, _here);
 
         // What the peer cannot tell today is asked less and less often.
@@ -314,6 +317,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     /// </summary>
     public byte[]? NextKeys(long now)
     {
+        _now = now;
         while (_listing is null && _unopened.Count > 0)
         {
             using var pause = new ApplyPause(replica, locksAll: true);
@@ -344,7 +348,28 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
     }
 
     /// <summary>Joins records of the peer; <see cref="NextAnswer"/> says so.</summary>
-    public void Take(RecordsMessage records, ReadOnlySpan<byte> chunks, long now)
+    /// <remarks>Routine repair first lets the streams deliver what was in flight when the records were read. It would otherwise apply
+    /// one partition's part of a transaction early.</remarks>
+    public void Take(RecordsMessage records, ReadOnlySpan<byte> chunks, Func<Stamp, bool> awaitWriters, long now)
+    {
+        ReadOnlyMemory<byte> kept = Applies.Retain(chunks);
+        bool isReady()
+        {
+            _yieldsToStreams &= _now - now < options.CompareMilliseconds;
+            return !_yieldsToStreams || !_isUnderWay || kept.IsEmpty || shared.IsUrgent(records.Partition) || awaitWriters(records.Clock);
+        }
+
+        if (isReady())
+        {
+            Join(records, kept, now);
+        }
+        else
+        {
+            Applies.Post(new ApplyJob(at => Join(records, kept, at)) { IsReady = isReady }, now);
+        }
+    }
+
+    private void Join(RecordsMessage records, ReadOnlyMemory<byte> chunks, long now)
     {
         if (!IsAwaited(records.Round, now) || !_open.TryGetValue(records.Partition, out OpenPartition? open) ||
             records.Number < open.Joined)
@@ -363,7 +388,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         // Partitions are dropped only while applies are paused, so the apply thread may read that count.
         int drops = shared.DropsOf(records.Partition);
         var join = new RecordsJoin(
-            _partitions, records.Partition, Applies.Retain(chunks), open.Applied, () => shared.DropsOf(records.Partition) == drops);
+            _partitions, records.Partition, chunks, open.Applied, () => shared.DropsOf(records.Partition) == drops);
         Applies.Post(
             new ApplyJob(at => Conclude(records, open, join, at)) { Inline = join.Inline, Step = join.Step, NeedsPause = records.IsLast, LocksAll = true },
             now);
@@ -602,4 +627,7 @@ internal enum ExchangeFault
 
     /// <summary>A node that starts waits only for those that it has heard of since.</summary>
     ForgetPeers,
+
+    /// <summary>Routine repair does not wait for the streams.</summary>
+    OvertakeStreams,
 }

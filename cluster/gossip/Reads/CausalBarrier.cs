@@ -110,7 +110,8 @@ internal sealed class CausalBarrier(IReplica replica, IStreamProgress streams, R
         wake();
     }
 
-    private bool AwaitAll(Stamp through) => peers.Writers.Aggregate(true, (hasAll, writer) => Await(writer, through) && hasAll);
+    /// <summary>Whether all peers' writes up to a timestamp are applied. Missing ones are requested.</summary>
+    public bool AwaitAll(Stamp through) => peers.Writers.Aggregate(true, (hasAll, writer) => Await(writer, through) && hasAll);
 
     private bool Await(Origin writer, Stamp through)
     {

@@ -43,6 +43,7 @@ internal sealed class ReadThrough : IPeerProtocol
         (_copies, _isPartial) = (replica.Copies, partitions.IsPartial);
         (_streams, _peers) = (streams, new RegionPeers(partitions));
         Barrier = new CausalBarrier(replica, streams, _peers, outbox, wake);
+        streams.UseBarrier(through => !_peers.AreCurrent || Barrier.AwaitAll(through));
         Locks = new LockTable(replica.Copies, options, wake);
         Table = new LeaseTable(options, seed, Locks, wake);
         Table.BlindWrites = BlindWrites = new BlindWrites(Table, replica.Copies);

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Crdt;
+
 namespace Marekvs.Cluster.Gossip.Replication;
 
 /// <summary>How far the streams between this node and its connected peers are, for what has to follow them.</summary>
@@ -27,6 +29,11 @@ internal interface IStreamProgress
 
     /// <summary>The smoothed round-trip time to a peer in milliseconds; 0 while it is unknown.</summary>
     long RoundTripTo(ushort node) => 0;
+
+    /// <summary>Supplies the causal barrier: it says whether all peers' writes up to a timestamp are applied, and requests missing ones.</summary>
+    void UseBarrier(Func<Stamp, bool> awaitWriters)
+    {
+    }
 
     /// <summary>Tells a peer with the next message how far this node's journal is.</summary>
     void Hurry(ushort node);

@@ -34,6 +34,7 @@ internal sealed class Replicator(
     private ushort[] _serving = [];
     private ushort[] _joining = [];
     private bool _hasUnmetMembers;
+    private Func<Stamp, bool> _awaitWriters = static _ => true;
     private uint _rounds;
     private long _activeAt;
     private long? _throttledAt;
@@ -209,6 +210,8 @@ internal sealed class Replicator(
         }
     }
 
+    public void UseBarrier(Func<Stamp, bool> awaitWriters) => _awaitWriters = awaitWriters;
+
     /// <summary>Asks the connected successors to sync what they have by now.</summary>
     public SyncWait AskToSync()
     {
@@ -356,7 +359,8 @@ internal sealed class Replicator(
         while (_budget.HasRoom(now) && session.Server.Next(now) is { } records)
         {
             _budget.Spend(records.Length);
-            Send(session, Lane.Bulk, records);
+            bool hasClock = session.Version >= MessageVersions.RepairClock && !_joining.Contains(session.Node);
+            Send(session, Lane.Bulk, hasClock ? RecordsMessage.WithClock(records, replica.History.Clock.Last) : records);
         }
     }
 
@@ -484,7 +488,7 @@ internal sealed class Replicator(
             case MessageKind.Records:
                 RecordsMessage records = RecordsMessage.Read(ref reader, out ReadOnlySpan<byte> chunks);
                 Load.DownloadFrom(session.Node)?.Take(records, chunks, now);
-                session.Comparison.Take(records, chunks, now);
+                session.Comparison.Take(records, chunks, _awaitWriters, now);
                 SendAnswers(session, now);
                 break;
             case MessageKind.Joined:

@@ -7,7 +7,10 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 8;
+    public const byte Own = 9;
+
+    /// <summary>The version that added the responder's clock to repair records.</summary>
+    public const byte RepairClock = 9;
 
     /// <summary>The version that extended existing messages by write permits, barriers and read validation.</summary>
     public const byte WritePermits = 8;

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Cluster.Gossip.AntiEntropy;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Storage.Engine;
@@ -33,6 +34,16 @@ public sealed class AtomicReadTests
 
     [TestMethod]
     public void WithoutValidation_ReadsAreFractured() => Assert.StartsWith("fractured", Run(seed: 6, nameof(ReadFault.SkipValidation)));
+
+    [TestMethod]
+    public void Repair_OfBusyPartitions_FracturesReadsOnlyIfItOvertakesTheStreams()
+    {
+        int seed = Enumerable.Range(0, 20).Select(static i => 20 + (30 * i)).FirstOrDefault(
+            static seed => Run(seed, nameof(ReadFault.None), ExchangeFault.OvertakeStreams)?.StartsWith("fractured", StringComparison.Ordinal) == true);
+
+        Assert.AreNotEqual(0, seed);
+        Assert.IsNull(Run(seed, nameof(ReadFault.None)));
+    }
 
     [TestMethod]
     public void Script_ThatDiscoversAKey_ReadsItInTheSameSnapshot()
@@ -123,10 +134,14 @@ public sealed class AtomicReadTests
         rig.Cluster.Run(300);
     }
 
-    private static string? Run(int seed, string fault)
+    private static string? Run(int seed, string fault, ExchangeFault repairFault = ExchangeFault.None)
     {
         var random = new Random(seed);
-        using var rig = new ShardedCluster(nodes: 5, fault, seed, defersApplies: seed % 7 < 4);
+        using var rig = new ShardedCluster(nodes: 5, fault, seed, defersApplies: seed % 7 < 4, adjust: options => options with
+        {
+            ExchangeFault = repairFault,
+            Replication = seed % 5 == 0 ? options.Replication with { RestlessPartitions = Limits.Partitions } : options.Replication,
+        });
         (int count, string read, string[] writes) = Workloads[seed % Workloads.Length];
         string[] keys = rig.Keys(4, $"k{seed}");
         string[] onAllKeys(string command, long number) => [.. keys.Select(key => string.Format(null, command, key, number))];

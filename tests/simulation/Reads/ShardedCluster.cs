@@ -7,11 +7,13 @@ namespace Marekvs.Simulation.Tests.Reads;
 /// <summary>A settled sharded cluster with the product's timings for reads and locks.</summary>
 internal sealed class ShardedCluster : IDisposable
 {
-    public ShardedCluster(int nodes = 6, string fault = nameof(ReadFault.None), int seed = 1, int nodesElsewhere = 0, bool defersApplies = false)
+    public ShardedCluster(
+        int nodes = 6, string fault = nameof(ReadFault.None), int seed = 1, int nodesElsewhere = 0, bool defersApplies = false,
+        Func<SimulationOptions, SimulationOptions>? adjust = null)
     {
         var reads = new ReadOptions { Fault = Enum.Parse<ReadFault>(fault), PermitSlots = 65_536 };
         SimulationOptions options = MovingOptions.Hasty() with { Reads = reads, ReadsStable = true, DefersApplies = defersApplies };
-        Cluster = new MovingCluster(options, replicas: 2, seed);
+        Cluster = new MovingCluster(adjust?.Invoke(options) ?? options, replicas: 2, seed);
         Nodes = Cluster.FormRegions(("near", nodes), ("far", nodesElsewhere))[0];
         Cluster.Settle();
         Cluster.Run(reads.SilenceMilliseconds + 100);
