@@ -11,7 +11,7 @@ public sealed class LargeRenameTests
     [TestCategory(RedisServer.Category)]
     public async Task Follower_WithASmallHeap_KeepsItsLink()
     {
-        const int Elements = 1500;
+        int elements = TestSize.Of(150, whenLong: 1500);
         using var ports = new ReservedPorts();
         int port = ports.Next();
         using var master = new RedisServer(port: port, options: ["--repl-diskless-sync-delay", "0"]);
@@ -23,7 +23,7 @@ public sealed class LargeRenameTests
         });
         await Eventually.HoldsAsync("the link is up", () => master.Run("INFO replication").Contains("state=online", StringComparison.Ordinal));
 
-        for (int i = 0; i < Elements; i++)
+        for (int i = 0; i < elements; i++)
         {
             master.Connection.RunArguments("RPUSH", "a", new string('v', 40_000));
         }
@@ -31,7 +31,7 @@ public sealed class LargeRenameTests
         Array.ForEach(["RENAME a b", "MULTI", "INCR n", "COPY b c", "INCR n", "EXEC"], line => master.Run(line));
         using RespClient client = node.Connect();
         await Eventually.HoldsAsync("all has arrived", () => client.Call("GET", "n").TextOrNull == "2");
-        Assert.AreEqual(Elements, client.Call("LLEN", "c").Integer);
+        Assert.AreEqual(elements, client.Call("LLEN", "c").Integer);
         Assert.Contains("sync_full:1\r\n", master.Run("INFO stats"));
     }
 
