@@ -100,6 +100,7 @@ public sealed class ApplyThreadTests : IAsyncDisposable
         await SettleAsync();
         Assert.AreEqual($":{3 * rounds}\r\n", Target.Run("INCRBY total 0"));
         First.Run("FLUSHDB");
+        await Eventually.HoldsAsync("all are empty", () => _nodes.All(static node => node.Run("DBSIZE") == ":0\r\n"));
         await SettleAsync();
     }
 

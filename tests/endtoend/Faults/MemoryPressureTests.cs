@@ -25,8 +25,8 @@ public sealed class MemoryPressureTests
 
         Assert.AreEqual("wanted", client.Call("KEYS", "want*").Items.SingleOrDefault()?.Text);
         Assert.AreEqual(OutOfMemory, client.Call("KEYS", "*").Text);
-        RespReply flushed = client.Call("FLUSHDB");
-        Assert.AreEqual(flushed.IsError ? 35_001 : 0, client.Call("DBSIZE").Integer);
+        Assert.AreEqual("OK", client.Call("FLUSHDB").Text);
+        Assert.AreEqual(0, client.Call("DBSIZE").Integer);
     });
 
     [TestMethod]
