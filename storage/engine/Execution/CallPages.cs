@@ -56,7 +56,11 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     /// <summary>Lets go of a page the call needs no more.</summary>
     public void Drop(KeyEntry entry, ElementPage page)
     {
-        if (!direct.IsActive)
+        if (direct.IsActive)
+        {
+            direct.Drop(entry, page);
+        }
+        else
         {
             Supplies.ElementPages.Remove(entry.Elements!, page);
             Supplies.Bytes -= CallSupplies.ItemBytes + page.CountBytes();

@@ -68,6 +68,9 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
         return page;
     }
 
+    /// <summary>Forgets the page that was read last.</summary>
+    public void Drop(KeyEntry entry, ElementPage page) => _cache!.Pages.Remove(entry.Elements!, page);
+
     public ElementPage ReadRange(ElementPageRequest request) => reader.Elements.Read(request);
 
     /// <returns>False if memory knows the element.</returns>

@@ -692,7 +692,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool IsCostlyToDiscard(Key key) =>
         !IsAlone && Find(key) is { Elements.HasCounters: true } entry && _presence.IsHere(entry.Partition) &&
-        entry.Elements.Counts.Total * LargeKeyLimits.RecordCost > WorkingBytes;
+        (entry.Elements.Counts.Total * LargeKeyLimits.RecordCost) + entry.Elements.PayloadBytes > WorkingBytes;
 
     public override bool Discard(Key key)
     {

@@ -16,7 +16,7 @@ internal sealed class RedoOperations
 {
     private readonly RecordWriter _bytes = new(kept: Abstractions.Limits.LargeKeyBytes);
     private readonly RecordWriter _scratch = new();
-    private int _count;
+    private long _recordCost;
 
     private enum Code : byte
     {
@@ -48,7 +48,7 @@ internal sealed class RedoOperations
     public ReadOnlySpan<byte> Written => _bytes.Written;
 
     /// <summary>About the memory that applying them takes.</summary>
-    public long Cost => _bytes.Length + ((long)_count * LargeKeyLimits.RecordCost);
+    public long Cost => _bytes.Length + _recordCost;
 
     public static void Apply(ReadOnlySpan<byte> operations, EngineCall call, Key key)
     {
@@ -95,7 +95,7 @@ internal sealed class RedoOperations
     public void Clear()
     {
         _bytes.Clear();
-        _count = 0;
+        _recordCost = 0;
     }
 
     public void Put(RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
@@ -113,12 +113,20 @@ internal sealed class RedoOperations
 
     public void Increment(RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount) => amount.Write(Begin(Code.Increment, kind, element));
 
-    public void Remove(RecordKind kind, ReadOnlySpan<byte> element) => Begin(Code.Remove, kind, element);
+    /// <summary>The removed value is not in the file, but the slice has to load it.</summary>
+    public void Remove(RecordKind kind, ReadOnlySpan<byte> element, int valueBytes = 0)
+    {
+        Begin(Code.Remove, kind, element);
+        _recordCost += valueBytes;
+    }
 
     public void SetDeadline(RecordKind? kind, ReadOnlySpan<byte> element, long deadline) => Begin(Code.SetDeadline, kind, element).WriteInt64(deadline);
 
-    public void RemoveIfSame(RecordKind kind, ReadOnlySpan<byte> element, in ElementValue value) =>
+    public void RemoveIfSame(RecordKind kind, ReadOnlySpan<byte> element, in ElementValue value)
+    {
         Begin(Code.RemoveIfSame, kind, element).WriteUInt64(FingerprintOf(value, _scratch));
+        _recordCost += value.Payload.Length;
+    }
 
     public void PersistIfSame(long deadline) => Begin(Code.PersistIfSame, kind: null, element: default).WriteInt64(deadline);
 
@@ -155,7 +163,7 @@ internal sealed class RedoOperations
 
     private RecordWriter Begin(Code code, RecordKind? kind, ReadOnlySpan<byte> element)
     {
-        _count++;
+        _recordCost += LargeKeyLimits.RecordCost;
         _bytes.WriteBytes([(byte)code, kind?.Tag ?? 0]);
         _bytes.WriteLength(element.Length);
         _bytes.WriteBytes(element);

@@ -33,7 +33,7 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
         return true;
     }
 
-    public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) => Remove(key, kind, walk.Element);
+    public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) => Writes(key, kind).Remove(kind, walk.Element, walk.Value.Payload.Length);
 
     public override void SetDeadline(Key key, long deadline) => redo.Writes(Writable(key)).SetDeadline(kind: null, element: default, deadline);
 
@@ -61,7 +61,10 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
         {
             for (ElementCursor walk = key.Scan(key.Type!.Kind); walk.MoveNext();)
             {
-                _ = walk.Value.HasCounter && Remove(key, key.Type.Kind, walk.Element);
+                if (walk.Value.HasCounter)
+                {
+                    RemoveAt(key, key.Type.Kind, walk);
+                }
             }
         }
 
