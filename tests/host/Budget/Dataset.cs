@@ -1,0 +1,79 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Marekvs.Testing;
+
+namespace Marekvs.Host.Tests.Budget;
+
+/// <summary>The data of <see cref="CommandMemoryTests"/>, and the notation by which <c>cases.txt</c> refers to it.</summary>
+/// <param name="name">What cases call it.</param>
+/// <param name="count">The elements of each collection, and the number of strings.</param>
+/// <param name="width">The bytes of each.</param>
+internal sealed partial class Dataset(string name, int count, int width)
+{
+    /// <summary>The number of arguments that a word with <c>%</c> stands for.</summary>
+    private const int Repeats = 300;
+
+    private readonly string _padding = new(new Random(1).GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), width - 7));
+
+    public static IReadOnlyList<Dataset> All { get; } = [new("small", 8000, 800), new("large", Repeats, 21_000)];
+
+    public string Name => name;
+
+    /// <summary>Writes an element as <c>#number</c>.</summary>
+    public static string Abbreviate(string text) =>
+        text is [_, _, _, _, _, _, '_', ..] && int.TryParse(text.AsSpan(0, 6), out int number) ? $"#{number}" : text;
+
+    /// <summary>Replaces <c>{N}</c>, <c>{N-1}</c>, <c>{N/2+1}</c> and the like with numbers.</summary>
+    public string Evaluate(string text) => Formula().Replace(text, formula =>
+        $"{(formula.Groups[1].Success ? count / 2 : count) + (formula.Groups[2].Success ? Parse(formula.Groups[2].Value) : 0)}");
+
+    public string[] Arguments(string line) =>
+        [.. CommandLine.Split(Evaluate(line)).SelectMany(word => word.Contains('%') ? Expand(word, Enumerable.Range(0, Repeats)) : [Pad(word)])];
+
+    /// <summary>The commands that create the data.</summary>
+    public IEnumerable<string[]> Commands()
+    {
+        (string Command, string Each)[] collections =
+        [
+            ("RPUSH list", "#%"), ("RPUSH same", "#0"), ("SADD set", "#%"), ("ZADD zset", "%,#%"), ("HSET hash", "%,#%"),
+            ("ARINSERT array", "#%"), ("MSET", "{k}%,#%"), ("RPUSH ids", "%"),
+        ];
+        foreach (int[] numbers in Enumerable.Range(0, count).Chunk(1 + (100_000 / width)))
+        {
+            foreach ((string command, string each) in collections)
+            {
+                yield return [.. command.Split(' '), .. Expand(each, numbers)];
+            }
+
+            foreach (int number in numbers)
+            {
+                string element = Pad($"#{number}");
+                yield return ["XADD", "stream", $"{number}-1", "f", element];
+                yield return ["ZINCRBY", "counters", "1", element];
+            }
+        }
+
+        yield return Arguments("XGROUP CREATE stream group 0");
+        yield return Arguments("XREADGROUP GROUP group alice COUNT {N-1} STREAMS stream >");
+        for (int i = 0; i < Repeats; i++)
+        {
+            yield return Arguments($"PFADD {{k}}sketch{i} a");
+            yield return Arguments($"PFDEBUG TODENSE {{k}}sketch{i}");
+            yield return ["RPUSH", $"{{k}}list{i}", .. Enumerable.Repeat(new string('x', 2000), 10)];
+        }
+
+        yield return Arguments("SADD few #1 #2");
+        yield return Arguments("SELECT 1");
+        yield return Arguments("SET other 1");
+    }
+
+    private IEnumerable<string> Expand(string words, IEnumerable<int> numbers) =>
+        numbers.SelectMany(number => words.Replace("%", $"{number}", StringComparison.Ordinal).Split(',')).Select(Pad);
+
+    private string Pad(string word) => word is ['#', >= '0' and <= '9', ..] ? $"{Parse(word[1..]):D6}_{_padding}" : word;
+
+    private static int Parse(string number) => int.Parse(number, CultureInfo.InvariantCulture);
+
+    [GeneratedRegex(@"\{N(/2)?([+-]\d+)?\}")]
+    private static partial Regex Formula();
+}
