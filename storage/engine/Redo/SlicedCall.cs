@@ -29,7 +29,7 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
 
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element)
     {
-        Writes(key, kind).Remove(kind, element);
+        Writes(key, kind).Remove(kind, element, HandleOf(key).AverageBytes);
         return true;
     }
 

@@ -43,7 +43,8 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     {
         ReadOnlySpan<byte> name = StoredName.ForClients(stored);
         var handle = new SlicedKey(stored, slices.Ticket.Reservation!.Includes(name));
-        slices.Read(handle.Name, (_, live) => (handle.Type, handle.Deadline, handle.IsLarge) = (live.Type, live.Deadline, live.IsLarge));
+        slices.Read(handle.Name, (_, live) => (handle.Type, handle.Deadline, handle.IsLarge, handle.AverageBytes) =
+            (live.Type, live.Deadline, live.IsLarge, (int)(EngineCall.Find(live)?.Elements?.AverageBytes ?? 0)));
         return new Key(this, name, handle);
     }
 
@@ -163,5 +164,8 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         public long Deadline { get; set; }
 
         public bool IsLarge { get; set; }
+
+        /// <summary>Stands in for the size of an element that is removed by name.</summary>
+        public int AverageBytes { get; set; }
     }
 }
