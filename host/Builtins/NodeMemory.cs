@@ -85,6 +85,6 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
     private void Apply(MemoryBudget budget)
     {
         Budget = budget with { StoreTaken = _store?.Resize(budget.StoreOffer) };
-        Governor.SetTarget(Budget.TargetBytes, Budget.YoungBytes, Budget.KeyBytesMin);
+        Governor.SetTarget(Budget.TargetBytes, Budget.YoungBytes, Budget.KeyBytesMin, Budget.HeapKeyBytesMax);
     }
 }

@@ -53,6 +53,9 @@ internal sealed record MemoryBudget(long MachineBytes, long LimitBytes, long Giv
     /// <summary>What keys may keep however short of memory the process is.</summary>
     public long KeyBytesMin => (LimitBytes > 0 ? Math.Min(KeyBytes, HeapBytes / 2) : KeyBytes) / 3;
 
+    /// <summary>The limit for keys that are not packed. A checkpoint may need a copy of them all, if they are one collection.</summary>
+    public long HeapKeyBytesMax => LimitBytes > 0 ? HeapBytes / 3 : long.MaxValue;
+
     /// <summary>Why the settings do not fit into the limit, or null.</summary>
     public string? Conflict =>
         LimitBytes == 0 ? null

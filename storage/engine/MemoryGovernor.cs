@@ -38,6 +38,7 @@ public sealed class MemoryGovernor
     private long _targetBytes;
     private long _youngBytes;
     private long _keyBytesMin;
+    private long _heapKeyBytesMax;
     private long _ceiling = long.MaxValue;
     private long _adjustedAt;
 
@@ -66,11 +67,13 @@ public sealed class MemoryGovernor
     /// <param name="targetBytes">The RSS to stay under; 0 for none.</param>
     /// <param name="youngBytes">The allocation between two collections of the youngest generation.</param>
     /// <param name="keyBytesMin">The lowest ceiling.</param>
-    public void SetTarget(long targetBytes, long youngBytes, long keyBytesMin)
+    /// <param name="heapKeyBytesMax">The limit for keys on the managed heap.</param>
+    public void SetTarget(long targetBytes, long youngBytes, long keyBytesMin, long heapKeyBytesMax = long.MaxValue)
     {
         lock (_lock)
         {
             (_targetBytes, _youngBytes, _keyBytesMin, _residentLow) = (targetBytes, youngBytes, keyBytesMin, 0);
+            _heapKeyBytesMax = heapKeyBytesMax;
             SetCeiling(long.MaxValue);
         }
     }
@@ -106,6 +109,11 @@ public sealed class MemoryGovernor
             else
             {
                 RaiseCeiling(headroom);
+            }
+
+            if (_keyBytes() is var (all, onHeap) && onHeap > _heapKeyBytesMax)
+            {
+                SetCeiling(Math.Min(_ceiling, all - onHeap + _heapKeyBytesMax));
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.RocksDb.Native;
 using Microsoft.Extensions.Logging;
@@ -332,6 +333,17 @@ internal sealed class RocksDbStore : IStore
 
     private bool TryWriteFile(WriteBatch batch)
     {
+        if (_files.AreTooMany)
+        {
+            if (batch.ByteCount < _bufferBytes)
+            {
+                return false;
+            }
+
+            // The buffer would hold two more copies of this batch. An empty write waits for compaction just the same.
+            WriteToBuffer(new WriteBatch());
+        }
+
         try
         {
             _db.Flush();
@@ -351,6 +363,8 @@ internal sealed class RocksDbStore : IStore
 
     private void WriteToBuffer(WriteBatch batch)
     {
+        // The native batch and the write buffer each take a copy.
+        HeapRoom.OfProcess.Pace(2 * batch.ByteCount);
         using NativeBatch native = WithRoomFor(batch);
         Span<byte> buffer = stackalloc byte[RowKey.StackBytes];
         foreach (BatchRow row in batch)

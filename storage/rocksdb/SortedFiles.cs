@@ -39,11 +39,14 @@ internal sealed class SortedFiles
     /// <summary>Files that have not been merged with others.</summary>
     public int NewFiles => int.Parse(_db.GetProperty("rocksdb.num-files-at-level0"), CultureInfo.InvariantCulture);
 
+    /// <summary>Whether compaction lags.</summary>
+    public bool AreTooMany => NewFiles >= NewFilesMax;
+
     /// <summary>Writes the file.</summary>
     /// <returns>False when the batch has to go the usual way, which also tells what is wrong with the disk.</returns>
     public bool TryWrite(WriteBatch batch)
     {
-        if (NewFiles >= NewFilesMax || !TryRemove())
+        if (!TryRemove())
         {
             return false;
         }

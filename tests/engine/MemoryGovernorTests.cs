@@ -60,6 +60,15 @@ public sealed class MemoryGovernorTests
         Assert.AreEqual(_keyBytesMax / 3, _process.Keys);
     }
 
+    [TestMethod]
+    public void KeysOnTheHeap_LeaveRoomForTheirCheckpoint()
+    {
+        _keyBytesMax = 100 * Megabyte;
+        _governor.SetTarget(1000 * Megabyte, Megabyte, Megabyte, heapKeyBytesMax: 40 * Megabyte);
+        Write(500);
+        Assert.IsInRange(40, 41, _process.Keys / Megabyte);
+    }
+
     private void SetTarget(int keyMegabytes, int targetMegabytes)
     {
         _keyBytesMax = keyMegabytes * Megabyte;
