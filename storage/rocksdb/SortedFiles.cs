@@ -51,7 +51,7 @@ internal sealed class SortedFiles
             return false;
         }
 
-        using SortedFileWriter writer = _db.CreateFileWriter(compresses: true);
+        using SortedFileWriter writer = SpansTables(batch) ? _db.CreateLevelZeroWriter() : _db.CreateFileWriter(compresses: true);
         try
         {
             writer.Open(_file);
@@ -111,6 +111,21 @@ internal sealed class SortedFiles
     }
 
     private static byte TableOf(in BatchRow row) => row.Key.IsEmpty ? (byte)0 : row.Key[0];
+
+    /// <summary>Such a file overlaps others, so it cannot move to a lower level as it is.</summary>
+    private static bool SpansTables(WriteBatch batch)
+    {
+        byte? first = null;
+        foreach (BatchRow row in batch)
+        {
+            if (TableOf(row) != (first ??= TableOf(row)))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     /// <returns>Whether rows are left.</returns>
     private bool WritePart(string file, scoped ref WriteBatch.RowEnumerator rows, long bytesMin)

@@ -17,7 +17,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 internal sealed class Checkpointer
 {
     /// <summary>A batch takes at most one in so many bytes of the bound of memory, unless that is very little.</summary>
-    private const int BatchShare = 32;
+    private const int BatchShare = 8;
 
     /// <summary>While all calls wait, the disk is waited for only when a batch has grown to this.</summary>
     private const int BytesAtOnceMax = 64 * 1024 * 1024;

@@ -10,6 +10,7 @@ internal sealed unsafe class Database : IDisposable
 
     private readonly Handle _options = new(rocksdb_options_create(), rocksdb_options_destroy);
     private readonly Handle _plainOptions = new(rocksdb_options_create(), rocksdb_options_destroy);
+    private readonly Handle _levelZeroOptions = new(rocksdb_options_create(), rocksdb_options_destroy);
     private readonly Handle _reading = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
     private readonly Handle _readingFiles = new(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
     private readonly Handle _db;
@@ -25,6 +26,9 @@ internal sealed unsafe class Database : IDisposable
         rocksdb_get_options_from_string(defaults, options, _options, ref error);
         RocksDbException.ThrowIf(error);
         rocksdb_get_options_from_string(_options, "bottommost_compression=kNoCompression", _plainOptions, ref error);
+        RocksDbException.ThrowIf(error);
+        rocksdb_get_options_from_string(
+            _plainOptions, "block_based_table_factory={partition_filters=false;index_type=kBinarySearch}", _levelZeroOptions, ref error);
         RocksDbException.ThrowIf(error);
         _db = new Handle(rocksdb_open(_options, path, ref error), rocksdb_close);
         RocksDbException.ThrowIf(error);
@@ -111,6 +115,10 @@ internal sealed unsafe class Database : IDisposable
 
     public SortedFileWriter CreateFileWriter(bool compresses) => new(compresses ? _options : _plainOptions);
 
+    /// <summary>For a file that stays in level 0 until it is compacted. Every lookup probes its filter, which is pinned in memory anyway
+    /// and much faster in one piece than partitioned.</summary>
+    public SortedFileWriter CreateLevelZeroWriter() => new(_levelZeroOptions);
+
     /// <summary>Moves sorted files in, all or none.</summary>
     public void Ingest(string[] files)
     {
@@ -167,6 +175,7 @@ internal sealed unsafe class Database : IDisposable
         _readingFiles.Dispose();
         _options.Dispose();
         _plainOptions.Dispose();
+        _levelZeroOptions.Dispose();
         Cache.Dispose();
     }
 
