@@ -9,8 +9,8 @@ public sealed class MemoryGovernor
 {
     private const long Megabyte = 1024 * 1024;
 
-    /// <summary>Covers what is allocated between two checks, and by the collection itself.</summary>
-    private const long MarginBytes = 16 * Megabyte;
+    /// <summary>Covers what is allocated between two checks, by the collection itself, and meanwhile by the threads of the store.</summary>
+    private const long MarginBytes = 24 * Megabyte;
 
     /// <summary>The room for garbage after a collection; at least half of the live heap, so that the cost per byte is constant.</summary>
     private const long GarbageBytesMin = 24 * Megabyte;
