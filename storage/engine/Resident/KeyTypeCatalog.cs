@@ -123,27 +123,6 @@ public sealed class KeyTypeCatalog
     /// <summary>The type a kind belongs to, or null.</summary>
     internal KeyType? TypeOf(byte tag) => _typeOfTag[tag];
 
-    /// <summary>The type that a key shows, or null when it has no content: of several that concurrent writes made, the first
-    /// in order masks the others.</summary>
-    internal KeyType? TypeOf(KeyEntry entry)
-    {
-        if (entry.Value.IsVisible)
-        {
-            return Single;
-        }
-
-        // Any element tells of its type, not only those that are counted: of a stream deleted on one node and added to on
-        // another, entries are left without a head.
-        KeyType? first = null;
-        for (int i = 0; i < entry.Elements?.Counts.Kinds; i++)
-        {
-            (byte tag, long count) = entry.Elements.Counts[i];
-            first = count > 0 ? Shown(first, tag) : first;
-        }
-
-        return first;
-    }
-
     /// <summary>Which type a collection shows that has an element with a tag besides those of some type.</summary>
     internal KeyType? Shown(KeyType? other, byte tag) =>
         !_isDerived[tag] && _typeOfTag[tag] is { } type && !(other?.Order <= type.Order) ? type : other;
