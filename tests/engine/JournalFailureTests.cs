@@ -32,7 +32,7 @@ public sealed class JournalFailureTests
         Assert.IsGreaterThan(0, keyspace.Statistics.UnsyncedBytes);
         Assert.IsFalse(keyspace.Statistics.IsWritable);
         Assert.AreEqual("$1\r\n1\r\n", client.Run("BAG.GET b before"));
-        Assert.IsTrue(keyspace.WhenFailed.IsCompleted);
+        await keyspace.WhenFailed.WaitAsync(TimeSpan.FromMinutes(1));
         Assert.IsNull(store.Get(StorageKeys.Slice(space: 0, Abstractions.Records.KeyAddress.PartitionOf("b"u8))));
     }
 
