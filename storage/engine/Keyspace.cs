@@ -98,7 +98,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             LargeKeys = new LargeKeyLimits(options.LargeKeyRecords),
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
-        _data.Packing.IsEager = options.StagesEagerly;
+        _data.Packing.IsEager = options.PacksEagerly;
         var counts = new CallCounts();
         _reader = new ColdReader(_data, store, counts, options.ReaderThreads, options.RunsInline, logger);
         _learner = new StoredKeyLearner(_data, store, options.RunsInline, logger);

@@ -99,7 +99,7 @@ public sealed class KeyspaceOptions
     internal bool RunsInline { get; init; }
 
     /// <summary>Whether every write packs the keys of earlier ones, so that tests with few keys meet dirty blocks.</summary>
-    internal bool StagesEagerly { get; init; }
+    internal bool PacksEagerly { get; init; }
 
     /// <summary>The partitions that may have keys. A simulation in which they move takes few.</summary>
     internal Abstractions.Cluster.PartitionSet Partitions { get; init; } = Abstractions.Cluster.PartitionSet.All;

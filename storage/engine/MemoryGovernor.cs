@@ -121,7 +121,7 @@ public sealed class MemoryGovernor
     /// <summary>Subjects a keyspace to the ceiling.</summary>
     /// <param name="keyspace">The keyspace.</param>
     public void Attach(Keyspace keyspace) => Attach(
-        () => (keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes), keyspace.Data.AwakeBytes),
+        () => (keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes), keyspace.Data.EntryBytes),
         bytes => keyspace.Data.Memory.Ceiling = bytes);
 
     /// <summary>Neither function may take a lock.</summary>

@@ -18,16 +18,16 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
 {
     /// <summary>New keys that have gone to rest from which on it is worth its while: about 10 MB. What the others left
     /// is room for what is woken next.</summary>
-    private const long RestedMin = 20_000;
+    private const long PackCountMin = 20_000;
 
     /// <summary>The same for large collections, which have to have grown or shrunk by a quarter besides.</summary>
     private const long GrowthBytesMin = 2L * 1024 * 1024;
 
     /// <summary>What is alive on the heap may take so much: a collection moves all of it.</summary>
-    private const long AwakeBytesMax = 128L * 1024 * 1024;
+    private const long EntryBytesMax = 128L * 1024 * 1024;
 
     /// <summary>And so many keys: it looks at each.</summary>
-    private const long AwakeKeysMax = 150_000;
+    private const long EntriesMax = 150_000;
 
     /// <summary>Resident data has shrunk when it is this far, and a quarter, below its peak.</summary>
     private const long ShrinkBytesMin = 16L * 1024 * 1024;
@@ -37,8 +37,8 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>Memory that has not been needed again for this long is returned even by a busy node.</summary>
     private static readonly TimeSpan ShrunkFor = TimeSpan.FromSeconds(45);
 
-    private long _rested;
-    private long _awakeBytes;
+    private long _packCount;
+    private long _entryBytes;
     private long _peakBytes;
     private long _nearPeakAt = time.GetTimestamp();
     private long _seen;
@@ -46,11 +46,11 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
 
     /// <summary>Whether there is something to collect.</summary>
     public bool IsDue => IsHeapSmall &&
-        (data.Rested - _rested >= RestedMin || Math.Abs(data.AwakeBytes - _awakeBytes) >= Math.Max(GrowthBytesMin, data.AwakeBytes / 4));
+        (data.PackCount - _packCount >= PackCountMin || Math.Abs(data.EntryBytes - _entryBytes) >= Math.Max(GrowthBytesMin, data.EntryBytes / 4));
 
     private long ResidentBytes => data.Shards.Sum(static shard => shard.ResidentBytes);
 
-    private bool IsHeapSmall => data.AwakeBytes <= AwakeBytesMax && data.Shards.Sum(static shard => shard.Table.Count) <= AwakeKeysMax;
+    private bool IsHeapSmall => data.EntryBytes <= EntryBytesMax && data.Shards.Sum(static shard => shard.Table.Count) <= EntriesMax;
 
     /// <summary>Collects if there is much, and nobody has done anything for a moment.</summary>
     public void Look()
@@ -82,7 +82,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
 
     private void Collect()
     {
-        (_rested, _awakeBytes, _peakBytes) = (data.Rested, data.AwakeBytes, ResidentBytes);
+        (_packCount, _entryBytes, _peakBytes) = (data.PackCount, data.EntryBytes, ResidentBytes);
         if (IsHeapSmall)
         {
             data.Room.GiveBack();

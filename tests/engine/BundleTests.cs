@@ -16,7 +16,7 @@ public sealed class BundleTests
     [TestMethod]
     public async Task Collection_ThatGrowsAndShrinks_IsInOneFormAtATime()
     {
-        await using KeyspaceRunner runner = Open(stagesEagerly: false);
+        await using KeyspaceRunner runner = Open(packsEagerly: false);
         (string Command, int Rows)[] steps =
             [("HSET k a 1 b 2", 1), ("HSET k c 3 d 4 e 5", 6), ("HDEL k a b", 1), ("EXPIRE k 100", 1), ("DEL k", 0)];
         foreach ((string command, int rows) in steps)
@@ -32,9 +32,9 @@ public sealed class BundleTests
     [DataRow(2, false)]
     [DataRow(3, true)]
     [DataRow(4, true)]
-    public async Task Hash_ChangedWhileTheStoreRefusesOrWaits_IsReadBackAsItWas(int seed, bool stagesEagerly)
+    public async Task Hash_ChangedWhileTheStoreRefusesOrWaits_IsReadBackAsItWas(int seed, bool packsEagerly)
     {
-        await using KeyspaceRunner runner = Open(stagesEagerly);
+        await using KeyspaceRunner runner = Open(packsEagerly);
         var random = new Random(seed);
         var model = new Dictionary<string, string>();
         var store = (SortedStore)runner.Store;
@@ -70,8 +70,8 @@ public sealed class BundleTests
         Assert.AreEqual(0, CountRecords(store));
     }
 
-    private static KeyspaceRunner Open(bool stagesEagerly) => new(
-        new RunnerSettings(Shards: 1, ResidentElementsMax: BundledMax, StagesEagerly: stagesEagerly), new SortedStore(),
+    private static KeyspaceRunner Open(bool packsEagerly) => new(
+        new RunnerSettings(Shards: 1, ResidentElementsMax: BundledMax, PacksEagerly: packsEagerly), new SortedStore(),
         new HashesModule(), new KeysModule());
 
     private static void Change(KeyspaceRunner runner, Dictionary<string, string> model, Random random)
@@ -100,7 +100,7 @@ public sealed class BundleTests
             }
         }
 
-        // Stages what was written.
+        // Packs what was written.
         runner.Run("DEL other");
     }
 

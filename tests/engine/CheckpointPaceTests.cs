@@ -18,7 +18,7 @@ public sealed class CheckpointPaceTests
     public async Task Checkpoint_BesideACommandEachSecond_ComesAfter(int largeWrites, string command, int expectedSeconds)
     {
         await using var runner = new KeyspaceRunner(
-            new RunnerSettings(Shards: 1, StagesEagerly: true, CheckpointIntervalUnderLoad: TimeSpan.FromSeconds(30)),
+            new RunnerSettings(Shards: 1, PacksEagerly: true, CheckpointIntervalUnderLoad: TimeSpan.FromSeconds(30)),
             new SortedStore(), new StringsModule());
         long before = runner.Keyspace.Statistics.Checkpoints;
         for (int i = 0; i < largeWrites; i++)

@@ -14,7 +14,7 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class DirtyBlockTests : IAsyncDisposable
 {
     private readonly KeyspaceRunner _runner = new(
-        new RunnerSettings(Shards: 1, ResidentElementsMax: 2, ScrubRecordsPerSecond: 1000, StagesEagerly: true), new SortedStore(),
+        new RunnerSettings(Shards: 1, ResidentElementsMax: 2, ScrubRecordsPerSecond: 1000, PacksEagerly: true), new SortedStore(),
         new StringsModule(), new HashesModule(), new KeysModule(), new FlushModule());
 
     private Shard Shard => _runner.Keyspace.Data.Shards[0];
@@ -67,7 +67,7 @@ public sealed class DirtyBlockTests : IAsyncDisposable
             WriteAndPack($"SET {{same}}{i} 1");
             await Assert.ThrowsExactlyAsync<StorageException>(() => _runner.Keyspace.CheckpointAsync());
             _runner.Keyspace.Data.Memory.DropClean();
-            Assert.AreEqual(i + 1, Shard.RestingKeys);
+            Assert.AreEqual(i + 1, Shard.PackedKeys);
         }
 
         Store.FailsCommits = false;

@@ -55,8 +55,8 @@ public sealed class KeyTableTests : IAsyncDisposable
                 Data.Memory.DropClean();
             }
 
-            Assert.AreEqual(model.Count, Shard.Table.Counts.Cold + Shard.RestingKeys + Shard.Table.LiveEntries().Count(static entry => entry.IsCounted));
-            Assert.AreEqual(Shard.Resting.Bytes + Shard.Table.LiveEntries().Sum(static entry => entry.Cost), Shard.ResidentBytes);
+            Assert.AreEqual(model.Count, Shard.Table.Counts.Cold + Shard.PackedKeys + Shard.Table.LiveEntries().Count(static entry => entry.IsCounted));
+            Assert.AreEqual(Shard.Blocks.Bytes + Shard.Table.LiveEntries().Sum(static entry => entry.Cost), Shard.ResidentBytes);
         }
 
         store.FailsCommits = false;
@@ -144,11 +144,11 @@ public sealed class KeyTableTests : IAsyncDisposable
         KeyEntry entry = Shard.Table.Entries[0];
         Shard.Detach(0, Partition);
         Assert.AreEqual((true, 0, 0, 0), (entry.IsDropped, Shard.ResidentKeys, Shard.ResidentBytes, Data.DirtyKeys));
-        Assert.IsGreaterThan(0, Shard.Resting.Bytes);
+        Assert.IsGreaterThan(0, Shard.Blocks.Bytes);
 
         _runner.Run("SET {t}1 new");
         Data.Packing.PackIdle(0);
-        Assert.AreEqual(Shard.ResidentBytes, Shard.Resting.Bytes + Shard.Table.Entries.ToArray().Sum(static left => left.Cost));
+        Assert.AreEqual(Shard.ResidentBytes, Shard.Blocks.Bytes + Shard.Table.Entries.ToArray().Sum(static left => left.Cost));
         Assert.AreEqual((0, 1), (Shard.Deadlines.Count, Shard.Table.Slices.Count));
         Assert.AreEqual("*2\r\n$3\r\nnew\r\n$-1\r\n", _runner.Run("MGET {t}1 {t}2"));
     }

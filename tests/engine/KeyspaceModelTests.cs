@@ -26,14 +26,14 @@ public sealed class KeyspaceModelTests
     [DataRow(7, 1 << 30, 4096, true)]
     [DataRow(8, 4 * 1024, 2, true)]
     public async Task Keyspace_RandomHistory_AnswersLikeADictionary(
-        int seed, int memoryMax, int residentElementsMax, bool stagesEagerly = false)
+        int seed, int memoryMax, int residentElementsMax, bool packsEagerly = false)
     {
         var settings = new RunnerSettings(
             Shards: 1 + (seed % 3),
             memoryMax,
             SegmentBytes: 64 * 1024,
             ResidentElementsMax: residentElementsMax,
-            StagesEagerly: stagesEagerly);
+            PacksEagerly: packsEagerly);
         await using var runner = new KeyspaceRunner(
             settings,
             new SortedStore(),

@@ -21,7 +21,7 @@ public sealed class RestTests : IAsyncDisposable
         new RunnerSettings(), new SortedStore(), new StringsModule(), new ListsModule(), new StreamsModule(),
         new HashesModule(), new SetsModule(), new ZsetsModule(), new KeysModule(), new FlushModule());
 
-    private int Resting => _runner.Keyspace.Data.Shards.Sum(shard => shard.RestingKeys);
+    private int Blocks => _runner.Keyspace.Data.Shards.Sum(shard => shard.PackedKeys);
 
     private int Awake => _runner.Keyspace.Data.Shards.Sum(shard => shard.Table.Count);
 
@@ -47,13 +47,13 @@ public sealed class RestTests : IAsyncDisposable
     {
         _runner.Run(write);
         await _runner.Keyspace.CheckpointAsync();
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
         Assert.AreEqual(expected, _runner.Run(read));
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
         Assert.AreEqual(":1\r\n", _runner.Run("DBSIZE"));
         Assert.AreEqual("$1\r\nk\r\n", _runner.Run("RANDOMKEY"));
         Assert.AreEqual("*1\r\n$1\r\nk\r\n", _runner.Run("KEYS *"));
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
     }
 
     [TestMethod]
@@ -83,7 +83,7 @@ public sealed class RestTests : IAsyncDisposable
     {
         _runner.Run(write);
         await _runner.Keyspace.CheckpointAsync();
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
         Assert.IsLessThanOrEqualTo(bytesMax, _runner.Keyspace.Statistics.ResidentBytes);
     }
 
@@ -93,7 +93,7 @@ public sealed class RestTests : IAsyncDisposable
         _runner.Run("INCR k");
         _runner.Run("EXPIRE k 100");
         await _runner.Keyspace.CheckpointAsync();
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
         Assert.AreEqual("$1\r\n1\r\n", _runner.Run("GET k"));
         Assert.AreEqual(":2\r\n", _runner.Run("INCR k"));
         Assert.AreEqual(":100\r\n", _runner.Run("TTL k"));
@@ -105,10 +105,10 @@ public sealed class RestTests : IAsyncDisposable
         _runner.Run("RPUSH k a b");
         await _runner.Keyspace.CheckpointAsync();
         Assert.AreEqual(":3\r\n", _runner.Run("RPUSH k c"));
-        Assert.AreEqual((0, 1), (Resting, Awake));
+        Assert.AreEqual((0, 1), (Blocks, Awake));
         _runner.Advance(61_000);
         _runner.Keyspace.Data.Packing.PackIdle(_runner.Now / 1000);
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
         await _runner.Keyspace.CheckpointAsync();
         await _runner.CrashAsync();
         Assert.AreEqual(":3\r\n", _runner.Run("LLEN k"));
@@ -120,10 +120,10 @@ public sealed class RestTests : IAsyncDisposable
         _runner.Run("SET k v");
         await _runner.Keyspace.CheckpointAsync();
         Assert.AreEqual("$-1\r\n", _runner.Run("SET k w NX"));
-        Assert.AreEqual((0, 1), (Resting, Awake));
+        Assert.AreEqual((0, 1), (Blocks, Awake));
         _runner.Advance(61_000);
         await _runner.Keyspace.TickAsync();
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
         Assert.AreEqual("$1\r\nv\r\n", _runner.Run("GET k"));
     }
 
@@ -134,7 +134,7 @@ public sealed class RestTests : IAsyncDisposable
         _runner.Run("RPUSH l a");
         _runner.Run("PEXPIRE l 1000");
         await _runner.Keyspace.CheckpointAsync();
-        Assert.AreEqual((2, 0), (Resting, Awake));
+        Assert.AreEqual((2, 0), (Blocks, Awake));
         _runner.Advance(1_001);
         Assert.AreEqual("$-1\r\n", _runner.Run("GET k"));
         _runner.TakeEvents();
@@ -142,7 +142,7 @@ public sealed class RestTests : IAsyncDisposable
         await _runner.Keyspace.TickAsync();
         Assert.AreEqual(":0\r\n", _runner.Run("DBSIZE"));
         await _runner.Keyspace.CheckpointAsync();
-        Assert.AreEqual((0, 0), (Resting, Awake));
+        Assert.AreEqual((0, 0), (Blocks, Awake));
     }
 
     [TestMethod]
@@ -157,7 +157,7 @@ public sealed class RestTests : IAsyncDisposable
         Assert.AreEqual(":10\r\n", _runner.Run("OBJECT IDLETIME k"));
         Assert.AreEqual(":1\r\n", _runner.Run("TOUCH k"));
         Assert.AreEqual(":0\r\n", _runner.Run("OBJECT IDLETIME k"));
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
     }
 
     [TestMethod]
@@ -184,7 +184,7 @@ public sealed class RestTests : IAsyncDisposable
         Assert.AreEqual(Keys / 2, _runner.Keyspace.Statistics.ResidentKeys);
         foreach (Shard shard in _runner.Keyspace.Data.Shards)
         {
-            Assert.AreEqual(shard.Resting.Bytes, shard.ResidentBytes);
+            Assert.AreEqual(shard.Blocks.Bytes, shard.ResidentBytes);
         }
 
         _runner.Run("FLUSHALL");
@@ -222,7 +222,7 @@ public sealed class RestTests : IAsyncDisposable
         written.WrittenThrough = new Stamp(written.WrittenThrough.Value + (ulong)later);
         Stamp expected = written.WrittenThrough;
         await _runner.Keyspace.CheckpointAsync();
-        Assert.AreEqual((1, 0), (Resting, Awake));
+        Assert.AreEqual((1, 0), (Blocks, Awake));
         Assert.AreEqual(expected, Find().WrittenThrough);
         Assert.AreNotSame(written, Find());
     }
@@ -254,7 +254,7 @@ public sealed class RestTests : IAsyncDisposable
             if (step % 50 == 0)
             {
                 await _runner.Keyspace.CheckpointAsync();
-                rested = Math.Max(rested, Resting);
+                rested = Math.Max(rested, Blocks);
             }
         }
 

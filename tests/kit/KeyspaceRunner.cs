@@ -164,7 +164,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             CheckpointInterval = TimeSpan.FromSeconds(1),
             CheckpointIntervalUnderLoad = _settings.CheckpointIntervalUnderLoad,
             BackgroundWork = _settings.HasTimers,
-            StagesEagerly = _settings.StagesEagerly,
+            PacksEagerly = _settings.PacksEagerly,
             ReaderThreads = _settings.ReaderThreads,
             LargeKeyRecords = _settings.LargeKeyRecords,
             RangeTombstoneElements = _settings.RangeTombstoneElements,
@@ -231,7 +231,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
 /// <param name="RetainBytes">Journal kept for peers.</param>
 /// <param name="ScrubRecordsPerSecond">Records whose digests are checked in a second.</param>
 /// <param name="HasTimers">Whether background work goes by the clock, not by <see cref="Keyspace.TickAsync"/>.</param>
-/// <param name="StagesEagerly">Whether each write stages the small keys of those before it.</param>
+/// <param name="PacksEagerly">Whether each write packs the small keys of those before it.</param>
 /// <param name="CheckpointIntervalUnderLoad">How long checkpoints wait while much is written; else a second.</param>
 /// <param name="ReaderThreads">Threads that read from the store.</param>
 public sealed record RunnerSettings(
@@ -244,7 +244,7 @@ public sealed record RunnerSettings(
     long RetainBytes = 1L << 30,
     int ScrubRecordsPerSecond = 0,
     bool HasTimers = false,
-    bool StagesEagerly = false,
+    bool PacksEagerly = false,
     TimeSpan CheckpointIntervalUnderLoad = default,
     int ReaderThreads = 4)
 {

@@ -206,7 +206,7 @@ internal static class NodeChecks
         var all = new List<KeyEntry>();
         lock (shard.Lock)
         {
-            shard.Table.Slices.ForEach(shard.WakeAll);
+            shard.Table.Slices.ForEach(shard.UnpackAll);
             all.AddRange(shard.Table.LiveEntries());
             foreach (KeyEntry entry in all)
             {

@@ -133,7 +133,7 @@ internal sealed class SimulatedNode : IDisposable
             RunsInline = true,
             LargeKeyRecords = _options.LargeKeyRecords,
             RangeTombstoneElements = _options.RangeTombstoneElements,
-            StagesEagerly = Number % 2 == 0,
+            PacksEagerly = Number % 2 == 0,
             Cluster = cluster,
             EventSink = (_, name, key) => Notifications.Add((System.Text.Encoding.Latin1.GetString(key), name)),
             Partitions = _options.Ownership.Partitions,

@@ -83,7 +83,7 @@ internal sealed class BlockWriter(KeyRows rows)
         }
         else
         {
-            RestingForm.SetDeadlineStored(shard.Resting.At(slot.Place), isStored: false);
+            KeyBlock.SetDeadlineStored(shard.Blocks.At(slot.Place), isStored: false);
             shard.SetBlockDirty(slot, isDirty: true);
             shard.QueuePartition(slot.Index.Partition);
         }
@@ -96,7 +96,7 @@ internal sealed class BlockWriter(KeyRows rows)
         {
             if ((marks[at] & (SlotMarks.Dirty | SlotMarks.Entry)) == SlotMarks.Dirty)
             {
-                shard.Resting.Fetch(page.Places[at], lines: 3);
+                shard.Blocks.Fetch(page.Places[at], lines: 3);
             }
         }
 
@@ -114,9 +114,9 @@ internal sealed class BlockWriter(KeyRows rows)
                 continue;
             }
 
-            Span<byte> block = shard.Resting.At(slot.Place);
-            rows.WriteBlock(shard.Resting.HashOf(block), block);
-            RestingForm.SetDeadlineStored(block, isStored: true);
+            Span<byte> block = shard.Blocks.At(slot.Place);
+            rows.WriteBlock(shard.Blocks.HashOf(block), block);
+            KeyBlock.SetDeadlineStored(block, isStored: true);
             shard.SetBlockDirty(slot, isDirty: false);
             marks[at] = SlotMarks.Flushing;
         }

@@ -283,10 +283,10 @@ internal sealed class Checkpointer
         {
             shard.Drop(entry);
         }
-        else if (!taken.IsNew || entry.IsDirty || !shard.TryRest(entry))
+        else if (!taken.IsNew || entry.IsDirty || !shard.TryPack(entry))
         {
             // A key that is written again may be written often.
-            shard.RestLater(entry);
+            shard.PackLater(entry);
         }
     }
 

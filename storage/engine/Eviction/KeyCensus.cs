@@ -30,7 +30,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
         for (int at = 0; at < page.Count && data.Ledger == ledger; at++)
         {
             var slot = new KeySlot(index, page, at);
-            KeyEntry entry = shard.Table.EntryAt(slot) ?? shard.Resting.Copy(shard.Table.HashAt(slot), slot.Block);
+            KeyEntry entry = shard.Table.EntryAt(slot) ?? shard.Blocks.Copy(shard.Table.HashAt(slot), slot.Block);
             ledger.Enter(entry, now - (entry.LastUsedSeconds * 1000L));
         }
     }

@@ -7,7 +7,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
 
-/// <summary>The keys that a call opens: awake, at rest, glanced at or absent. Their use is noted for eviction and statistics.
+/// <summary>The keys that a call opens: entries, blocks, glanced at or absent. Their use is noted for eviction and statistics.
 /// </summary>
 internal sealed class CallKeys(
     EngineCall call, KeyspaceData data, CausalContext context, CallLeases leases, CallExpiry expiry, Random random)
@@ -23,8 +23,8 @@ internal sealed class CallKeys(
     private byte[]? _glancedValue;
     private int _absentUsed;
 
-    /// <summary>Those that are read where they rest.</summary>
-    public RestingReads Resting { get; } = new();
+    /// <summary>Those that are read from their blocks.</summary>
+    public BlockReads Blocks { get; } = new();
 
     /// <summary>Whether the running command leaves idle times and frequencies as they are.</summary>
     public bool NoTouch { get; set; }
@@ -39,7 +39,7 @@ internal sealed class CallKeys(
     public void Begin(bool noTouch)
     {
         (NoTouch, Hits, Misses, _absentUsed) = (noTouch, 0, 0, 0);
-        Resting.Clear();
+        Blocks.Clear();
     }
 
     /// <summary>Finds a key wherever it is in memory, or notes from where it has to be brought.</summary>
@@ -69,7 +69,7 @@ internal sealed class CallKeys(
         }
 
         KeySlot slot = shard.Table.Locate(hash, key.Name);
-        KeyEntry? entry = slot.Block != 0 ? OpenResting(shard, hash, slot) : shard.Table.EntryAt(slot);
+        KeyEntry? entry = slot.Block != 0 ? OpenBlock(shard, hash, slot) : shard.Table.EntryAt(slot);
         if (entry is null && call.Direct.IsActive && shard.IsCold(hash, key.Name))
         {
             entry = call.Direct.ReadKey(key, isReadOnly || call.IsReading);
@@ -175,8 +175,8 @@ internal sealed class CallKeys(
             return call.Names.In(((AbsentKey)key.Handle).Space, key.Name).ToArray();
         }
 
-        return Resting.BlockOf(entry) is not 0 and uint block
-            ? RestingForm.NameIn(data.ShardOf(entry.Partition).Resting.At(block)).ToArray()
+        return Blocks.BlockOf(entry) is not 0 and uint block
+            ? KeyBlock.NameIn(data.ShardOf(entry.Partition).Blocks.At(block)).ToArray()
             : entry.Name;
     }
 
@@ -194,9 +194,9 @@ internal sealed class CallKeys(
             Mark(ledger, entry.Partition, entry.Hash, ledger.Marks.OfIdleTime(idleMilliseconds));
         }
 
-        if (Resting.BlockOf(entry) is not 0 and uint block)
+        if (Blocks.BlockOf(entry) is not 0 and uint block)
         {
-            RestingForm.SetLastUsed(data.ShardOf(entry.Partition).Resting.At(block), entry.LastUsedSeconds);
+            KeyBlock.SetLastUsed(data.ShardOf(entry.Partition).Blocks.At(block), entry.LastUsedSeconds);
         }
     }
 
@@ -287,26 +287,26 @@ internal sealed class CallKeys(
         return absent;
     }
 
-    /// <summary>Opens a key at rest. It is woken unless the command only reads, and time has not come for it.</summary>
-    private KeyEntry OpenResting(Shard shard, ulong hash, in KeySlot slot)
+    /// <summary>Opens a packed key. It is unpacked if the command writes, or if it has expired.</summary>
+    private KeyEntry OpenBlock(Shard shard, ulong hash, in KeySlot slot)
     {
         uint block = slot.Place;
-        Span<byte> bytes = shard.Resting.At(block);
-        if (!call.IsReading || RestingForm.DeadlineIn(bytes) <= call.Now)
+        Span<byte> bytes = shard.Blocks.At(block);
+        if (!call.IsReading || KeyBlock.DeadlineIn(bytes) <= call.Now)
         {
-            return shard.Wake(hash, slot);
+            return shard.Unpack(hash, slot);
         }
 
-        if (!RestingForm.IsUsed(bytes))
+        if (!KeyBlock.IsUsed(bytes))
         {
-            RestingForm.SetUsed(bytes, isUsed: true);
+            KeyBlock.SetUsed(bytes, isUsed: true);
         }
 
-        KeyEntry entry = Resting.Open(shard.Resting, hash, block);
+        KeyEntry entry = Blocks.Open(shard.Blocks, hash, block);
         uint seconds = (uint)(call.Now / 1000);
         if (!NoTouch && entry.LastUsedSeconds != seconds)
         {
-            RestingForm.SetLastUsed(bytes, seconds);
+            KeyBlock.SetLastUsed(bytes, seconds);
         }
 
         return entry;

@@ -371,7 +371,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _isFirstStep = false;
         _began = _kept = Save();
         _depth++;
-        int resting = Keys.Resting.Count;
+        int resting = Keys.Blocks.Count;
         int mark = writer.Length;
         (long step, int hits, int misses) = (_repeated.Step++, Keys.Hits, Keys.Misses);
 
@@ -407,7 +407,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         }
 
         _depth--;
-        Keys.Resting.Count = resting;
+        Keys.Blocks.Count = resting;
         (_began, _kept, _readOnly, Keys.NoTouch) = (began, Save(), readOnly, noTouch);
         _elements.AreValuesRead = areValuesRead;
         if (isDone && session.TracksReads)
@@ -666,10 +666,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         if (Seen(key) is { Value: { Payload: byte[] payload, Patched: null } } entry)
         {
             derived.CopyTo(payload.AsSpan(0, entry.Value.Length)[at..]);
-            if (Keys.Resting.BlockOf(entry) is not 0 and uint block &&
-                _data.ShardOf(entry.Partition).Resting.At(block) is var bytes && RestingForm.IsPlain(bytes))
+            if (Keys.Blocks.BlockOf(entry) is not 0 and uint block &&
+                _data.ShardOf(entry.Partition).Blocks.At(block) is var bytes && KeyBlock.IsPlain(bytes))
             {
-                derived.CopyTo(RestingForm.PayloadIn(bytes, entry.Value.Length)[at..]);
+                derived.CopyTo(KeyBlock.PayloadIn(bytes, entry.Value.Length)[at..]);
             }
         }
     }
@@ -931,7 +931,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return 0;
         }
 
-        if (entry.Elements is { } elements && Keys.Resting.BlockOf(entry) != 0)
+        if (entry.Elements is { } elements && Keys.Blocks.BlockOf(entry) != 0)
         {
             elements.DigestSum = new RecordDigests(_types).SumOf(entry);
         }
@@ -962,7 +962,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         KeyEntry? entry = Find(key);
         return entry is null ? 0
-            : Keys.Resting.BlockOf(entry) is not 0 and uint block ? _data.ShardOf(entry.Partition).Resting.CostOf(block)
+            : Keys.Blocks.BlockOf(entry) is not 0 and uint block ? _data.ShardOf(entry.Partition).Blocks.CostOf(block)
             : entry.Elements is not null ? KeySizes.Of(_types, entry)
             : entry.Cost;
     }

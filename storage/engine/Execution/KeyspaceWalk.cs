@@ -25,8 +25,8 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     private const int SliceKeys = 32;
 
     private readonly List<FoundKey> _found = [];
-    private readonly List<KeyEntry> _awake = [];
-    private readonly List<(ulong Hash, uint Block)> _resting = [];
+    private readonly List<KeyEntry> _entries = [];
+    private readonly List<(ulong Hash, uint Block)> _blocks = [];
     private readonly Dictionary<ushort, int> _uncounted = [];
 
     /// <summary>Visits about <paramref name="count"/> keys, or names the page to wait for. A large count is served in
@@ -171,7 +171,7 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
             from = to;
         }
 
-        _awake.Clear();
+        _entries.Clear();
         return from;
     }
 
@@ -179,11 +179,11 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <returns>The hash before which they are complete.</returns>
     private ulong Collect(Shard shard, int space, ulong from, ulong to)
     {
-        _awake.Clear();
-        _resting.Clear();
-        to = Math.Min(to, shard.Table.Collect(space, from, _awake, _resting));
-        _awake.RemoveAll(entry => entry.Hash >= to);
-        _resting.RemoveAll(key => key.Hash >= to);
+        _entries.Clear();
+        _blocks.Clear();
+        to = Math.Min(to, shard.Table.Collect(space, from, _entries, _blocks));
+        _entries.RemoveAll(entry => entry.Hash >= to);
+        _blocks.RemoveAll(key => key.Hash >= to);
         return to;
     }
 
@@ -191,8 +191,8 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <returns>How many others there were.</returns>
     private int AddLive(Shard shard, Moment now)
     {
-        int all = _found.Count + _awake.Count + _resting.Count;
-        foreach (KeyEntry entry in _awake)
+        int all = _found.Count + _entries.Count + _blocks.Count;
+        foreach (KeyEntry entry in _entries)
         {
             if (entry.HasContent && !now.IsPast(entry.Deadline) && !entry.IsAllDue(now))
             {
@@ -200,12 +200,12 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
             }
         }
 
-        foreach ((ulong hash, uint block) in _resting)
+        foreach ((ulong hash, uint block) in _blocks)
         {
-            ReadOnlySpan<byte> bytes = shard.Resting.At(block);
-            if (!now.IsPast(RestingForm.DeadlineIn(bytes)))
+            ReadOnlySpan<byte> bytes = shard.Blocks.At(block);
+            if (!now.IsPast(KeyBlock.DeadlineIn(bytes)))
             {
-                _found.Add(new FoundKey(hash, data.Types.TypeOfOrder(RestingForm.TypeIn(bytes))!, Name: null, shard.Resting, block));
+                _found.Add(new FoundKey(hash, data.Types.TypeOfOrder(KeyBlock.TypeIn(bytes))!, Name: null, shard.Blocks, block));
             }
         }
 
@@ -234,12 +234,12 @@ internal sealed class KeyspaceWalk(KeyspaceData data, Presence presence, KeyRead
     /// <summary>A key that a walk has come to.</summary>
     /// <param name="Hash">Its place in the order.</param>
     /// <param name="Type">What it shows.</param>
-    /// <param name="Name">Its name, unless it is at rest.</param>
-    /// <param name="Resting">Where it is then.</param>
+    /// <param name="Name">Its name, unless it is packed.</param>
+    /// <param name="Blocks">Where it is then.</param>
     /// <param name="Block">And which.</param>
     private readonly record struct FoundKey(
-        ulong Hash, KeyType Type, byte[]? Name, RestingKeys? Resting = null, uint Block = 0)
+        ulong Hash, KeyType Type, byte[]? Name, KeyBlocks? Blocks = null, uint Block = 0)
     {
-        public byte[] ReadName() => Name ?? RestingForm.NameIn(Resting!.At(Block)).ToArray();
+        public byte[] ReadName() => Name ?? KeyBlock.NameIn(Blocks!.At(Block)).ToArray();
     }
 }

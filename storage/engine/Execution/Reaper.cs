@@ -122,7 +122,7 @@ internal sealed class Reaper(
 
         bool isDue = shard.BlockDeadlines.TryTakeDue(now, out ulong hash);
         KeySlot slot = isDue ? shard.Table.Locate(hash) : default;
-        entry = slot.Block != 0 && RestingForm.DeadlineIn(shard.Resting.At(slot.Block)) <= now ? shard.Wake(hash, slot) : null;
+        entry = slot.Block != 0 && KeyBlock.DeadlineIn(shard.Blocks.At(slot.Block)) <= now ? shard.Unpack(hash, slot) : null;
         return isDue;
     }
 

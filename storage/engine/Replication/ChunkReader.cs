@@ -65,7 +65,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         try
         {
             // A key that takes several chunks is not read anew for each.
-            KeyEntry? entry = (from.Length == 0 ? reader.CopyAsleep(partition, name) : null) ?? reader.Bring(partition, name, supplies);
+            KeyEntry? entry = (from.Length == 0 ? reader.CopyWithoutLoading(partition, name) : null) ?? reader.Bring(partition, name, supplies);
             if (readsAhead && entry?.Elements is { IsPaged: true })
             {
                 preload = new Preload(data, reader);

@@ -5,7 +5,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
 
-/// <summary>Writes and checks the answers to glances, on any thread. Keys at rest rest on, and no disk or script is waited for.
+/// <summary>Writes and checks the answers to glances, on any thread. Packed keys stay packed, and no disk or script is waited for.
 /// </summary>
 internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
 {
@@ -100,14 +100,14 @@ internal sealed class GlancedRecords(KeyspaceData data, CausalContext context)
             return !shard.MayHaveCold(key.Hash);
         }
 
-        Span<byte> bytes = shard.Resting.At(block);
-        if (RestingForm.HasElements(bytes))
+        Span<byte> bytes = shard.Blocks.At(block);
+        if (KeyBlock.HasElements(bytes))
         {
             return false;
         }
 
-        RestingForm.SetUsed(bytes, isUsed: true);
-        state = RestingForm.ReadValue(bytes, out value);
+        KeyBlock.SetUsed(bytes, isUsed: true);
+        state = KeyBlock.ReadValue(bytes, out value);
         return true;
     }
 

@@ -226,9 +226,9 @@ internal sealed class PartitionSweeper(
         Shard shard = data.ShardOf(key.Partition);
         lock (shard.Lock)
         {
-            // One at rest that stays is not woken for that.
+            // Without unpacking it.
             uint? used = shard.Table.FindBlock(key.Hash, key.Name) is not 0 and uint block
-                ? RestingForm.LastUsedIn(shard.Resting.At(block))
+                ? KeyBlock.LastUsedIn(shard.Blocks.At(block))
                 : shard.Table.Find(key.Hash, key.Name)?.LastUsedSeconds;
             return (context.Times.Read().Now / 1000) - used <= kept / 1000;
         }

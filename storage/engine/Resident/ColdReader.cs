@@ -209,11 +209,11 @@ internal sealed class ColdReader : IDisposable
         }
     }
 
-    /// <summary>Copies a key that is at rest or only in the store. Memory stays as it is: who passes over a whole partition
+    /// <summary>Copies a key that is packed or only in the store. Memory stays as it is: who passes over a whole partition
     /// would else push out what clients use.</summary>
-    /// <returns>Null when it is awake, absent or larger than memory, or has changed meanwhile.</returns>
+    /// <returns>Null when it has an entry, is absent or larger than memory, or has changed meanwhile.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
-    public KeyEntry? CopyAsleep(ushort partition, ReadOnlySpan<byte> name)
+    public KeyEntry? CopyWithoutLoading(ushort partition, ReadOnlySpan<byte> name)
     {
         Shard shard = _data.ShardOf(partition);
         ulong hash = _data.HashOf(name);
@@ -227,7 +227,7 @@ internal sealed class ColdReader : IDisposable
 
             if (shard.Table.FindBlock(hash, name) is not 0 and uint block)
             {
-                return shard.Resting.Copy(hash, block);
+                return shard.Blocks.Copy(hash, block);
             }
 
             if (!shard.IsCold(hash, name))

@@ -72,7 +72,7 @@ internal sealed class KeyEntry : KeyHandle
     /// </summary>
     public bool IsHollow;
 
-    /// <summary>Listed in <see cref="Shard.Recent"/> or <see cref="Shard.Awake"/>.</summary>
+    /// <summary>Listed in <see cref="Shard.Recent"/> or <see cref="Shard.Hot"/>.</summary>
     public bool IsListed;
 
     /// <summary>Whether it no longer stands for its key, which was packed, unloaded or flushed.</summary>

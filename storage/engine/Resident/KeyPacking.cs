@@ -91,18 +91,18 @@ internal sealed class KeyPacking(KeyspaceData data)
         for (int left = StepKeys; shard.Recent.Count > keep && left > 0; left--)
         {
             KeyEntry entry = shard.Recent.Dequeue();
-            if (!entry.IsDropped && (IsHot(shard, entry) || !shard.TryRest(entry)))
+            if (!entry.IsDropped && (IsHot(shard, entry) || !shard.TryPack(entry)))
             {
-                shard.Awake.Add(entry);
-                shard.AwakeUsedSince = Math.Min(shard.AwakeUsedSince, entry.LastUsedSeconds);
+                shard.Hot.Add(entry);
+                shard.HotUsedSince = Math.Min(shard.HotUsedSince, entry.LastUsedSeconds);
             }
         }
 
         return shard.Recent.Count > keep;
     }
 
-    private bool IsHot(Shard shard, KeyEntry entry) => !IsEager && shard.Awake.Count < _hotEntriesMax &&
-        (shard.Awake.Count < _fewEntries || entry.Version > 2 || entry is { Version: > 0, Elements: { IsBundled: true, Tree.Count: >= CostlyRecords } });
+    private bool IsHot(Shard shard, KeyEntry entry) => !IsEager && shard.Hot.Count < _hotEntriesMax &&
+        (shard.Hot.Count < _fewEntries || entry.Version > 2 || entry is { Version: > 0, Elements: { IsBundled: true, Tree.Count: >= CostlyRecords } });
 
     private void PackIdle(Shard shard, long now)
     {
@@ -111,18 +111,18 @@ internal sealed class KeyPacking(KeyspaceData data)
         lock (shard.Lock)
         {
             // Each entry is a cache miss, so they are visited only if one may be due, or most have been dropped.
-            usedBefore = now - (shard.Awake.Count >= _hotEntriesMax ? IdleSecondsOfMany : IdleSeconds);
-            if (shard.AwakeUsedSince > usedBefore && shard.Awake.Count <= 2 * shard.Table.Counts.Entries)
+            usedBefore = now - (shard.Hot.Count >= _hotEntriesMax ? IdleSecondsOfMany : IdleSeconds);
+            if (shard.HotUsedSince > usedBefore && shard.Hot.Count <= 2 * shard.Table.Counts.Entries)
             {
                 return;
             }
 
-            (left, shard.AwakeUsedSince) = (shard.Awake.Count, uint.MaxValue);
+            (left, shard.HotUsedSince) = (shard.Hot.Count, uint.MaxValue);
         }
 
         Repeat(shard, int.MaxValue, () =>
         {
-            int end = Math.Min(left, shard.Awake.Count);
+            int end = Math.Min(left, shard.Hot.Count);
             left = Math.Max(0, end - StepKeys);
             PackIdle(shard, left, end, usedBefore);
             return left > 0;
@@ -131,23 +131,23 @@ internal sealed class KeyPacking(KeyspaceData data)
 
     private static void PackIdle(Shard shard, int from, int end, long usedBefore)
     {
-        List<KeyEntry> awake = shard.Awake;
+        List<KeyEntry> hot = shard.Hot;
         int kept = from;
         for (int i = from; i < end; i++)
         {
-            KeyEntry entry = awake[i];
+            KeyEntry entry = hot[i];
             if (!entry.IsDropped && entry.LastUsedSeconds > usedBefore)
             {
-                awake[kept++] = entry;
-                shard.AwakeUsedSince = Math.Min(shard.AwakeUsedSince, entry.LastUsedSeconds);
+                hot[kept++] = entry;
+                shard.HotUsedSince = Math.Min(shard.HotUsedSince, entry.LastUsedSeconds);
                 continue;
             }
 
             // One that cannot be packed is listed again by its next write or checkpoint.
             entry.IsListed = false;
-            shard.TryRest(entry);
+            shard.TryPack(entry);
         }
 
-        awake.RemoveRange(kept, end - kept);
+        hot.RemoveRange(kept, end - kept);
     }
 }

@@ -46,18 +46,18 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     /// <summary>Writes the head row and the deadline row of a packed key.</summary>
     public void WriteBlock(ulong hash, ReadOnlySpan<byte> block)
     {
-        ReadOnlySpan<byte> name = RestingForm.NameIn(block);
-        scoped var head = new HeadRow { TypeOrder = RestingForm.TypeIn(block), Deadline = RestingForm.DeadlineIn(block) };
-        MoveDeadline(KeyHash.PartitionOf(hash), name, RestingForm.StoredDeadlineIn(block), head.Deadline);
-        if (RestingForm.HasElements(block))
+        ReadOnlySpan<byte> name = KeyBlock.NameIn(block);
+        scoped var head = new HeadRow { TypeOrder = KeyBlock.TypeIn(block), Deadline = KeyBlock.DeadlineIn(block) };
+        MoveDeadline(KeyHash.PartitionOf(hash), name, KeyBlock.StoredDeadlineIn(block), head.Deadline);
+        if (KeyBlock.HasElements(block))
         {
-            head.Bundle = RestingForm.BundleIn(block, out RecordState register);
+            head.Bundle = KeyBlock.BundleIn(block, out RecordState register);
             head.Register = Encode(register, _register);
-            head.HasCounters = RestingForm.HasCounters(block);
+            head.HasCounters = KeyBlock.HasCounters(block);
         }
         else
         {
-            head.Value = RestingForm.CellIn(block, _value);
+            head.Value = KeyBlock.CellIn(block, _value);
         }
 
         WriteHead(hash, name, head);

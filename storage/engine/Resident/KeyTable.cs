@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// The index of a shard's resident keys. Each key has one slot, which refers either to a packed block or to a <see cref="KeyEntry"/>,
 /// and says whether the key is dirty. Packing and unpacking only change that reference.
 /// </summary>
-internal sealed class KeyTable(SliceIndexes slices, RestingKeys blocks)
+internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
 {
     private readonly EntryList _entries = new();
     private KeyCounts _counts;
@@ -52,7 +52,7 @@ internal sealed class KeyTable(SliceIndexes slices, RestingKeys blocks)
 
     public KeyEntry? EntryAt(in KeySlot slot) => slot.Has(SlotMarks.Entry) ? _entries.Peek(slot.Place) : null;
 
-    public ReadOnlySpan<byte> NameAt(in KeySlot slot) => EntryAt(slot) is { } entry ? entry.Name : RestingForm.NameIn(blocks.At(slot.Place));
+    public ReadOnlySpan<byte> NameAt(in KeySlot slot) => EntryAt(slot) is { } entry ? entry.Name : KeyBlock.NameIn(blocks.At(slot.Place));
 
     public ulong HashAt(in KeySlot slot) => EntryAt(slot)?.Hash ?? blocks.HashOf(slot.Place);
 
@@ -204,7 +204,7 @@ internal sealed class KeyTable(SliceIndexes slices, RestingKeys blocks)
     }
 
     /// <summary>Follows a block that was moved. No slice may be waiting to be freed.</summary>
-    public void Move(uint from, uint to) => Locate(blocks.HashOf(from), RestingForm.NameIn(blocks.At(from))).Place = to;
+    public void Move(uint from, uint to) => Locate(blocks.HashOf(from), KeyBlock.NameIn(blocks.At(from))).Place = to;
 
     /// <summary>Removes a key. The last slot of its page moves into its place.</summary>
     public void Remove(in KeySlot slot)

@@ -131,7 +131,7 @@ internal sealed class KeyspaceData
     public long Keys => Shards.Sum(static shard => Volatile.Read(ref shard.Keys));
 
     /// <summary>How often an entry was packed.</summary>
-    public long Rested => Shards.Sum(static shard => Volatile.Read(ref shard.Rested));
+    public long PackCount => Shards.Sum(static shard => Volatile.Read(ref shard.PackCount));
 
     /// <summary>Keys that commands have read, or looked for in vain.</summary>
     public long Reads => Shards.Sum(static shard => Volatile.Read(ref shard.Hits) + Volatile.Read(ref shard.Misses));
@@ -144,7 +144,7 @@ internal sealed class KeyspaceData
     }
 
     /// <summary>About what the keys take that are objects.</summary>
-    public long AwakeBytes => Shards.Sum(static shard => Math.Max(0, shard.ResidentBytes - shard.Resting.Bytes));
+    public long EntryBytes => Shards.Sum(static shard => Math.Max(0, shard.ResidentBytes - shard.Blocks.Bytes));
 
     /// <summary>Changed keys that the store does not have yet.</summary>
     public long DirtyKeys => Shards.Sum(static shard => (long)shard.Table.Counts.Dirty);
@@ -153,7 +153,7 @@ internal sealed class KeyspaceData
 
     /// <summary>Whether keys may have deadlines that only the store lists.</summary>
     public bool HasUnqueuedKeys =>
-        Array.Exists(Shards, static shard => shard.HasColdKeys || (shard.HasKeysAsleep && shard.KeysWithDeadline > 0));
+        Array.Exists(Shards, static shard => shard.HasColdKeys || (shard.HasKeysWithoutEntry && shard.KeysWithDeadline > 0));
 
     public long StoreVersion => Shards.Sum(shard => Volatile.Read(ref shard.StoreVersion));
 

@@ -138,7 +138,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
 
     private static void EvictBlocks(Shard shard)
     {
-        for (int left = Math.Min(ClockHand.StepKeys, shard.ResidentKeys + shard.Table.Slices.Count); left > 0 && shard.RestingKeys > 0;)
+        for (int left = Math.Min(ClockHand.StepKeys, shard.ResidentKeys + shard.Table.Slices.Count); left > 0 && shard.PackedKeys > 0;)
         {
             (SliceIndex index, IndexPage page) = shard.Hand.NextPage();
             left -= 1 + page.Count;
@@ -150,10 +150,10 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
                     continue;
                 }
 
-                Span<byte> block = shard.Resting.At(page.Places[at]);
-                if (RestingForm.IsUsed(block))
+                Span<byte> block = shard.Blocks.At(page.Places[at]);
+                if (KeyBlock.IsUsed(block))
                 {
-                    RestingForm.SetUsed(block, isUsed: false);
+                    KeyBlock.SetUsed(block, isUsed: false);
                 }
                 else if (!page.Has(at, SlotMarks.Unsaved))
                 {
@@ -180,7 +180,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         {
             entry.IsUsed = false;
         }
-        else if (entry.MayGo && !shard.TryRest(entry))
+        else if (entry.MayGo && !shard.TryPack(entry))
         {
             Drop(shard, KeyTable.SlotOf(entry));
         }

@@ -102,8 +102,8 @@ internal sealed class PartitionListing(KeyspaceData data, ColdReader reader, Key
 
             if (shard.Table.FindBlock(key.Hash, key.Name) is not 0 and uint block)
             {
-                ReadOnlySpan<byte> resting = shard.Resting.At(block);
-                return now.IsPast(RestingForm.DeadlineIn(resting)) ? null : RestingForm.TypeIn(resting);
+                ReadOnlySpan<byte> resting = shard.Blocks.At(block);
+                return now.IsPast(KeyBlock.DeadlineIn(resting)) ? null : KeyBlock.TypeIn(resting);
             }
 
             if (!shard.MayHaveCold(key.Hash))

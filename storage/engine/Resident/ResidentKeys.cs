@@ -37,7 +37,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         entry.WrittenThrough = clock.Last;
         shard.Add(entry);
         shard.QueueDeadline(entry);
-        shard.RestLater(entry);
+        shard.PackLater(entry);
         MakeRoom(shard, mayEvict);
     }
 
@@ -93,7 +93,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         }
 
         shard.QueueDeadline(entry);
-        shard.RestLater(entry);
+        shard.PackLater(entry);
         shard.Deleted += wasCounted && !counted ? 1 : 0;
         shard.MarkDirty(entry);
         shard.Account(entry);
@@ -144,7 +144,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
     private static IEnumerable<long> SampleBlocks(Shard shard, int space) => shard.Table.Slices
         .Where(index => index.Space == space && !index.IsDetached && index.Counts.Resident > 0).Take(SliceIndex.PageKeys)
         .SelectMany(static index => Enumerable.Range(0, index.PageOf(0).Count).Select(at => new KeySlot(index, index.PageOf(0), at).Block))
-        .Where(static block => block != 0).Select(block => RestingForm.DeadlineIn(shard.Resting.At(block)))
+        .Where(static block => block != 0).Select(block => KeyBlock.DeadlineIn(shard.Blocks.At(block)))
         .Where(static deadline => deadline != Cell.NoDeadline);
 
     private void MarkUsed(KeyEntry entry)

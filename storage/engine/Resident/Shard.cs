@@ -26,10 +26,10 @@ internal sealed class Shard
     public readonly Queue<KeyEntry> Recent = new();
 
     /// <summary>Entries that are packed once they are idle.</summary>
-    public readonly List<KeyEntry> Awake = [];
+    public readonly List<KeyEntry> Hot = [];
 
     /// <summary>All of them were used at this time or later: unix seconds.</summary>
-    public uint AwakeUsedSince;
+    public uint HotUsedSince;
 
     /// <summary>Lower bound of the stamp a running call may have taken, 0 for none.</summary>
     public ulong StampInFlight;
@@ -46,7 +46,7 @@ internal sealed class Shard
     public long Dropped;
 
     /// <summary>How often an entry was packed.</summary>
-    public long Rested;
+    public long PackCount;
 
     /// <summary>Stored keys deleted since the last checkpoint began. Each remains an entry until the next one.</summary>
     public long Deleted;
@@ -58,8 +58,8 @@ internal sealed class Shard
     {
         (Index, _bundledMax) = (index, bundledMax);
         (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
-        Resting = new RestingKeys(types, hashSeed);
-        Table = new KeyTable(slices, Resting);
+        Blocks = new KeyBlocks(types, hashSeed);
+        Table = new KeyTable(slices, Blocks);
         Hand = new ClockHand(Table);
         Waiters = new KeyWaiters(Lock);
     }
@@ -76,7 +76,7 @@ internal sealed class Shard
 
     public KeyTable Table { get; }
 
-    public RestingKeys Resting { get; }
+    public KeyBlocks Blocks { get; }
 
     public ClockHand Hand { get; }
 
@@ -93,7 +93,7 @@ internal sealed class Shard
 
     public long ResidentBytes => Table.Counts.Bytes;
 
-    public int RestingKeys => Table.Counts.Resident - Table.Counts.Entries;
+    public int PackedKeys => Table.Counts.Resident - Table.Counts.Entries;
 
     /// <summary>The memory of packed keys that cannot be unloaded before a checkpoint.</summary>
     public long DirtyBlockBytes => _dirtyBlockBytes + BlockDeadlines.Bytes;
@@ -102,11 +102,11 @@ internal sealed class Shard
     public bool HasColdKeys => Table.Counts.Cold > 0;
 
     /// <summary>Whether there are keys without an entry.</summary>
-    public bool HasKeysAsleep => HasColdKeys || RestingKeys > 0;
+    public bool HasKeysWithoutEntry => HasColdKeys || PackedKeys > 0;
 
     /// <summary>The entry of a resident key, which is unpacked if necessary.</summary>
     public KeyEntry? Find(ulong hash, ReadOnlySpan<byte> name) =>
-        Table.Locate(hash, name) is var slot && slot.Block != 0 ? Wake(hash, slot) : Table.EntryAt(slot);
+        Table.Locate(hash, name) is var slot && slot.Block != 0 ? Unpack(hash, slot) : Table.EntryAt(slot);
 
     /// <summary>The same, but null for a packed key that the store has as it is.</summary>
     public KeyEntry? FindAhead(ulong hash, ReadOnlySpan<byte> name) =>
@@ -122,17 +122,17 @@ internal sealed class Shard
     public bool IsCold(ulong hash, ReadOnlySpan<byte> name) => MayHaveCold(hash) && !Has(hash, name);
 
     /// <summary>Unpacks a key. Nothing is unloaded for it, since a running call may have opened other keys.</summary>
-    public KeyEntry Wake(ulong hash, in KeySlot slot)
+    public KeyEntry Unpack(ulong hash, in KeySlot slot)
     {
         (uint block, SlotMarks marks) = (slot.Place, slot.Marks);
-        KeyEntry entry = Resting.Copy(hash, block);
+        KeyEntry entry = Blocks.Copy(hash, block);
         entry.IsCounted = true;
         entry.HasCountedDeadline = entry.GivenDeadline != Cell.NoDeadline;
         entry.IsDirty = (marks & SlotMarks.Dirty) != 0;
         entry.IsUnwritten = (marks & SlotMarks.Unwritten) != 0;
         entry.Elements?.DigestSum = _digests.SumOf(entry);
         Table.Replace(slot, entry);
-        entry.AccountedCost = Resting.Free(block);
+        entry.AccountedCost = Blocks.Free(block);
         _dirtyBlockBytes -= entry.IsDirty ? entry.AccountedCost : 0;
         if ((marks & SlotMarks.Flushing) != 0)
         {
@@ -142,12 +142,12 @@ internal sealed class Shard
 
         Account(entry);
         QueueDeadline(entry);
-        RestLater(entry);
+        PackLater(entry);
         return entry;
     }
 
     /// <summary>Unpacks all keys of a slice.</summary>
-    public void WakeAll(SliceIndex index)
+    public void UnpackAll(SliceIndex index)
     {
         foreach (IndexPage page in index.IsDetached ? [] : index.Pages)
         {
@@ -155,7 +155,7 @@ internal sealed class Shard
             {
                 if (new KeySlot(index, page, at) is { Block: not 0 } slot)
                 {
-                    Wake(Table.HashAt(slot), slot);
+                    Unpack(Table.HashAt(slot), slot);
                 }
             }
         }
@@ -163,11 +163,11 @@ internal sealed class Shard
 
     /// <summary>Packs a small key that nobody holds, dirty or not. Its entry then counts as dropped.</summary>
     /// <returns>False if it stays an entry.</returns>
-    public bool TryRest(KeyEntry entry)
+    public bool TryPack(KeyEntry entry)
     {
         uint block = entry is { IsDropped: false, IsHeld: false, IsCounted: true, HasLargeValueRow: false } &&
             !(entry.Elements?.Tree.Count > _bundledMax) && _types.TypeOf(entry) is { } type
-            ? Resting.TryAdd(entry, type.Order)
+            ? Blocks.TryAdd(entry, type.Order)
             : 0;
         if (block == 0)
         {
@@ -179,17 +179,17 @@ internal sealed class Shard
             BlockDeadlines.Add(entry.Hash, deadline);
         }
 
-        int cost = Resting.CostOf(block);
+        int cost = Blocks.CostOf(block);
         _dirtyBlockBytes += entry.IsDirty ? cost : 0;
         CountBytes(entry.Index!, cost - entry.AccountedCost);
         Table.Replace(entry, block);
         Release(entry);
-        Rested++;
+        PackCount++;
         return true;
     }
 
     /// <summary>Queues an entry for <see cref="KeyPacking"/>.</summary>
-    public void RestLater(KeyEntry entry)
+    public void PackLater(KeyEntry entry)
     {
         if (!entry.IsListed && entry.Value.Length < BlockSlabs.BlockBytesMax)
         {
@@ -231,7 +231,7 @@ internal sealed class Shard
             Release(entry);
         }
 
-        CountBytes(slot.Index, -(entry?.AccountedCost ?? Resting.Free(slot.Place)));
+        CountBytes(slot.Index, -(entry?.AccountedCost ?? Blocks.Free(slot.Place)));
         Table.Remove(slot);
     }
 
@@ -271,7 +271,7 @@ internal sealed class Shard
         if (slot.Has(SlotMarks.Dirty) != isDirty)
         {
             Table.SetDirty(slot, isDirty);
-            _dirtyBlockBytes += (isDirty ? 1 : -1) * Resting.CostOf(slot.Place);
+            _dirtyBlockBytes += (isDirty ? 1 : -1) * Blocks.CostOf(slot.Place);
         }
     }
 
@@ -314,7 +314,7 @@ internal sealed class Shard
 
     /// <summary>Moves blocks together, so that a slab can be freed.</summary>
     /// <returns>Whether one was.</returns>
-    public bool TryCompact() => _detached.Count == 0 && Resting.TryCompact(Table.Move);
+    public bool TryCompact() => _detached.Count == 0 && Blocks.TryCompact(Table.Move);
 
     /// <summary>Adds a key that has become cold to the filter.</summary>
     public void NoteStored(ulong hash)

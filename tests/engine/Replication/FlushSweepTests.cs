@@ -116,7 +116,7 @@ public sealed class FlushSweepTests
     public async Task RandomHistory_MatchesTheModel(int seed)
     {
         var random = new Random(seed);
-        await using var sites = new Sites(2, new RunnerSettings(ResidentElementsMax: seed % 2 * 64, StagesEagerly: seed > 2));
+        await using var sites = new Sites(2, new RunnerSettings(ResidentElementsMax: seed % 2 * 64, PacksEagerly: seed > 2));
         HashSet<(int Database, string Key, int Element)>[] seen = [[], []], flushed = [[], []];
         for (int step = 0; step < 1500; step++)
         {

@@ -1,10 +1,10 @@
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>The packed keys of a shard. Each is one block outside the managed heap (<see cref="RestingForm"/>), which the garbage
+/// <summary>The packed keys of a shard. Each is one block outside the managed heap (<see cref="KeyBlock"/>), which the garbage
 /// collector neither traces nor moves. <see cref="KeyTable"/> finds them.</summary>
 /// <param name="types">The modules' key types.</param>
 /// <param name="hashSeed">Seeds the hashes of names.</param>
-internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
+internal sealed class KeyBlocks(KeyTypeCatalog types, long hashSeed)
 {
     /// <summary>A key's average share of the index.</summary>
     private const int SlotCost = 11;
@@ -13,7 +13,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
     private long _bytes;
 
     /// <summary>Encodes and decodes the blocks.</summary>
-    public RestingForm Form { get; } = new(types);
+    public KeyBlock Form { get; } = new(types);
 
     /// <summary>The memory of all blocks; may be read without the lock.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
@@ -22,7 +22,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
 
     public ulong HashOf(uint block) => HashOf(At(block));
 
-    public ulong HashOf(ReadOnlySpan<byte> block) => KeyHash.Of(RestingForm.PartitionIn(block), RestingForm.NameIn(block), hashSeed);
+    public ulong HashOf(ReadOnlySpan<byte> block) => KeyHash.Of(KeyBlock.PartitionIn(block), KeyBlock.NameIn(block), hashSeed);
 
     public int CostOf(uint block) => At(block).Length + SlotCost;
 
@@ -48,7 +48,7 @@ internal sealed class RestingKeys(KeyTypeCatalog types, long hashSeed)
     public KeyEntry Copy(ulong hash, uint block)
     {
         ReadOnlySpan<byte> bytes = At(block);
-        var entry = new KeyEntry(RestingForm.NameIn(bytes).ToArray(), hash, RestingForm.PartitionIn(bytes));
+        var entry = new KeyEntry(KeyBlock.NameIn(bytes).ToArray(), hash, KeyBlock.PartitionIn(bytes));
         Form.Read(bytes, entry);
         return entry;
     }

@@ -21,7 +21,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// </code>
 /// </summary>
 /// <remarks>One object serves one shard.</remarks>
-internal sealed class RestingForm(KeyTypeCatalog types)
+internal sealed class KeyBlock(KeyTypeCatalog types)
 {
     public const int NameBytesMax = byte.MaxValue;
 
@@ -62,7 +62,7 @@ internal sealed class RestingForm(KeyTypeCatalog types)
         Other,
     }
 
-    /// <summary>The bytes that a key takes at rest, or 0 when it is too large or too rich.</summary>
+    /// <summary>The length of a key's block, or 0 when it is too large or too rich.</summary>
     public int LengthOf(KeyEntry entry)
     {
         if (entry.Name.Length > NameBytesMax || entry.Doubt is not null || !entry.HasContent)

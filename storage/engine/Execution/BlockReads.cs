@@ -4,11 +4,11 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>
-/// Keys at rest as commands see them that only read: copies of what is in their blocks, made for one command and used
-/// again by the next. The keys rest on.
+/// Packed keys as read-only commands see them: copies of what is in their blocks, made for one command and used
+/// again by the next. The keys stay packed.
 /// </summary>
 /// <remarks>An entry of its own would stay in memory after each read, with all that it costs the collector.</remarks>
-internal sealed class RestingReads
+internal sealed class BlockReads
 {
     private const int Kept = 64;
     private const int RoomAtLeast = 128;
@@ -29,10 +29,10 @@ internal sealed class RestingReads
     }
 
     /// <summary>Copies a key.</summary>
-    /// <param name="keys">Where it rests.</param>
+    /// <param name="keys">Its shard's blocks.</param>
     /// <param name="hash">Its hash.</param>
     /// <param name="block">Its number.</param>
-    public KeyEntry Open(RestingKeys keys, ulong hash, uint block)
+    public KeyEntry Open(KeyBlocks keys, ulong hash, uint block)
     {
         ReadOnlySpan<byte> bytes = keys.At(block);
         if (Count == _copies.Count)
@@ -43,9 +43,9 @@ internal sealed class RestingReads
         Copy copy = _copies[Count++];
         copy.Block = block;
         KeyEntry entry = copy.Entry;
-        entry.StandFor(hash, RestingForm.PartitionIn(bytes), (long)XxHash3.HashToUInt64(RestingForm.NameIn(bytes)));
-        entry.LastUsedSeconds = RestingForm.LastUsedIn(bytes);
-        if (RestingForm.HasElements(bytes))
+        entry.StandFor(hash, KeyBlock.PartitionIn(bytes), (long)XxHash3.HashToUInt64(KeyBlock.NameIn(bytes)));
+        entry.LastUsedSeconds = KeyBlock.LastUsedIn(bytes);
+        if (KeyBlock.HasElements(bytes))
         {
             entry.Value = default;
             entry.Elements = keys.Form.ViewElements(bytes, copy.Elements ??= new BundleReader());
@@ -53,8 +53,8 @@ internal sealed class RestingReads
         }
 
         entry.Elements = null;
-        entry.Value = RestingForm.ReadValue(bytes, out ReadOnlySpan<byte> payload);
-        if (RestingForm.IsPlain(bytes))
+        entry.Value = KeyBlock.ReadValue(bytes, out ReadOnlySpan<byte> payload);
+        if (KeyBlock.IsPlain(bytes))
         {
             if (payload.Length > copy.Room.Length)
             {
