@@ -7,11 +7,13 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Cold keys cost one lookup each, in batches.</summary>
 [TestClass]
-public sealed class KeyPrefetcherTests
+public sealed class KeyPrefetcherTests : IDisposable
 {
     private static readonly string[] Names = [.. Enumerable.Range(0, 16).Select(i => $"k{i}")];
 
     private readonly SortedStore _store = new();
+
+    public void Dispose() => _store.Dispose();
 
     [TestMethod]
     [DataRow("SET", "GET", "")]
