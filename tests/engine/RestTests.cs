@@ -74,7 +74,7 @@ public sealed class RestTests : IAsyncDisposable
     [TestMethod]
     [DataRow("HSET user:123456 name name123456 email mail123456@example.org age 34 city Berlin score 123456", 147)]
     [DataRow("SADD tags:123456 a b c", 67)]
-    [DataRow("ZADD z:123456 1 a 2 b 3 c", 88)]
+    [DataRow("ZADD z:123456 1 a 2 b 3 c", 91)]
     [DataRow("RPUSH l:123456 a b c", 88)]
     [DataRow("SET s:123456 " + Fifty + Fifty, 152)]
     [DataRow("INCR c:123456", 64)]

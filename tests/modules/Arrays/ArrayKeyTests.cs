@@ -58,7 +58,7 @@ public sealed class ArrayKeyTests : ArrayCommandTests
     public async Task Rows_OfAnArray_HaveTheseBytes()
     {
         await using var runner = new KeyspaceRunner(RunnerSettings.RowForEach, new SortedStore(), new ArraysModule());
-        string row(string suffix) => Convert.ToHexString(runner.Store.Get(Convert.FromHexString("010454" + "03626167" + suffix)) ?? []);
+        string row(string suffix) => Convert.ToHexString(runner.Store.Get(Convert.FromHexString("110000" + "0454000000000001" + suffix)) ?? []);
         runner.Run("ARSET bag 258 v");
         runner.Run("ARSEEK bag 772");
         await runner.Keyspace.CheckpointAsync();
