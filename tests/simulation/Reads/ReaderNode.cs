@@ -2,6 +2,7 @@ using System.Globalization;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.AntiEntropy;
+using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Placement;
 using Marekvs.Cluster.Gossip.Reads;
@@ -30,6 +31,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
     private SortedStore _store = new();
     private Keyspace? _keyspace;
     private Queue<Outgoing> _outbox = new();
+    private OrderedInbox _inbox = null!;
     private long _tickAt;
 
     public ushort Number => number;
@@ -99,6 +101,8 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
         Reads = new ReadThrough(
             _keyspace, options, _outbox, random.Next(), Keeper, Replicator, Replicator.Background, wake: static () => { });
         Conversations = new Conversations(_outbox, Keeper, Replicator, Reads);
+        _inbox = Conversations.DeferApplies(
+            Replicator.Applies, static (node, reason) => throw new InvalidOperationException($"a message of n{node} was refused: {reason}"));
         Conversations.Follow(FirstView(others), now);
         cluster.Leases = Reads.Table;
         cluster.IsActive = Replicator.IsActive;
@@ -119,6 +123,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
 
     public void Tick(long now)
     {
+        _inbox.Advance(now);
         Conversations.Tick(now);
         if (now >= _tickAt)
         {
