@@ -92,9 +92,8 @@ internal static class RocksDbSettings
         // checkpoint writes them in order. From the top it takes twice as many steps, each a miss of the cache.
         "memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.3");
 
-    /// <summary>The two upper levels are small and soon rewritten, so compressing them would only cost CPU time.</summary>
-    private static string Compression(string type) => Join(
-        $"compression={type}", $"compression_per_level=kNoCompression:kNoCompression:{type}", $"bottommost_compression={type}");
+    /// <summary>All levels are compressed: on a small disk, overwritten rows in level 0 would otherwise leave no room for the journal.</summary>
+    private static string Compression(string type) => Join($"compression={type}", $"bottommost_compression={type}");
 
     private static string Table() => Join(
         $"block_size={BlockBytes}",

@@ -28,7 +28,7 @@ internal sealed unsafe class Database : IDisposable
         rocksdb_get_options_from_string(_options, "bottommost_compression=kNoCompression", _plainOptions, ref error);
         RocksDbException.ThrowIf(error);
         rocksdb_get_options_from_string(
-            _plainOptions, "block_based_table_factory={partition_filters=false;index_type=kBinarySearch}", _levelZeroOptions, ref error);
+            _options, "block_based_table_factory={partition_filters=false;index_type=kBinarySearch}", _levelZeroOptions, ref error);
         RocksDbException.ThrowIf(error);
         _db = new Handle(rocksdb_open(_options, path, ref error), rocksdb_close);
         RocksDbException.ThrowIf(error);
