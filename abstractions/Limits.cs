@@ -323,6 +323,9 @@ public static class Limits
     /// <summary>A peer gets no such report while so many bytes wait to be sent to it.</summary>
     public const int UsageBacklogBytesMax = 8 * 1024 * 1024;
 
+    /// <summary>Attempts to load a key for a peer's request, after which the request is refused.</summary>
+    public const int BackgroundLoadsMax = 4;
+
     /// <summary>Shared maps that peers may make known to a node.</summary>
     public const int SharedMapsMax = 64;
 

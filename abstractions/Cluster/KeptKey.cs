@@ -8,14 +8,24 @@ public sealed class KeptKey(Action release) : IDisposable
 {
     private volatile bool _isHere;
 
-    /// <summary>Whether it is in memory, or known not to be; any thread may ask.</summary>
+    /// <summary>Whether it is in memory, is known not to exist, or <see cref="HasFailed"/>; any thread may ask.</summary>
     public bool IsHere => _isHere || Poll?.Invoke() == true;
 
     /// <summary>An alternative to <see cref="Arrive"/>, for a key that may have to be loaded again.</summary>
     public Func<bool>? Poll { get; init; }
 
+    /// <summary>Whether the wait has ended without the key. Using it would then read the store.</summary>
+    public bool HasFailed { get; private set; }
+
     /// <summary>It is there now.</summary>
     public void Arrive() => _isHere = true;
+
+    /// <summary>Ends the wait, because the key cannot be loaded.</summary>
+    public void Fail()
+    {
+        HasFailed = true;
+        Arrive();
+    }
 
     /// <inheritdoc/>
     public void Dispose() => release();

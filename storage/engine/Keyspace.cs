@@ -575,7 +575,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         bool isTaken;
         using (var all = new PartitionLock(_copies, partition: null))
         {
-            if (!all.IsHeld)
+            if (!all.IsHeld || !_journal.CanAppendAtOnce(bytes: 0))
             {
                 return false;
             }
@@ -587,7 +587,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         return true;
     }
 
-    bool IReplica.TryPauseApplies() => ApplyLock.TryEnterExclusive();
+    bool IReplica.TryPauseApplies() => _journal.CanAppendAtOnce(bytes: 0) && ApplyLock.TryEnterExclusive();
 
     void IReplica.ResumeApplies() => ApplyLock.ExitExclusive();
 

@@ -130,7 +130,8 @@ internal sealed class CopyKeeper(
 
         using KeptKey kept = _coming.Dequeue().Kept;
         (KeyLease lease, long lookAt, long usedAt) = first.Copy;
-        if (IsCurrent(lease, lookAt) && !(lease.UsedAt == usedAt && partitions.HasCopies(lease.Key.Partition) && TryDrop(lease, release)))
+        if (IsCurrent(lease, lookAt) &&
+            !(lease.UsedAt == usedAt && !kept.HasFailed && partitions.HasCopies(lease.Key.Partition) && TryDrop(lease, release)))
         {
             // A collection under constant blind writes can never be dropped whole, and never learns of removals.
             bool isTrimmed = lease is { HasBlindWrite: true, IsFetching: false, IsUpdating: false } && partitions.HasCopies(lease.Key.Partition) &&

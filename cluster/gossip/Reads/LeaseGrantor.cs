@@ -171,6 +171,7 @@ internal sealed class LeaseGrantor(
         VersionVector? applied = HasLeases ? ReadApplied() : null;
         ReadChanges();
         PushProgress? progress = applied is null ? null : new PushProgress(_changesAt, applied);
+        _overrun.UnionWith(_subscribers.Values.Where(static subscriber => subscriber.HasUnreadableChanges));
         foreach (Subscriber subscriber in _overrun)
         {
             Reset(subscriber);

@@ -261,7 +261,7 @@ internal sealed class OwnerQuestions(
     {
         Asked++;
         uint id = ++_lastId;
-        ulong hash = fetch.Lease is not null && sources.MayConfirm(owner, fetch.Key.Partition)
+        ulong hash = fetch.Kept is { HasFailed: false } && sources.MayConfirm(owner, fetch.Key.Partition)
             ? replica.Copies.HashOf(fetch.Key.Partition, fetch.Key.Name)
             : 0;
         FetchScope scope = fetch.Lease is null ? FetchScope.Partition

@@ -47,7 +47,10 @@ internal sealed class Subscriber(
     public bool HasMore => !_changed.IsWaiting && _bytesUnderWay < options.WindowBytes &&
         (CanPush || _served.Count > 0 || (HasRoom && _asked.Count > 0));
 
-    private bool CanPush => _changes.Count > 0 && !_isPushPostponed;
+    /// <summary>Whether changes for it cannot be read from the store, so that its leases must end.</summary>
+    public bool HasUnreadableChanges => _changed.HasFailed;
+
+    private bool CanPush => _changes.Count > 0 && !_isPushPostponed && !_changed.HasFailed;
 
     private bool HasRoom => _coming.Count + _served.Count < options.MessagesPerTurn;
 
@@ -308,15 +311,16 @@ internal sealed class Subscriber(
     private void SendPiece(ServedFetch fetch)
     {
         (ushort partition, byte[] name) = (fetch.Asked.Key.Partition, fetch.Asked.Key.Name);
-        if (!replica.Holdings.IsHeld(partition))
+        using var locked = new PartitionLock(replica.Copies, partition);
+        bool isHere = locked.IsHeld && fetch.IsHere;
+        if (!replica.Holdings.IsHeld(partition) || fetch.HasFailed)
         {
             fetch.Release();
             Answer(MessageKind.Refused, fetch.Asked.Id);
             return;
         }
 
-        using var locked = new PartitionLock(replica.Copies, partition);
-        if (!locked.IsHeld || !fetch.IsHere)
+        if (!isHere)
         {
             _coming.Add(fetch);
             return;
@@ -408,6 +412,8 @@ internal sealed class Subscriber(
 
         /// <summary>Whether nobody has to wait for a disk to go on.</summary>
         public bool IsHere => kept.IsHere && Ahead is not { IsWaiting: true };
+
+        public bool HasFailed => kept.HasFailed || Ahead is { HasFailed: true };
 
         public uint Pieces { get; set; }
 

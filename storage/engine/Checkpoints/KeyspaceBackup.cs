@@ -61,7 +61,7 @@ public sealed class KeyspaceBackup
         ArgumentNullException.ThrowIfNull(atEnd);
         long end = 0;
         _commits.Between(() => end = FindEnd(atEnd), cancellation);
-        _journal.CopyTo(directory, Retained, end, cancellation);
+        JournalCopy.Write(_journal, directory, Retained, end, cancellation);
     }
 
     /// <summary>The copy is done or given up.</summary>

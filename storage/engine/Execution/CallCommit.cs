@@ -35,7 +35,8 @@ internal sealed class CallCommit(
     /// <param name="ticket">Learns where the entry ends.</param>
     /// <param name="first">The first of its shards.</param>
     /// <param name="onlyDeletes">See <see cref="CommandSpec.OnlyDeletes"/>.</param>
-    /// <returns>Why the journal cannot take it, as an error; empty when it has.</returns>
+    /// <returns>Why the journal cannot take it, as an error; empty when it has. If the call needs another thread
+    /// afterwards (<see cref="ColdNeeds.IsOfThread"/>), it is to run again there.</returns>
     public ReadOnlySpan<byte> Append(
         EngineCall call, bool writes, CallTicket ticket, Shard first, bool onlyDeletes = false)
     {
@@ -59,9 +60,10 @@ internal sealed class CallCommit(
         Invariant.That(writes, "only a command whose row says so writes");
         long end = journal.TryAppend(
             effects.Body.Written, effects.Records, call.Dot.Stamp, context.ClosedStamp(first), context.Origin,
-            onlyDeletes);
+            onlyDeletes, mayWait: !ticket.MustNotBlock);
         if (end < 0)
         {
+            call.Needs.IsOfThread = end == JournalLog.WouldWait;
             return journal.Refusal;
         }
 

@@ -272,7 +272,9 @@ internal sealed class CallRunner(
             writer.Write(reply);
             if (commit.Append(call, work.Writes, ticket, first, work.OnlyDeletes) is { IsEmpty: false } refusal)
             {
-                return TakeBack(call, mark, refusal, writer, ticket);
+                call.TakeBack();
+                writer.RollBackTo(mark);
+                return call.Needs.IsOfThread ? ParkForNeeds(call, writer, ticket) : Refuse(refusal, writer, ticket);
             }
         }
         catch (RecordTooLongException)

@@ -138,8 +138,8 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// clients waiting.</summary>
     public bool TakesLong { get; internal set; }
 
-    /// <summary>Whether the call starts on the protocol thread. It is parked with <see cref="TakesLong"/> if a shard stays locked or a
-    /// collection is paged. The caller then moves to another thread and clears this.</summary>
+    /// <summary>Whether the call starts on the protocol thread. It is parked with <see cref="TakesLong"/> if a shard stays locked, a
+    /// collection is paged or the journal needs its disk. The caller then moves to another thread and clears this.</summary>
     public bool MustNotBlock { get; set; }
 
     /// <summary>Shards that the call is to enter besides those of the keys it names: it ran before, and needed them.

@@ -22,6 +22,11 @@ namespace Marekvs.Storage.Engine.Journal;
 /// </summary>
 internal sealed class JournalLog : IDisposable
 {
+    /// <summary>The result of an append that would have had to wait.</summary>
+    public const long WouldWait = -2;
+
+    private const int PatienceMilliseconds = 1;
+
     /// <summary>What was appended last has not left memory since its checksum was made: a reader who keeps up need not
     /// compare it.</summary>
     private const long FreshBytes = 8 * 1024 * 1024;
@@ -37,18 +42,20 @@ internal sealed class JournalLog : IDisposable
     private readonly Lock _appendLock = new();
     private readonly Lock _syncLock = new();
     private readonly Lock _fileLock = new();
-    private readonly List<JournalSegment> _segments;
+    private readonly GrowthSignal _growth = new();
     private readonly Queue<JournalSegment> _released = [];
     private readonly AutoResetEvent _prepareNext = new(initialState: false);
     private readonly Thread? _preparer;
 
+    // Replaced under the append lock, and read without it.
+    private volatile JournalSegment[] _segments;
     private JournalSegment _current;
     private JournalSegment? _next;
+    private long _first;
     private long _end;
     private long _ownEnd;
     private long _synced;
     private ulong _sequence;
-    private Action? _tellGrowth;
     private bool _refused;
     private bool _isTight;
     private volatile IOException? _fault;
@@ -71,7 +78,8 @@ internal sealed class JournalLog : IDisposable
         _segmentBytes = segmentBytes;
         _logger = logger;
         _syncFile = syncFile ?? DiskSync.SyncFile;
-        _segments = segments;
+        _segments = [.. segments];
+        _first = segments[0].First;
         _current = segments[^1];
         _end = _ownEnd = end;
         Stored = end;
@@ -102,9 +110,9 @@ internal sealed class JournalLog : IDisposable
     public long Synced => Volatile.Read(ref _synced);
 
     /// <summary>Position of the oldest byte kept.</summary>
-    public long First { get { lock (_appendLock) { return _segments[0].First; } } }
+    public long First => Volatile.Read(ref _first);
 
-    public int SegmentCount { get { lock (_appendLock) { return _segments.Count; } } }
+    public int SegmentCount => _segments.Length;
 
     /// <summary>Entries appended since the journal was opened.</summary>
     public long Appended { get; private set; }
@@ -192,9 +200,10 @@ internal sealed class JournalLog : IDisposable
     /// <param name="closed">Every write of the origin up to here is in it or before it.</param>
     /// <param name="origin">Who wrote.</param>
     /// <param name="onlyDeletes">Whether it may take the last room.</param>
-    /// <returns>The position after it, or -1 when there is no room: nothing was written.</returns>
+    /// <param name="mayWait">False for a thread that must not wait for the disk, or for another appender that does.</param>
+    /// <returns>The position after it; -1 when there is no room, or <see cref="WouldWait"/>: nothing was written.</returns>
     public long TryAppend(
-        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool onlyDeletes = false)
+        ReadOnlySpan<byte> body, int records, Stamp stamp, Stamp closed, Origin origin, bool onlyDeletes = false, bool mayWait = true)
     {
         long length = JournalEntry.HeaderBytes + (long)body.Length;
         if (length > Limits.EntryBytesMax)
@@ -202,10 +211,14 @@ internal sealed class JournalLog : IDisposable
             return -1;
         }
 
+        if (!_appendLock.TryEnter(mayWait ? Timeout.Infinite : PatienceMilliseconds))
+        {
+            return WouldWait;
+        }
+
         long padded = JournalEntry.Padded(length);
-        Action? tell;
         long end;
-        lock (_appendLock)
+        try
         {
             if (_fault is not null)
             {
@@ -214,6 +227,11 @@ internal sealed class JournalLog : IDisposable
 
             long left = _current.End - _end - padded;
             bool fits = left >= 0 && (onlyDeletes || !IsTight || left >= _current.Length / PartForDeletes);
+            if (!mayWait && !(fits && IsInMemory(padded)))
+            {
+                return WouldWait;
+            }
+
             if (!fits && Roll(padded, onlyDeletes) is { } reason)
             {
                 if (!_refused)
@@ -239,24 +257,40 @@ internal sealed class JournalLog : IDisposable
             Volatile.Write(ref _ownEnd, origin.Node == Node ? end : _ownEnd);
             Volatile.Write(ref _end, end);
             Appended++;
-            tell = _tellGrowth;
-            _tellGrowth = null;
+        }
+        finally
+        {
+            _appendLock.Exit();
         }
 
-        tell?.Invoke();
+        _growth.Raise();
         return end;
+    }
+
+    /// <summary>Whether no appender is waiting for the disk, and some bytes could be appended without doing so.</summary>
+    public bool CanAppendAtOnce(int bytes)
+    {
+        if (!_appendLock.TryEnter(PatienceMilliseconds))
+        {
+            return false;
+        }
+
+        bool canAppend = bytes == 0 || IsInMemory(JournalEntry.Padded(JournalEntry.HeaderBytes + (long)bytes));
+        _appendLock.Exit();
+        return canAppend;
     }
 
     /// <summary>Tells whoever asks, once, that entries lie behind a position; returns false when they do already.</summary>
     public bool TellGrowth(long position, Action tell)
     {
-        lock (_appendLock)
+        _growth.Add(tell);
+        bool hasGrown = End > position;
+        if (hasGrown)
         {
-            // Whoever asks again is told once all the same.
-            _tellGrowth -= tell;
-            _tellGrowth += _end > position ? null : tell;
-            return _end <= position;
+            _growth.Remove(tell);
         }
+
+        return !hasGrown;
     }
 
     /// <summary>Reads entries from a position on.</summary>
@@ -264,7 +298,7 @@ internal sealed class JournalLog : IDisposable
     /// <param name="apply">Receives each entry with the position after it.</param>
     public void Read(long from, EntryVisitor apply)
     {
-        foreach (JournalSegment segment in Snapshot())
+        foreach (JournalSegment segment in _segments)
         {
             if (segment.End <= from)
             {
@@ -293,7 +327,7 @@ internal sealed class JournalLog : IDisposable
         lock (_fileLock)
         {
             long end = Math.Min(End, to);
-            JournalSegment[] segments = Snapshot();
+            JournalSegment[] segments = _segments;
             if (from < segments[0].First)
             {
                 return -1;
@@ -329,13 +363,17 @@ internal sealed class JournalLog : IDisposable
     /// <summary>Loads a range into the page cache on the thread pool.</summary>
     public Task PrefetchAsync(long from, long to)
     {
-        (string Path, long First)[] files;
+        SegmentFile[] files = Array.FindAll(ListFiles(), file => file.First < to && file.End > from);
+        return Task.Run(() => Array.ForEach(files, file => PageCache.Load(file.Path, Math.Max(0, from - file.First), to - file.First)));
+    }
+
+    /// <summary>The segments that are kept now.</summary>
+    public SegmentFile[] ListFiles()
+    {
         lock (_fileLock)
         {
-            files = [.. Snapshot().Where(segment => segment.First < to && segment.End > from).Select(segment => (segment.Path, segment.First))];
+            return Array.ConvertAll(_segments, static segment => new SegmentFile(segment.Path, segment.First, segment.End, segment.FirstSequence));
         }
-
-        return Task.Run(() => Array.ForEach(files, file => PageCache.Load(file.Path, Math.Max(0, from - file.First), to - file.First)));
     }
 
     /// <summary>Makes everything appended so far safe against power loss.</summary>
@@ -356,7 +394,7 @@ internal sealed class JournalLog : IDisposable
                 return target;
             }
 
-            JournalSegment[] segments = [.. Snapshot().TakeWhile(segment => segment.First < target)];
+            JournalSegment[] segments = [.. _segments.TakeWhile(segment => segment.First < target)];
             try
             {
                 WriteOut(segments, Synced, target);
@@ -379,44 +417,6 @@ internal sealed class JournalLog : IDisposable
         }
     }
 
-    /// <summary>Writes a journal that has what this one has between two positions, and ends there.</summary>
-    /// <exception cref="IOException">A disk failed, or the beginning is no longer kept.</exception>
-    public void CopyTo(string directory, long from, long to, CancellationToken cancellation)
-    {
-        const int PartBytes = 1024 * 1024;
-
-        // The lock keeps the file from being deleted, and peers waiting: so it is taken for each part.
-        JournalSegment holding(long position) => Array.FindLast(Snapshot(), segment => segment.First <= position && segment.First < to)
-            ?? throw new IOException("the disk was too full to keep the journal");
-        do
-        {
-            (long First, ulong Sequence, long End) header;
-            lock (_fileLock)
-            {
-                JournalSegment segment = holding(from);
-                header = (segment.First, segment.FirstSequence, Math.Min(segment.End, to));
-            }
-
-            using var copy = JournalSegment.Create(directory, Identity, header.First, header.Sequence, header.End - header.First);
-            for (long at = JournalSegment.HeaderBytes; at < copy.Length; at += PartBytes)
-            {
-                cancellation.ThrowIfCancellationRequested();
-                Span<byte> part = copy.Room(at, (int)Math.Min(PartBytes, copy.Length - at));
-                lock (_fileLock)
-                {
-                    holding(from).Bytes(at, part.Length).CopyTo(part);
-                }
-            }
-
-            (copy.Synced, copy.IsContinued) = (to, header.End < to);
-            copy.Flush(0, copy.Length, DiskSync.SyncFile);
-            from = header.End;
-        }
-        while (from < to);
-
-        DiskSync.SyncDirectory(directory);
-    }
-
     /// <summary>Deletes segments that lie wholly before a position.</summary>
     public void Release(long before)
     {
@@ -426,7 +426,8 @@ internal sealed class JournalLog : IDisposable
             lock (_appendLock)
             {
                 old = _segments.TakeWhile(segment => segment.End <= before && segment != _current).ToList();
-                _segments.RemoveRange(0, old.Count);
+                _segments = _segments[old.Count..];
+                Volatile.Write(ref _first, _segments[0].First);
             }
 
             lock (_fileLock)
@@ -549,13 +550,8 @@ internal sealed class JournalLog : IDisposable
         _failed.TrySetResult();
     }
 
-    private JournalSegment[] Snapshot()
-    {
-        lock (_appendLock)
-        {
-            return [.. _segments];
-        }
-    }
+    /// <summary>Whether an entry goes into pages that are present, so that no file is touched. The append lock is held.</summary>
+    private bool IsInMemory(long padded) => _preparer is null || _end + padded <= _current.PresentEnd;
 
     /// <summary>Goes on in the next segment; makes one at once when none is ready or the entry is larger than one.
     /// </summary>
@@ -594,7 +590,7 @@ internal sealed class JournalLog : IDisposable
             return e.Message;
         }
 
-        _segments.Add(next);
+        _segments = [.. _segments, next];
         Room.NoteGrown();
         Volatile.Write(ref _hasNewNames, 1);
         _current = next;

@@ -56,6 +56,9 @@ internal sealed class JournalSegment : IDisposable
     /// <summary>Position after the file's last byte.</summary>
     public long End => First + Length;
 
+    /// <summary>The position up to which <see cref="Room"/> has made pages present.</summary>
+    public long PresentEnd => First + _file.PresentBytes;
+
     public ulong FirstSequence => BinaryPrimitives.ReadUInt64LittleEndian(Bytes(32, 8));
 
     public Guid Identity => new(Bytes(8, 16));

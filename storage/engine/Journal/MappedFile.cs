@@ -49,6 +49,8 @@ internal sealed unsafe partial class MappedFile : IDisposable
 
     public long Length { get; }
 
+    public long PresentBytes => _present;
+
     private byte* Start
     {
         get

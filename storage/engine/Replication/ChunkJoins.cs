@@ -93,7 +93,7 @@ internal sealed class ChunkJoins(
             mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral);
         }
 
-        if (!Preload.IsComplete || (mayScan && !mayWait))
+        if (!Preload.IsComplete || (!mayWait && (mayScan || !journal.CanAppendAtOnce(Limits.InlineApplyBytesMax))))
         {
             return null;
         }

@@ -52,7 +52,7 @@ internal sealed class EntryApplier(
     /// <param name="sender">The origin of the stream.</param>
     /// <param name="entry">The entry.</param>
     /// <param name="latest">The newest acceptable timestamp.</param>
-    /// <param name="mayWait">Whether this thread may wait for locks, and scan the store under them.</param>
+    /// <param name="mayWait">Whether this thread may wait for locks and the journal's disk, and scan the store under them.</param>
     /// <param name="isSkipped">Whether all of it was applied before, so that nothing is done.</param>
     /// <returns>Null if nothing has happened, because it has to wait or <see cref="Preload"/> is incomplete.</returns>
     /// <exception cref="RecordFormatException">It does not decode.</exception>
@@ -97,9 +97,9 @@ internal sealed class EntryApplier(
             section.BeginScan();
         }
 
-        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin) < 0)
+        if (journal.TryAppend(entry.Body, entry.Count, entry.Stamp, entry.Closed, entry.Origin, mayWait: mayWait) is < 0 and long failure)
         {
-            return ApplyOutcome.NoRoom;
+            return failure == JournalLog.WouldWait ? null : ApplyOutcome.NoRoom;
         }
 
         try

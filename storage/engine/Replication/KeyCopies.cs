@@ -59,19 +59,29 @@ internal sealed class KeyCopies(
 
     public KeptKey Keep(ushort partition, byte[] name, Action arrived)
     {
-        // A store that keeps failing reports its error to whoever then uses the key.
-        const int LoadsMax = 4;
         data.IsAskedByPeer = true;
         var supplies = new CallSupplies();
         (int loads, int loaded) = (0, 0);
+        KeptKey? kept = null;
 
         // A pin only prevents eviction: a key that is absent or was dropped can need the store again.
         bool poll()
         {
             using var locked = new PartitionLock(this, partition);
-            if (locked.IsHeld && Volatile.Read(ref loaded) == loads && loads < LoadsMax && !reader.TryKeep(partition, name, supplies))
+            while (locked.IsHeld && Volatile.Read(ref loaded) == loads)
             {
-                Interlocked.Increment(ref loads);
+                if (reader.TryKeep(partition, name, supplies))
+                {
+                    return true;
+                }
+
+                if (loads == Limits.BackgroundLoadsMax)
+                {
+                    kept!.Fail();
+                    return true;
+                }
+
+                loads++;
                 reader.Ask(new ColdKey(data.HashOf(name), partition, name), supplies, () =>
                 {
                     Interlocked.Increment(ref loaded);
@@ -79,11 +89,12 @@ internal sealed class KeyCopies(
                 });
             }
 
-            return locked.IsHeld && Volatile.Read(ref loaded) == loads;
+            return false;
         }
 
+        kept = new KeptKey(supplies.Release) { Poll = poll };
         poll();
-        return new KeptKey(supplies.Release) { Poll = poll };
+        return kept;
     }
 
     public Task ReadAhead(ushort partition, byte[] name, byte[] from, int bytesMax, Action arrived)

@@ -40,6 +40,46 @@ public sealed class StalledShardTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task FetchOfAKeyThatCannotBeLoaded_IsRefused_WithoutAReadOnTheProtocolThread()
+    {
+        await FormAsync();
+        string key = KeyOf(_stalled, FreeShard);
+        _stalled.Run($"SADD {key} a b");
+        await _stalled.Runner.Keyspace.ReloadAsync();
+
+        _stalled.FailsReads = true;
+        Assert.StartsWith("-CLUSTERDOWN", await _peer.Runner.Connect().Start($"SCARD {key}").WaitAsync(Eventually.Patience));
+        Assert.IsEmpty(_stalled.Violations);
+
+        _stalled.FailsReads = false;
+        await Eventually.HoldsAsync("the key is served again", () => _peer.Run($"SCARD {key}") == ":2\r\n");
+    }
+
+    [TestMethod]
+    public async Task StalledJournal_PostponesWrites_WhileReadsAreServed()
+    {
+        await FormAsync();
+        string[] keys = [.. Enumerable.Range(0, 3).Select(_ => KeyOf(_stalled, FreeShard))];
+        string counter = KeyOf(_stalled, StalledShard);
+        Array.ForEach(keys, key => _stalled.Run($"SADD {key} a"));
+        await Eventually.HoldsAsync("both streams run", () => _stalled.Has(_peer) && _peer.Has(_stalled));
+
+        Task<string> forwarded;
+        using (new JournalStall(_stalled.Runner.Keyspace))
+        {
+            forwarded = _peer.ForwardAsync(_stalled, $"INCR {counter}");
+            foreach (string key in keys)
+            {
+                Assert.AreEqual(":1\r\n", await _peer.Runner.Connect().Start($"SCARD {key}").WaitAsync(Eventually.Patience));
+            }
+
+            Assert.IsFalse(forwarded.IsCompleted);
+        }
+
+        Assert.AreEqual(":1\r\n", await forwarded);
+    }
+
+    [TestMethod]
     [DataRow(2, true)]
     [DataRow(300, false)]
     public async Task ForwardedCommand_LeavesTheProtocolThread_OnlyForAPagedCollection(int members, bool stays)

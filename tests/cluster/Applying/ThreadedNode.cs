@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Gossip;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Keys;
@@ -44,6 +45,8 @@ internal sealed class ThreadedNode : ICommandExecutor, IExecution, IAsyncDisposa
 
     /// <summary>The stack of each access from the protocol thread.</summary>
     public ConcurrentQueue<string> Violations { get; } = new();
+
+    public bool FailsReads { get; set; }
 
     /// <summary>Threads that wait for the store.</summary>
     public int Blocked => Volatile.Read(ref _blocked);
@@ -120,6 +123,10 @@ internal sealed class ThreadedNode : ICommandExecutor, IExecution, IAsyncDisposa
         Interlocked.Add(ref _blocked, counted);
         _reads.Wait();
         Interlocked.Add(ref _blocked, -counted);
+        if (FailsReads)
+        {
+            throw new StorageException("The disk is failing.");
+        }
     }
 
     private void Guard()

@@ -38,6 +38,32 @@ public sealed class ConcurrentApplyTests
     }
 
     [TestMethod]
+    public async Task StalledJournal_BlocksNothingThatTheProtocolThreadCalls()
+    {
+        await using var sites = new Sites(2);
+        sites.PullAll();
+        sites.B.Run("INCR n");
+        sites.A.Run("INCR n");
+        IReplica replica = sites.B.Keyspace;
+        using IPendingBatch batch = NextBatch(sites.B, sites.A);
+        using (new JournalStall(sites.B.Keyspace))
+        {
+            await Task.Run(() =>
+            {
+                Assert.IsFalse(batch.TryApplyInline());
+                Assert.IsFalse(replica.TryPauseApplies());
+                Assert.IsTrue(replica.Journal.TellGrowth(replica.Journal.End.Position, static () => { }));
+                JournalRange own = replica.Journal.Read(replica.Journal.Resume(default), 1024, PartitionSet.All, new RecordWriter());
+                Assert.AreEqual(replica.Journal.End.Position, own.To);
+            }).WaitAsync(Eventually.Patience);
+        }
+
+        Assert.IsTrue(batch.ApplySome());
+        Assert.AreEqual(ApplyOutcome.Applied, batch.Complete());
+        Assert.AreEqual("$1\r\n2\r\n", sites.B.Run("GET n"));
+    }
+
+    [TestMethod]
     public async Task Batch_OfAStreamThatWasForgottenMeanwhile_ChangesNothing()
     {
         await using var sites = new Sites(2);
