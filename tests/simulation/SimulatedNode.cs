@@ -167,7 +167,7 @@ internal sealed class SimulatedNode : IDisposable
         Routing?.Dispose();
         Routing = new SimulatedRouting(this, _options, outbox);
         var clocks = new ClockWatch(() => Time.GetUtcNow().ToUnixTimeMilliseconds(), outbox) { RoundTrips = Replicator.RoundTrips };
-        IPeerProtocol[] protocols = [Keeper, Replicator, Routing.Protocol, clocks, new UsageReports(Replica.Usage, Keeper, outbox)];
+        IPeerProtocol[] protocols = [Keeper, Replicator, Replicator.Barrier, Routing.Protocol, clocks, new UsageReports(Replica.Usage, Keeper, outbox)];
         Conversations = new Conversations(outbox, Reads is null ? protocols : [.. protocols, Reads]);
         Reads?.Holder.Applies = _applier.Queues;
         _applier.Attach(Conversations);

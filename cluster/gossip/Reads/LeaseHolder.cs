@@ -2,6 +2,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Applying;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;

@@ -42,22 +42,21 @@ internal sealed class ReadThrough : IPeerProtocol
         (_options, _partitions, _outbox, _self, _wake) = (options, partitions, outbox, replica.Origin.Node, wake);
         (_copies, _isPartial) = (replica.Copies, partitions.IsPartial);
         (_streams, _peers) = (streams, new RegionPeers(partitions));
-        Barrier = new CausalBarrier(replica, streams, _peers, outbox, wake);
-        streams.UseBarrier(through => !_peers.AreCurrent || Barrier.AwaitAll(through));
+        CausalBarrier barrier = streams.Barrier;
         Locks = new LockTable(replica.Copies, options, wake);
         Table = new LeaseTable(options, seed, Locks, wake);
         Table.BlindWrites = BlindWrites = new BlindWrites(Table, replica.Copies);
         _replicas = new ReplicaChoice(options, Table);
         Table.LargeKeys = _large = new LargeKeyHints(options, Table, _replicas, outbox);
-        Fences = new DistributedLocks(replica, options, outbox, Locks, Table.Forwarded, Barrier, _peers);
+        Fences = new DistributedLocks(replica, options, outbox, Locks, Table.Forwarded, barrier, _peers);
         var strays = new StrayCopies(replica, options, partitions, background);
-        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, Barrier, strays, _replicas, _large, wake);
-        Grantor = new LeaseGrantor(replica, options, outbox, seed, Barrier, _peers, Fences, Locks.Permits, wake);
+        Holder = new LeaseHolder(replica, options, outbox, Table, partitions, barrier, strays, _replicas, _large, wake);
+        Grantor = new LeaseGrantor(replica, options, outbox, seed, barrier, _peers, Fences, Locks.Permits, wake);
         Fences.HasUnpushed = Grantor.HasUnpushed;
-        Table.Validation = Validator = new ReadValidator(replica, options, Table, _peers, Barrier, Holder, wake);
+        Table.Validation = Validator = new ReadValidator(replica, options, Table, _peers, barrier, Holder, wake);
         _copies.ReportOvertaken(Grantor.Note);
         _surveyor = new Surveyor(replica, options, Table, partitions, _peers, Send);
-        _surveyServer = new SurveyServer(replica, options, partitions, Barrier, Send, wake);
+        _surveyServer = new SurveyServer(replica, options, partitions, barrier, Send, wake);
         _listener = new EventListener(replica, partitions, outbox);
         Teller = new EventTeller(replica.Copies, options, outbox, wake);
         UncachedReader = new UncachedReader(replica, options, outbox, Table, Locks, _replicas);
@@ -81,8 +80,6 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public LockTable Locks { get; }
 
-    public CausalBarrier Barrier { get; }
-
     public ReadValidator Validator { get; }
 
     public EventTeller Teller { get; }
@@ -92,7 +89,7 @@ internal sealed class ReadThrough : IPeerProtocol
         Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited || UncachedReader.IsAwaited || Validator.IsAwaited;
 
     public bool Takes(MessageKind kind) =>
-        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.LargeKeys);
+        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.LargeKeys and not MessageKind.Hurry);
 
     public void Follow(ClusterView view, long now)
     {
@@ -107,7 +104,6 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public void Connect(ushort node, long now, byte version)
     {
-        Barrier.Connect(node);
         _peers.Connect(node, version);
         Grantor.Connect(node, version);
         Holder.Connect(node, now, version);
@@ -126,7 +122,6 @@ internal sealed class ReadThrough : IPeerProtocol
 
     public void Disconnect(ushort node)
     {
-        Barrier.Disconnect(node);
         _peers.Disconnect(node);
         Fences.Disconnect(node);
         Grantor.Disconnect(node);
@@ -155,9 +150,6 @@ internal sealed class ReadThrough : IPeerProtocol
                 break;
             case MessageKind.Update:
                 Grantor.Take(node, UpdateMessage.Read(ref reader, message), now);
-                break;
-            case MessageKind.Hurry:
-                Barrier.TakeHurry(node, ref reader);
                 break;
             case MessageKind.Fence:
                 Fences.Take(LockRequest.Read(node, ref reader));
@@ -211,7 +203,6 @@ internal sealed class ReadThrough : IPeerProtocol
         _peers.Tick();
         _replicas.Tick(_peers, _streams);
         Table.Validation = _peers.AreCurrent ? Validator : null;
-        Barrier.Tick(now);
         Fences.Tick(now);
         Validator.Tick(now);
         _large.Tick(_peers);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Replication;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 

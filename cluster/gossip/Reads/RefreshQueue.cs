@@ -1,3 +1,5 @@
+using Marekvs.Cluster.Gossip.Replication;
+
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>A subscriber's requests from <see cref="CacheRefreshes"/>. Each waits for its writes, and then for their changes to be pushed.

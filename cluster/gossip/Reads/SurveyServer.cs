@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Replication;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 

@@ -5,6 +5,12 @@ namespace Marekvs.Cluster.Gossip.Replication;
 /// <summary>How far the streams between this node and its connected peers are, for what has to follow them.</summary>
 internal interface IStreamProgress
 {
+    /// <summary>Waits for the peers' streams.</summary>
+    CausalBarrier Barrier { get; }
+
+    /// <summary>The origins of the connected peers in this region whose streams are being applied; a new list after every change.</summary>
+    IReadOnlyList<Origin> ConnectedWriters { get; }
+
     /// <summary>Where this node's journal ends.</summary>
     long OwnEnd { get; }
 
@@ -21,24 +27,9 @@ internal interface IStreamProgress
     /// refuses writes then as well.</summary>
     bool IsHeldUp(ushort node);
 
-    /// <summary>The condition of every wait for a position in a peer's journal: it is not applied here yet, and can be.</summary>
-    sealed bool IsPending(ushort node, long position) => TakenIn(node) < position && !IsHeldUp(node);
-
-    /// <summary>Whether a node that is not connected is about to be; see <see cref="ExpectedPeers"/>.</summary>
-    bool IsExpected(ushort node);
-
     /// <summary>The smoothed round-trip time to a peer in milliseconds; 0 while it is unknown.</summary>
     long RoundTripTo(ushort node) => 0;
 
-    /// <summary>Supplies the causal barrier: it says whether all peers' writes up to a timestamp are applied, and requests missing ones.</summary>
-    void UseBarrier(Func<Stamp, bool> awaitWriters)
-    {
-    }
-
     /// <summary>Tells a peer with the next message how far this node's journal is.</summary>
     void Hurry(ushort node);
-
-    /// <summary>Tells a peer, if it is connected, that somebody waits for a place in its journal. A stream that has nothing for this
-    /// node says only now and then how far it is.</summary>
-    void AskFor(ushort node, long position);
 }

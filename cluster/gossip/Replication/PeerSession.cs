@@ -38,9 +38,6 @@ internal sealed class PeerSession(
     /// <summary>Where the peer's journal ended when it first said so on this connection; -1 before.</summary>
     public long FirstEnd { get; set; } = -1;
 
-    /// <summary>Up to where the peer was told on this connection that somebody waits for its journal.</summary>
-    public long AskedFor { get; set; }
-
     /// <summary>Whether a report came on this connection.</summary>
     public bool HasReported { get; set; }
 

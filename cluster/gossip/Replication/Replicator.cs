@@ -26,7 +26,6 @@ internal sealed class Replicator(
 
     private readonly BulkBudget _budget = new(options.BulkBytesPerSecond);
     private readonly Dictionary<ushort, PeerSession> _sessions = [];
-    private readonly ExpectedPeers _expected = new(options.ExpectedMilliseconds, outbox);
     private readonly RecordWriter _message = new();
     private PeerSession[] _ordered = [];
     private HashSet<ushort> _members = [];
@@ -34,7 +33,6 @@ internal sealed class Replicator(
     private ushort[] _serving = [];
     private ushort[] _joining = [];
     private bool _hasUnmetMembers;
-    private Func<Stamp, bool> _awaitWriters = static _ => true;
     private uint _rounds;
     private long _activeAt;
     private long? _throttledAt;
@@ -58,8 +56,12 @@ internal sealed class Replicator(
     /// <summary>What every active node has applied.</summary>
     public StabilityTracker Stability { get; } = new(replica, options.Fault);
 
-    /// <summary>The origins under which connected peers of this region write whose journals are taken in; a new list after every
-    /// change.</summary>
+    /// <summary>Starts a turn of the protocols at once, from any thread.</summary>
+    public Action Wake { get; init; } = static () => { };
+
+    /// <summary>A protocol of its own, which must follow this one.</summary>
+    public CausalBarrier Barrier => field ??= new CausalBarrier(replica, this, options.ExpectedMilliseconds, outbox, Wake);
+
     public IReadOnlyList<Origin> ConnectedWriters { get; private set; } = [];
 
     /// <summary>For how long writes of clients had to wait for peers, since the start.</summary>
@@ -108,7 +110,7 @@ internal sealed class Replicator(
     /// <summary>Whether the others have all that is here, if only in memory.</summary>
     public bool IsDispensable => !keeper.TracksHoldings || (keeper.IsDispensable && IsTakenIn);
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Met;
+    public bool Takes(MessageKind kind) => kind is >= MessageKind.Resume and <= MessageKind.Pause;
 
     public void Follow(ClusterView view, long now)
     {
@@ -140,7 +142,7 @@ internal sealed class Replicator(
         PeerSession session = SessionOf(node, now);
         session.IsConnected = true;
         session.Version = version;
-        (session.FirstEnd, session.AskedFor) = (-1, 0);
+        session.FirstEnd = -1;
         session.HeardAt = now;
         session.HasReported = false;
         session.Sender.FlagsPartial = version >= MessageVersions.WritePermits;
@@ -149,7 +151,6 @@ internal sealed class Replicator(
         session.Receiver.Start(now);
         _rounds += 1000;
         session.Comparison.Start(now, _rounds);
-        _expected.Connect(node);
         UpdateWriters();
     }
 
@@ -161,7 +162,6 @@ internal sealed class Replicator(
             session.Sender.Stop();
             session.Comparison.Stop();
             Load.DownloadFrom(node)?.Stop();
-            _expected.Disconnect(node);
             UpdateWriters();
         }
     }
@@ -210,8 +210,6 @@ internal sealed class Replicator(
         }
     }
 
-    public void UseBarrier(Func<Stamp, bool> awaitWriters) => _awaitWriters = awaitWriters;
-
     /// <summary>Asks the connected successors to sync what they have by now.</summary>
     public SyncWait AskToSync()
     {
@@ -231,7 +229,6 @@ internal sealed class Replicator(
             Regions.Update(now);
         }
 
-        _expected.Tick(now);
         Stability.Advance();
         Load.Tick(_ordered, now);
         long retained = long.MaxValue;
@@ -269,20 +266,14 @@ internal sealed class Replicator(
 
     bool IStreamProgress.IsHeldUp(ushort node) => _sessions.GetValueOrDefault(node)?.Receiver.Obstacle is not null || Load.PausesStreams;
 
-    bool IStreamProgress.IsExpected(ushort node) => _expected.Contains(node);
-
     long IStreamProgress.RoundTripTo(ushort node) => RoundTrips.To(node);
 
     void IStreamProgress.Hurry(ushort node) => _sessions[node].Sender.Hurry();
 
-    void IStreamProgress.AskFor(ushort node, long position)
-    {
-        if (_sessions.GetValueOrDefault(node) is { IsConnected: true } session && session.AskedFor < position)
-        {
-            session.AskedFor = position;
-            Send(session, Lane.Prompt, [(byte)MessageKind.Hurry]);
-        }
-    }
+    /// <summary>Peers of earlier versions do not close a timestamp on request.</summary>
+    private bool AwaitWriters(Stamp through) =>
+        Array.Exists(_ordered, static peer => peer is { IsConnected: true, IsInOtherRegion: false, Version: < MessageVersions.WritePermits }) ||
+        Barrier.AwaitAll(through);
 
     private PeerSession SessionOf(ushort node, long now)
     {
@@ -448,9 +439,6 @@ internal sealed class Replicator(
             case MessageKind.Pause:
                 session.Sender.Stop();
                 break;
-            case MessageKind.Met:
-                _expected.Take(ref reader, now);
-                break;
             case MessageKind.Status:
                 bool isFirst = !session.HasReported;
                 TakeStatus(session, StatusMessage.Read(ref reader, message));
@@ -488,7 +476,7 @@ internal sealed class Replicator(
             case MessageKind.Records:
                 RecordsMessage records = RecordsMessage.Read(ref reader, out ReadOnlySpan<byte> chunks);
                 Load.DownloadFrom(session.Node)?.Take(records, chunks, now);
-                session.Comparison.Take(records, chunks, _awaitWriters, now);
+                session.Comparison.Take(records, chunks, AwaitWriters, now);
                 SendAnswers(session, now);
                 break;
             case MessageKind.Joined:

@@ -142,7 +142,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         {
             foreach (Call call in _arrived.ToArray())
             {
-                if (!streams.IsPending(call.Node, call.Reach))
+                if (streams.Barrier.Has(call.Node, call.Reach))
                 {
                     Early += IsHere(call) ? 0 : 1;
                     End(call, RoutedEnd.Answered);
@@ -189,7 +189,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         }
     }
 
-    private bool IsHere(Call call) => streams.TakenIn(call.Node) >= call.Reach;
+    private bool IsHere(Call call) => !streams.Barrier.Lacks(call.Node, call.Reach);
 
     private Call? Find(ushort node, ulong id) =>
         _calls.TryGetValue(id, out Call? call) && call.Node == node ? call : null;

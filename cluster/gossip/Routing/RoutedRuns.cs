@@ -45,6 +45,8 @@ internal sealed class RoutedRuns(
     /// <summary>Tells of a partition whether this node is its soft owner.</summary>
     public Func<ushort, bool> IsMine { get; set; } = _ => false;
 
+    private CausalBarrier Barrier => streams.Barrier;
+
     public void Connect(ushort node) => _peers[node] = new Peer();
 
     /// <summary>Nobody waits for the replies any more.</summary>
@@ -78,14 +80,13 @@ internal sealed class RoutedRuns(
         }
 
         peer.Runs.Add(id, run);
-        if (IsBehind(run) || !HasRoom(run))
+        if (MayStart(run))
         {
-            _behind.Add(run);
-            AskForOthers(run);
+            Start(run);
         }
         else
         {
-            Start(run);
+            _behind.Add(run);
         }
     }
 
@@ -189,9 +190,8 @@ internal sealed class RoutedRuns(
 
         foreach (RoutedRun run in _behind.ToArray())
         {
-            if (!MustWait(run) && HasRoom(run))
+            if (MayStart(run))
             {
-                Early += IsBehind(run) ? 1 : 0;
                 _behind.Remove(run);
                 Start(run);
             }
@@ -201,25 +201,13 @@ internal sealed class RoutedRuns(
     private bool IsWelcome(Peer peer, RoutedCommand command) =>
         peer.Runs.Count < options.RunsMax && (command.Partition is not { } partition || IsMine(partition));
 
-    private bool HasRoom(RoutedRun run) => _peers[run.Node].HeldBytes < options.HeldBytesMax;
+    /// <summary>The sender has flushed its own stream ahead of the request.</summary>
+    private bool MayStart(RoutedRun run) => (run.Command.AfterOthers.Count == 0 || Barrier.Await(WritesAtOthers(run.Command))) &&
+        Barrier.Has(run.Node, run.Command.After) && _peers[run.Node].HeldBytes < options.HeldBytesMax;
 
-    private bool IsBehind(RoutedRun run) =>
-        streams.TakenIn(run.Node) < run.Command.After || (run.Command.AfterOthers.Count > 0 && MissingOfOthers(run.Command).Any());
-
-    private bool MustWait(RoutedRun run) =>
-        streams.IsPending(run.Node, run.Command.After) || MissingOfOthers(run.Command).Any(write => streams.IsPending(write.Node, write.Position));
-
-    private IEnumerable<(ushort Node, long Position)> MissingOfOthers(RoutedCommand command) => command.AfterOthers.Where(write =>
-        (_peers.ContainsKey(write.Node) ? !command.RaisesFence : streams.IsExpected(write.Node)) &&
-        streams.TakenIn(write.Node) < write.Position);
-
-    private void AskForOthers(RoutedRun run)
-    {
-        foreach ((ushort node, long position) in MissingOfOthers(run.Command))
-        {
-            streams.AskFor(node, position);
-        }
-    }
+    /// <summary>A command that takes a distributed lock gets the writes of connected nodes through it.</summary>
+    private IEnumerable<(ushort Node, long Position)> WritesAtOthers(RoutedCommand command) =>
+        command.RaisesFence ? command.AfterOthers.Where(write => Barrier.IsExpected(write.Node)) : command.AfterOthers;
 
     private bool IsKnown(RoutedRun run) =>
         _peers.TryGetValue(run.Node, out Peer? peer) && peer.Runs.TryGetValue(run.Id, out RoutedRun? known) &&
@@ -228,6 +216,7 @@ internal sealed class RoutedRuns(
     private void Start(RoutedRun run)
     {
         Started++;
+        Early += Barrier.Lacks(run.Node, run.Command.After) || WritesAtOthers(run.Command).Any(write => Barrier.Lacks(write.Node, write.Position)) ? 1 : 0;
         run.IsStarted = true;
         sink.Run(run);
         if (run.Stop is { } how)

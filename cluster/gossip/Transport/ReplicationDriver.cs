@@ -107,6 +107,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         {
             Background = _comparisons.Read,
             Applies = new ApplyQueues(context.Replica, _applyThreads.Schedule),
+            Wake = Wake,
         };
         _publication = new Publication(context.Messages, outbox, Backlog, Wake);
         _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
@@ -114,14 +115,14 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _acknowledgements = new JournalAcknowledgements(() => _members?.View, Wake);
         _reads = new ReadThrough(
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
-        context.Replica.History.AskWritersWith(_reads.Barrier.AfterAllWriters);
+        context.Replica.History.AskWritersWith(_replicator.Barrier.AfterAllWriters);
         _reads.Holder.Applies = _replicator.Applies;
         _reads.Teller.Backlog = Backlog;
         _reads.UncachedReader.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
         _reads.BlindWrites.Clocks = _clocks;
         _conversations = new Conversations(
-            outbox, _keeper, _replicator, _reads, _publication, _routed.Protocol, _clocks,
+            outbox, _keeper, _replicator, _replicator.Barrier, _reads, _publication, _routed.Protocol, _clocks,
             new UsageReports(context.Replica.Usage, _keeper, outbox) { Backlog = Backlog });
         _catchUp = new CatchUp(context.Replica, _keeper);
         _ordered = _conversations.DeferApplies(_replicator.Applies, Refuse);

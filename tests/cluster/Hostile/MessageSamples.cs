@@ -151,7 +151,7 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.Hurry or MessageKind.Pause:
                 return [(byte)kind];
             case MessageKind.Met:
-                return ExpectedPeers.Write([3, 4]);
+                return CausalBarrier.WriteMet([3, 4]);
             case MessageKind.Fence:
                 return new LockRequest(sender.Replica.Origin.Node, Number: 1, IsExclusive: true, [1, 2]) { Keys = [1, 2] }.Write();
             case MessageKind.Fenced or MessageKind.Lift:

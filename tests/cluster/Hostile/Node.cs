@@ -36,7 +36,7 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
         var keeper = new PartitionKeeper(Site.Keyspace, new OwnershipOptions(), outbox);
         var replicator = new Replicator(Site.Keyspace, keeper, new ReplicationOptions(), new Random(number), outbox);
         Conversations = new Conversations(
-            outbox, keeper, replicator,
+            outbox, keeper, replicator, replicator.Barrier,
             new ReadThrough(
                 Site.Keyspace, new ReadOptions(), outbox, seed: number, keeper, replicator, replicator.Background, wake: static () => { }),
             new UsageReports(((IReplica)Site.Keyspace).Usage, keeper, outbox),

@@ -48,7 +48,7 @@ internal sealed class Site : IAsyncDisposable
         };
         var replicator = new Replicator(Keyspace, Keeper, new ReplicationOptions(), new Random(number), outbox);
         Reads = new ReadThrough(Keyspace, options, outbox, seed: number, Keeper, replicator, Read, wake: static () => { });
-        Conversations = new Conversations(outbox, Keeper, replicator, Reads);
+        Conversations = new Conversations(outbox, Keeper, replicator, replicator.Barrier, Reads);
         Runner.Cluster.Leases = Reads.Table;
         Runner.Cluster.StableThrough = replicator.StableThrough;
         Runner.Cluster.IsActive = replicator.IsActive;

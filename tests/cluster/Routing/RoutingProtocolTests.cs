@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Routing;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -96,7 +97,7 @@ public sealed class RoutingProtocolTests
         sites[1].Send(1, Pop with { AfterOthers = [(3, 120), (1, 100)] });
         Site.Run(1, sites);
         Assert.IsEmpty(sites[0].Started);
-        Assert.AreEqual(3, sites[0].Asked.Single());
+        Assert.AreEqual(1, sites[2].Hurried.Single());
         if (isLost)
         {
             sites[0].Conversations.Disconnect(3);
@@ -117,7 +118,7 @@ public sealed class RoutingProtocolTests
     {
         Site[] sites = Site.Cluster(1, 2, 3);
         sites[0].Conversations.Disconnect(3);
-        sites[0].Expected = 3;
+        sites[0].Conversations.Receive(2, CausalBarrier.WriteMet([3]), now: 0);
         sites[1].TakeIn(sites[2], 120);
         sites[1].Send(1, Pop with { AfterOthers = [(3, 120)], RaisesFence = raisesFence });
         Site.Run(1, sites);

@@ -18,13 +18,18 @@ internal sealed class Site : IStreamProgress, IRoutingSink
     public Site(ushort number, RoutingOptions? options = null)
     {
         Number = number;
+
+        // Routing waits only for journal positions, which need no replica.
+        Barrier = new CausalBarrier(replica: null!, this, expectedMilliseconds: 5000, Outbox, static () => { });
         Protocol = new RoutingProtocol(number, options ?? new RoutingOptions(), this, this, Outbox);
-        Conversations = new Conversations(Outbox, Protocol);
+        Conversations = new Conversations(Outbox, Barrier, Protocol);
     }
 
     public ushort Number { get; }
 
     public RoutingProtocol Protocol { get; }
+
+    public CausalBarrier Barrier { get; }
 
     public Conversations Conversations { get; }
 
@@ -42,15 +47,11 @@ internal sealed class Site : IStreamProgress, IRoutingSink
 
     public List<ushort> Hurried { get; } = [];
 
-    /// <summary>The peers that were told that somebody waits for their journals.</summary>
-    public List<ushort> Asked { get; } = [];
-
-    /// <summary>A node that a peer has met.</summary>
-    public ushort Expected { get; set; }
-
     public int OwnerChanges { get; private set; }
 
     long IStreamProgress.OwnEnd => End;
+
+    IReadOnlyList<Origin> IStreamProgress.ConnectedWriters => [];
 
     public static Site[] Cluster(params ushort[] numbers)
     {
@@ -134,10 +135,6 @@ internal sealed class Site : IStreamProgress, IRoutingSink
     bool IStreamProgress.IsHeldUp(ushort node) => IsFull;
 
     void IStreamProgress.Hurry(ushort node) => Hurried.Add(node);
-
-    bool IStreamProgress.IsExpected(ushort node) => node == Expected;
-
-    void IStreamProgress.AskFor(ushort node, long position) => Asked.Add(node);
 
     void IRoutingSink.Run(RoutedRun run) => Started.Add(run);
 

@@ -100,7 +100,7 @@ internal sealed class ReaderNode(ushort number, Random random, long startMillise
         Replicator = new Replicator(_keyspace, Keeper, new ReplicationOptions(), random, _outbox);
         Reads = new ReadThrough(
             _keyspace, options, _outbox, random.Next(), Keeper, Replicator, Replicator.Background, wake: static () => { });
-        Conversations = new Conversations(_outbox, Keeper, Replicator, Reads);
+        Conversations = new Conversations(_outbox, Keeper, Replicator, Replicator.Barrier, Reads);
         _inbox = Conversations.DeferApplies(
             Replicator.Applies, static (node, reason) => throw new InvalidOperationException($"a message of n{node} was refused: {reason}"));
         Conversations.Follow(FirstView(others), now);

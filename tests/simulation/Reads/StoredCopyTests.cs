@@ -76,7 +76,7 @@ public sealed class StoredCopyTests : IDisposable
         var sources = new LeaseSources(_replica, _options, new ReplicaChoice(_options, _table), _node.Keeper);
         sources.Follow(_node.View);
         sources.Of(1).Connect(now: 0, MessageVersions.Own);
-        var questions = new OwnerQuestions(_replica, _options, outbox, sources, _node.Keeper, _node.Reads!.Barrier, static () => { })
+        var questions = new OwnerQuestions(_replica, _options, outbox, sources, _node.Keeper, _node.Replicator.Barrier, static () => { })
         {
             TryGiveUp = static (_, _) => throw new AssertFailedException("the owner is there"),
         };
