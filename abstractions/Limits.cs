@@ -320,8 +320,8 @@ public static class Limits
     /// <summary>Such reports that may wait for the evictor; more are dropped.</summary>
     public const int UsageReportsQueuedMax = 32;
 
-    /// <summary>A peer gets no such report while so many bytes wait to be sent to it.</summary>
-    public const int UsageBacklogBytesMax = 8 * 1024 * 1024;
+    /// <summary>A peer gets no pub/sub message, key event or usage report while more bytes wait to be sent to it.</summary>
+    public const int NotificationBacklogBytesMax = 8 * 1024 * 1024;
 
     /// <summary>Attempts to load a key for a peer's request, after which the request is refused.</summary>
     public const int BackgroundLoadsMax = 4;

@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using Marekvs.Abstractions.Messaging;
+using Marekvs.Cluster.Gossip.Replication;
 
 namespace Marekvs.Cluster.Gossip.Publishing;
 
@@ -13,13 +13,11 @@ internal sealed class Outbound(Action hasWork)
     /// <summary>Bytes that may wait; one message may, whatever its size.</summary>
     public const long BytesMax = 32 * 1024 * 1024;
 
-    private readonly ConcurrentQueue<PublishedItem> _queue = new();
+    private readonly BestEffortQueue<PublishedItem> _queue = new(BytesMax);
     private Wanted _wanted = new(InterestFilter.For(0), []);
-    private long _bytes;
-    private long _dropped;
 
     /// <summary>Messages that found no room.</summary>
-    public long Dropped => Interlocked.Read(ref _dropped);
+    public long Dropped => _queue.Dropped;
 
     /// <summary>Sets what any of the peers listens to.</summary>
     public void Want(InterestFilter filter, List<byte[]> prefixes) =>
@@ -29,34 +27,15 @@ internal sealed class Outbound(Action hasWork)
     {
         Wanted wanted = Volatile.Read(ref _wanted);
         ulong hash = ChannelHash.Of(kind, channel);
-        if (!wanted.Filter.MayHave(hash) && !PeerInterest.Begins(channel, wanted.Prefixes))
+        if ((wanted.Filter.MayHave(hash) || PeerInterest.Begins(channel, wanted.Prefixes)) && _queue.Admit((long)channel.Length + message.Length))
         {
-            return;
+            PublishedItem item = PublishedMessages.Encode(kind, hash, channel, message);
+            _queue.Add(item, item.Bytes.Length);
+            hasWork();
         }
-
-        long waiting = Interlocked.Read(ref _bytes);
-        if (waiting > 0 && waiting + channel.Length + message.Length > BytesMax)
-        {
-            Interlocked.Increment(ref _dropped);
-            return;
-        }
-
-        PublishedItem item = PublishedMessages.Encode(kind, hash, channel, message);
-        Interlocked.Add(ref _bytes, item.Bytes.Length);
-        _queue.Enqueue(item);
-        hasWork();
     }
 
-    public bool TryTake(out PublishedItem item)
-    {
-        if (!_queue.TryDequeue(out item))
-        {
-            return false;
-        }
-
-        Interlocked.Add(ref _bytes, -item.Bytes.Length);
-        return true;
-    }
+    public bool TryTake(out PublishedItem item) => _queue.TryTake(out item);
 
     private sealed record Wanted(InterestFilter Filter, List<byte[]> Prefixes);
 }

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
+using Marekvs.Cluster.Gossip.Replication;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Publishing;
@@ -24,30 +25,25 @@ namespace Marekvs.Cluster.Gossip.Publishing;
 internal sealed class Publication(
     MessageHub hub, Queue<Outgoing> outbox, Func<ushort, long> backlog, Action hasWork) : IPeerProtocol, IMessageRelay
 {
-    /// <summary>A peer for which more waits is too slow for messages: it loses them, rather than its connection.</summary>
-    public const long BacklogBytesMax = 8 * 1024 * 1024;
-
-    private const int BatchBytes = 64 * 1024;
     private const long BytesPerTurn = 4 * 1024 * 1024;
 
     private readonly OwnInterest _own = new();
     private readonly Outbound _outbound = new(hasWork);
-    private readonly SortedDictionary<ushort, Peer> _peers = [];
+    private readonly BestEffortSender _sender = new(MessageKind.Published, outbox) { Backlog = backlog };
+    private readonly SortedDictionary<ushort, PeerInterest> _peers = [];
     private InterestFilter _wanted = InterestFilter.For(0);
     private PeerInterest[] _told = [];
     private bool _mustTellAll;
-    private long _sent;
     private long _received;
-    private long _lost;
 
     /// <summary>What INFO and the metrics show.</summary>
     public IEnumerable<ClusterFigure> Figures =>
     [
         new("publish_interest", "Channels and patterns that this node subscribes to on other nodes.", _own.Count),
-        new("publish_sent_total", "Pub/sub messages forwarded, counted once per destination node.", _sent),
+        new("publish_sent_total", "Pub/sub messages forwarded, counted once per destination node.", _sender.Sent),
         new("publish_received_total", "Pub/sub messages received from other nodes.", _received),
         new("publish_dropped_total", "Pub/sub messages for other nodes dropped because the queue was full.",
-            _lost + _outbound.Dropped),
+            _sender.Dropped + _outbound.Dropped),
     ];
 
     public void Listen(SubscriptionKind kind, byte[] name, bool isListening)
@@ -80,7 +76,7 @@ internal sealed class Publication(
 
     public void Connect(ushort node, long now)
     {
-        _peers[node] = new Peer();
+        _peers[node] = new PeerInterest();
         _mustTellAll = true;
         SumUp();
     }
@@ -96,11 +92,11 @@ internal sealed class Publication(
         switch ((MessageKind)message[0])
         {
             case MessageKind.Interest:
-                _peers[node].Interest = new PeerInterest(InterestMessage.Decode(message));
+                _peers[node] = new PeerInterest(InterestMessage.Decode(message));
                 SumUp();
                 break;
             case MessageKind.MoreInterest:
-                Add(_peers[node].Interest, InterestMessage.Decode(message));
+                Add(_peers[node], InterestMessage.Decode(message));
                 break;
             default:
                 Deliver(message);
@@ -148,13 +144,13 @@ internal sealed class Publication(
     {
         var filter = InterestFilter.For(0);
         List<byte[]> prefixes = [];
-        foreach (Peer peer in _peers.Values)
+        foreach (PeerInterest interest in _peers.Values)
         {
-            peer.Interest.AddTo(filter, prefixes);
+            interest.AddTo(filter, prefixes);
         }
 
         _wanted = filter;
-        Volatile.Write(ref _told, [.. _peers.Values.Select(peer => peer.Interest)]);
+        Volatile.Write(ref _told, [.. _peers.Values]);
         _outbound.Want(filter, prefixes);
     }
 
@@ -176,61 +172,19 @@ internal sealed class Publication(
         while (bytes < BytesPerTurn && _outbound.TryTake(out PublishedItem item))
         {
             bytes += item.Bytes.Length;
-            foreach ((ushort node, Peer peer) in _peers)
+            foreach ((ushort node, PeerInterest interest) in _peers)
             {
-                if (peer.Interest.MayWant(item.Kind, item.Hash, item.Channel))
+                if (interest.MayWant(item.Kind, item.Hash, item.Channel))
                 {
-                    Add(node, peer, item);
+                    _sender.Add(node, item.Bytes);
                 }
             }
         }
 
-        foreach ((ushort node, Peer peer) in _peers)
-        {
-            Flush(node, peer);
-            peer.Backlog = -1;
-        }
-
+        _sender.Flush();
         if (bytes >= BytesPerTurn)
         {
             hasWork();
         }
-    }
-
-    private void Add(ushort node, Peer peer, PublishedItem item)
-    {
-        peer.Backlog = peer.Backlog < 0 ? backlog(node) : peer.Backlog;
-        if (peer.Backlog > BacklogBytesMax)
-        {
-            _lost++;
-            return;
-        }
-
-        peer.Backlog += item.Bytes.Length;
-        _sent++;
-        PublishedMessages.Add(peer.Batch, item);
-        if (peer.Batch.Length >= BatchBytes)
-        {
-            Flush(node, peer);
-        }
-    }
-
-    private void Flush(ushort node, Peer peer)
-    {
-        if (peer.Batch.Length > 0)
-        {
-            outbox.Enqueue(new Outgoing(node, Lane.Prompt, peer.Batch.ToArray()));
-            peer.Batch.Clear();
-        }
-    }
-
-    private sealed class Peer
-    {
-        public PeerInterest Interest { get; set; } = new();
-
-        public RecordWriter Batch { get; } = new();
-
-        /// <summary>What waits for it, as of this turn; negative before it was asked.</summary>
-        public long Backlog { get; set; } = -1;
     }
 }

@@ -1,6 +1,5 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
-using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Publishing;
 
@@ -38,17 +37,6 @@ internal static class PublishedMessages
         writer.WriteLength(message.Length);
         writer.WriteBytes(message);
         return new PublishedItem(kind, hash, writer.ToArray(), channelAt, channel.Length);
-    }
-
-    /// <summary>Adds an item to a message to be.</summary>
-    public static void Add(RecordWriter message, PublishedItem item)
-    {
-        if (message.Length == 0)
-        {
-            message.WriteByte((byte)MessageKind.Published);
-        }
-
-        message.WriteBytes(item.Bytes);
     }
 
     /// <summary>Reads the next item.</summary>

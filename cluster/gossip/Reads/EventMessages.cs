@@ -27,13 +27,8 @@ internal sealed record EventInterest(KeyEventKinds Kinds, PartitionSet Partition
 /// <summary><c>kind u8 | { kind of event u8 | type u8 | length, name }</c></summary>
 internal static class EventsMessage
 {
-    public static void Add(RecordWriter message, in KeyEvent happened)
+    public static void WriteItem(RecordWriter message, in KeyEvent happened)
     {
-        if (message.Length == 0)
-        {
-            message.WriteByte((byte)MessageKind.Events);
-        }
-
         message.WriteByte((byte)happened.Kind);
         message.WriteByte(happened.TypeOrder);
         message.WriteLength(happened.Key.Name.Length);

@@ -117,7 +117,7 @@ internal sealed record ReadOptions
     /// <summary>Readers of the store that list keys at one time; calls need the others.</summary>
     public int ListingsAtOnce { get; init; } = 2;
 
-    /// <summary>Events are dropped while so many bytes wait to be told, or to be sent to their listener.</summary>
+    /// <summary>Events are dropped while so many bytes wait for the protocol thread.</summary>
     public long EventBytesMax { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>A mistake that a test plants.</summary>

@@ -19,12 +19,12 @@ internal sealed class UsageReports(IKeyUsage? usage, PartitionKeeper partitions,
     private const long ReportMilliseconds = 100;
 
     private readonly HashSet<ushort> _connected = [];
-    private readonly RecordWriter _message = new();
+    private readonly RecordWriter _item = new();
     private ClusterView? _view;
     private long _reportAt;
 
-    /// <summary>The bytes that wait to be sent to a peer.</summary>
-    public Func<ushort, long> Backlog { get; init; } = static _ => 0;
+    /// <summary>The log bounds a report, which travels as one message.</summary>
+    public BestEffortSender Sender { get; } = new(MessageKind.Usage, outbox) { BatchBytes = int.MaxValue };
 
     public bool Takes(MessageKind kind) => kind == MessageKind.Usage;
 
@@ -74,33 +74,22 @@ internal sealed class UsageReports(IKeyUsage? usage, PartitionKeeper partitions,
         }
 
         _reportAt = now + ReportMilliseconds;
-        if (usage?.TakeUses() is { Count: > 0 } uses)
+        foreach (UsedKey used in usage?.TakeUses() ?? [])
         {
-            foreach (PeerHoldings peer in partitions.Peers.Where(peer => Backlog(peer.Node) < Limits.UsageBacklogBytesMax))
+            _item.Clear();
+            _item.WriteByte(used.Count);
+            _item.WriteLength(used.Key.Name.Length);
+            _item.WriteBytes(used.Key.Name);
+            foreach (PeerHoldings peer in partitions.Peers)
             {
-                Report(peer, uses);
-            }
-        }
-    }
-
-    private void Report(PeerHoldings peer, IReadOnlyList<UsedKey> uses)
-    {
-        _message.Clear();
-        _message.WriteByte((byte)MessageKind.Usage);
-        foreach (UsedKey used in uses)
-        {
-            if (peer.Holds(used.Key.Partition))
-            {
-                _message.WriteByte(used.Count);
-                _message.WriteLength(used.Key.Name.Length);
-                _message.WriteBytes(used.Key.Name);
+                if (peer.Holds(used.Key.Partition))
+                {
+                    Sender.Add(peer.Node, _item.Written);
+                }
             }
         }
 
-        if (_message.Length > 1)
-        {
-            outbox.Enqueue(new Outgoing(peer.Node, Lane.Prompt, _message.ToArray()));
-        }
+        Sender.Flush();
     }
 
     /// <summary>An eviction deletes in all regions, so only one evicts: the smallest, whose nodes reach their limit first.</summary>

@@ -117,13 +117,13 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
         context.Replica.History.AskWritersWith(_replicator.Barrier.AfterAllWriters);
         _reads.Holder.Applies = _replicator.Applies;
-        _reads.Teller.Backlog = Backlog;
+        _reads.Teller.Sender.Backlog = Backlog;
         _reads.UncachedReader.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
         _reads.BlindWrites.Clocks = _clocks;
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _replicator.Barrier, _reads, _publication, _routed.Protocol, _clocks,
-            new UsageReports(context.Replica.Usage, _keeper, outbox) { Backlog = Backlog });
+            new UsageReports(context.Replica.Usage, _keeper, outbox) { Sender = { Backlog = Backlog } });
         _catchUp = new CatchUp(context.Replica, _keeper);
         _ordered = _conversations.DeferApplies(_replicator.Applies, Refuse);
         _postponed = new PostponedEvents<MeshEvent>(_ordered.IsBehind);

@@ -163,7 +163,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.EventInterest:
                 return new EventInterest(KeyEventKinds.Writes, PartitionSet.All).Write();
             case MessageKind.Events:
-                EventsMessage.Add(_message, new KeyEvent(KeyEventKinds.Expired, new KeyName(0, [1]), TypeOrder: 0));
+                _message.WriteByte((byte)kind);
+                EventsMessage.WriteItem(_message, new KeyEvent(KeyEventKinds.Expired, new KeyName(0, [1]), TypeOrder: 0));
                 break;
             case MessageKind.Usage:
                 return [(byte)kind, 7, (byte)HashKey.Name.Length, .. HashKey.Name];
@@ -207,8 +208,9 @@ internal sealed class MessageSamples(Node sender, Node receiver)
             case MessageKind.MoreInterest:
                 return new InterestMessage([1, 2, 3], null, [[]]).Encode(kind);
             case MessageKind.Published:
-                PublishedMessages.Add(_message, PublishedMessages.Encode(SubscriptionKind.Channel, 1, "news"u8, "m"u8));
-                PublishedMessages.Add(_message, PublishedMessages.Encode(SubscriptionKind.Shard, 1, "shard"u8, "n"u8));
+                _message.WriteByte((byte)kind);
+                _message.WriteBytes(PublishedMessages.Encode(SubscriptionKind.Channel, 1, "news"u8, "m"u8).Bytes);
+                _message.WriteBytes(PublishedMessages.Encode(SubscriptionKind.Shard, 1, "shard"u8, "n"u8).Bytes);
                 break;
             default:
                 return null;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Cluster.Gossip.Publishing;
 using Marekvs.Cluster.Gossip.Wire;
@@ -188,7 +187,7 @@ public sealed class PublicationTests
     {
         Site.Client slow = _b.Subscribe(SubscriptionKind.Channel, "c");
         Run();
-        _a.Backlog = Publication.BacklogBytesMax + 1;
+        _a.Backlog = Abstractions.Limits.NotificationBacklogBytesMax + 1;
         _a.Publish("c", "m");
         Run();
         _a.Backlog = 0;
@@ -253,9 +252,11 @@ public sealed class PublicationTests
         Assert.AreEqual(
             "32" + "01" + "10" + "1E" + new string('0', (8192 - 1) * 2) + "00",
             Convert.ToHexString(new InterestMessage([], filter, []).Encode(MessageKind.Interest)));
-        var writer = new RecordWriter();
-        PublishedMessages.Add(writer, PublishedMessages.Encode(SubscriptionKind.Shard, 7, "ch"u8, "msg"u8));
-        Assert.AreEqual("34" + "02" + "026368" + "036D7367", Convert.ToHexString(writer.Written));
+        _b.Subscribe(SubscriptionKind.Shard, "ch");
+        Run();
+        _a.Publish("ch", "msg", SubscriptionKind.Shard);
+        _a.Conversations.Tick(0);
+        Assert.AreEqual("34" + "02" + "026368" + "036D7367", Convert.ToHexString(_a.Outbox.Single().Bytes));
         Assert.AreEqual(0xCEA6A9C08EAD0124UL, ChannelHash.Of(SubscriptionKind.Channel, "news"u8));
     }
 
