@@ -4,8 +4,18 @@ using LiteDB.Engine;
 namespace Marekvs.Storage.LiteDb;
 
 /// <summary>One collection with byte arrays as identities, and the few things done with it.</summary>
-internal sealed class Collection(LiteEngine engine, string name)
+/// <param name="engine">The database.</param>
+/// <param name="name">The collection.</param>
+/// <param name="written">Called after each write or delete.</param>
+internal sealed class Collection(LiteEngine engine, string name, Action? written = null)
 {
+    /// <summary>The document of a system collection.</summary>
+    public BsonDocument First()
+    {
+        using IBsonDataReader reader = engine.Query(name, new Query());
+        return reader.Read() ? reader.Current.AsDocument : throw new InvalidDataException($"{name} is empty");
+    }
+
     public BsonDocument? Find(BsonValue id)
     {
         var query = new Query { Limit = 1 };
@@ -46,7 +56,15 @@ internal sealed class Collection(LiteEngine engine, string name)
         return found;
     }
 
-    public void Upsert(BsonDocument document) => engine.Upsert(name, [document], BsonAutoId.ObjectId);
+    public void Upsert(BsonDocument document)
+    {
+        engine.Upsert(name, [document], BsonAutoId.ObjectId);
+        written?.Invoke();
+    }
 
-    public void Delete(BsonValue id) => engine.Delete(name, [id]);
+    public void Delete(BsonValue id)
+    {
+        engine.Delete(name, [id]);
+        written?.Invoke();
+    }
 }

@@ -1,4 +1,3 @@
-using LiteDB;
 using LiteDB.Engine;
 using Marekvs.Abstractions.Storage;
 
@@ -7,9 +6,10 @@ namespace Marekvs.Storage.LiteDb;
 /// <summary>The open database and the three collections in it.</summary>
 internal sealed class LiteDbFile : IDisposable
 {
-    private const int PageBytes = 8192;
+    public const int PageBytes = 8192;
+
     private readonly LiteEngine _engine;
-    private readonly Collection _states;
+    private readonly BatchTransactions _transactions;
     private readonly UnsureLog _log;
     private readonly string _path;
 
@@ -39,8 +39,9 @@ internal sealed class LiteDbFile : IDisposable
                 _engine.Pragma("CHECKPOINT", 0);
             }
 
-            _states = new Collection(_engine, "state");
-            Rows = new RowTree(_engine);
+            var states = new Collection(_engine, "state");
+            _transactions = new BatchTransactions(_engine, states, _log);
+            Rows = new RowTree(_engine, _transactions);
 
             if (!isRepair)
             {
@@ -49,7 +50,7 @@ internal sealed class LiteDbFile : IDisposable
                 CheckLength();
             }
 
-            State = StoreState.Read(_states);
+            State = StoreState.Read(states);
         }
         catch
         {
@@ -62,10 +63,21 @@ internal sealed class LiteDbFile : IDisposable
 
     public StoreState State { get; private set; }
 
-    /// <summary>Applies changes and the store's state in one transaction.</summary>
+    public long LogBytes => _log.Length;
+
+    /// <summary>The memory of the page cache, which never shrinks.</summary>
+    public long CacheBytes => new Collection(_engine, "$database").First()["cache"]["extendPages"].AsInt64 * PageBytes;
+
+    /// <inheritdoc cref="PageUsage.FreeShare"/>
+    public double FreeShare => PageUsage.FreeShare(_engine, Pages);
+
+    private long Pages => Describe("lastPageID") + 1L;
+
+    /// <summary>Applies changes and the store's state.</summary>
     /// <param name="apply">Makes the changes.</param>
     /// <param name="watermark">The watermark after them.</param>
-    public void Commit(Action<RowTree> apply, ulong watermark)
+    /// <param name="commits">The number of commits after them; by default one more.</param>
+    public void Commit(Action<RowTree> apply, ulong watermark, long? commits = null)
     {
         if (_needsCheckpoint)
         {
@@ -73,12 +85,11 @@ internal sealed class LiteDbFile : IDisposable
         }
 
         _log.BeginUnsure();
-        _engine.BeginTrans();
+        _transactions.Begin();
         (Rows.NextNode, Rows.NextValue) = (State.NextNode, State.NextValue);
         apply(Rows);
-        var after = new StoreState(watermark, State.Commits + 1, Rows.NextNode, Rows.NextValue);
-        after.Write(_states);
-        _engine.Commit();
+        var after = new StoreState(watermark, commits ?? State.Commits + 1, Rows.NextNode, Rows.NextValue);
+        _transactions.Commit(after);
         State = after;
     }
 
@@ -86,7 +97,8 @@ internal sealed class LiteDbFile : IDisposable
     public void Checkpoint()
     {
         // Half-way through, the file needs the log.
-        _log.MakeSure(Describe("logFileSize"));
+        _log.AwaitLength(Describe("logFileSize"));
+        _log.MakeSure();
         _needsCheckpoint = true;
         _engine.Checkpoint();
         DiskSync.SyncFile(_path);
@@ -97,15 +109,12 @@ internal sealed class LiteDbFile : IDisposable
 
     private void CheckLength()
     {
-        if (Describe("dataFileSize") < (Describe("lastPageID") + 1) * PageBytes)
+        // The library's own figure for the size overflows at 2 GiB.
+        if (new FileInfo(_path).Length < Pages * PageBytes)
         {
             throw new InvalidDataException("the file is cut short");
         }
     }
 
-    private long Describe(string field)
-    {
-        using IBsonDataReader reader = _engine.Query("$database", new Query());
-        return reader.Read() ? reader.Current[field].AsInt64 : 0;
-    }
+    private int Describe(string field) => new Collection(_engine, "$database").First()[field].AsInt32;
 }

@@ -14,6 +14,10 @@ internal sealed class LiteDbStore : IStore
 
     private const long RoomKept = 1024 * 1024;
 
+    /// <summary>The file is compacted when this share of it is free, which bounds the write amplification.</summary>
+    private const double FreeShareMin = 0.25;
+    private const long FreeBytesMin = 1024 * 1024;
+
     private readonly ReaderWriterLockSlim _gate = new();
     private readonly List<LiteDbScan> _scans = [];
     private readonly DirectoryLock _lock;
@@ -23,7 +27,13 @@ internal sealed class LiteDbStore : IStore
     private LiteDbFile? _file;
     private StoreState _state;
     private ulong _durable;
+    private Task _compaction = Task.CompletedTask;
+
+    // The copy that commits are repeated on; null once it has missed one.
+    private volatile CompactedCopy? _copy;
+    private long? _inspectedCommits;
     private volatile bool _mustReopen;
+    private volatile bool _isClosing;
     private volatile bool _isDisposed;
 
     public LiteDbStore(StorageContext context, DirectoryLock held)
@@ -41,7 +51,9 @@ internal sealed class LiteDbStore : IStore
 
     public ulong DurableWatermark => Volatile.Read(ref _durable);
 
-    public long SizeBytes => LengthOf(_path) + LengthOf(_logPath);
+    public long SizeBytes => LengthOf(_path) + LengthOf(_logPath) + LengthOf(CompactedCopy.PathOf(_path));
+
+    public bool IsReclaiming => !_compaction.IsCompleted;
 
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
@@ -80,7 +92,8 @@ internal sealed class LiteDbStore : IStore
             EnsureRoom((2L * batch.ByteCount) + (batch.Count * RowBytesMax));
             ulong watermark = batch.Watermark ?? file.State.Watermark;
             KeepForScans(file.Rows, batch);
-            file.Commit(rows => Apply(rows, batch), watermark);
+            file.Commit(rows => rows.Apply(batch), watermark);
+            RepeatOnCopy(batch);
         });
     }
 
@@ -91,6 +104,27 @@ internal sealed class LiteDbStore : IStore
         Volatile.Write(ref _durable, file.State.Watermark);
     });
 
+    public void ReclaimDeleted()
+    {
+        if (IsReclaiming || _inspectedCommits == _state.Commits)
+        {
+            return;
+        }
+
+        // A delete also writes each of its pages to the log.
+        Flush();
+        (double share, long bytes) = (Read(static file => file.FreeShare), LengthOf(_path));
+        if (share < FreeShareMin || share * bytes < FreeBytesMin)
+        {
+            _inspectedCommits = _state.Commits;
+        }
+        else if (FreeDiskBytes() >= (2 * (1 - share) * bytes) + CompactedCopy.WorkingBytes)
+        {
+            _inspectedCommits = _state.Commits;
+            _compaction = Task.Factory.StartNew(Compact, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+    }
+
     public void Dispose()
     {
         if (_isDisposed)
@@ -98,6 +132,8 @@ internal sealed class LiteDbStore : IStore
             return;
         }
 
+        _isClosing = true;
+        Task.WaitAny(_compaction);
         try
         {
             Flush();
@@ -146,22 +182,74 @@ internal sealed class LiteDbStore : IStore
 
     private static long LengthOf(string path) => new FileInfo(path) is { Exists: true } file ? file.Length : 0;
 
-    private static void Apply(RowTree rows, WriteBatch batch)
+    private long FreeDiskBytes() => new DriveInfo(_path).AvailableFreeSpace;
+
+    /// <summary>Fills a copy beside readers and commits, and switches to it. A failure leaves the store as it was.</summary>
+    private void Compact()
     {
-        foreach (BatchRow row in batch)
+        try
         {
-            switch (row.Operation)
+            using var copy = new CompactedCopy(_path);
+            _copy = copy;
+            try
             {
-                case BatchOperation.Put:
-                    rows.Put(row.Key, row.Value);
-                    break;
-                case BatchOperation.Delete:
-                    rows.Delete(row.Key);
-                    break;
-                default:
-                    rows.DeleteRange(row.Key.ToArray(), row.Value.ToArray());
-                    break;
+                while (!_isClosing && Read(file => _copy is not null && copy.CopyNext(file.Rows)))
+                {
+                    EnsureRoom(CompactedCopy.WorkingBytes);
+                }
+
+                SwitchTo(copy);
             }
+            finally
+            {
+                _gate.EnterWriteLock();
+                _copy = null;
+                _gate.ExitWriteLock();
+            }
+        }
+        catch (Exception e) when (e is StorageException or IOException or UnauthorizedAccessException or LiteDB.LiteException or OutOfMemoryException)
+        {
+            _logger.LogWarning(e, "{Path} could not be compacted", _path);
+        }
+    }
+
+    private void SwitchTo(CompactedCopy copy)
+    {
+        _gate.EnterWriteLock();
+        try
+        {
+            if (_isClosing || _copy is null)
+            {
+                return;
+            }
+
+            EnsureRoom(CompactedCopy.WorkingBytes);
+            copy.Finish(_state);
+
+            // Both files have the same rows from here on, so after a failure either may be opened.
+            (_copy, _mustReopen) = (null, true);
+            _file!.Checkpoint();
+            Volatile.Write(ref _durable, _state.Watermark);
+            CloseFile();
+            copy.Replace();
+            Reopen();
+        }
+        finally
+        {
+            _gate.ExitWriteLock();
+        }
+    }
+
+    private void RepeatOnCopy(WriteBatch batch)
+    {
+        try
+        {
+            _copy?.Follow(batch);
+        }
+        catch (Exception e) when (e is not StorageException)
+        {
+            _copy = null;
+            _logger.LogWarning(e, "{Path} could not be compacted", _path);
         }
     }
 
@@ -169,7 +257,7 @@ internal sealed class LiteDbStore : IStore
     /// for what is written now, and for moving all of the log into the file later.</summary>
     private void EnsureRoom(long bytes)
     {
-        long free = new DriveInfo(_path).AvailableFreeSpace;
+        long free = FreeDiskBytes();
         if (free < LengthOf(_logPath) + bytes + RoomKept)
         {
             throw new StorageException(
@@ -235,7 +323,7 @@ internal sealed class LiteDbStore : IStore
 
     private void Reopen()
     {
-        _mustReopen = true;
+        (_copy, _mustReopen) = (null, true);
         CloseFile();
         LiteDbFile file = OpenFile(isRepair: true);
         if (file.State.Commits < _state.Commits)
@@ -257,6 +345,11 @@ internal sealed class LiteDbStore : IStore
     {
         try
         {
+            if (!isRepair)
+            {
+                CompactedCopy.Delete(_path);
+            }
+
             return new LiteDbFile(_path, isRepair);
         }
         catch (Exception e) when (e is not StorageException)

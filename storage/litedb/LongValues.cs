@@ -10,12 +10,12 @@ namespace Marekvs.Storage.LiteDb;
 /// document in "chunks" = { _id: value number u64 big-endian | piece u32 big-endian, v: at most 512 KiB }
 /// </code>
 /// </remarks>
-internal sealed class LongValues(LiteEngine engine)
+internal sealed class LongValues(LiteEngine engine, BatchTransactions transactions)
 {
     public const int InlineBytesMax = 64 * 1024;
 
     private const int PieceBytes = 512 * 1024;
-    private readonly Collection _chunks = new(engine, "chunks");
+    private readonly Collection _chunks = new(engine, "chunks", transactions.SplitIfLarge);
 
     public void Write(long number, ReadOnlySpan<byte> value)
     {

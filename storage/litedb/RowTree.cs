@@ -1,15 +1,18 @@
 using System.Runtime.InteropServices;
 using LiteDB;
 using LiteDB.Engine;
+using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.LiteDb;
 
 /// <summary>Keys of any length over index keys of a bounded one; see <see cref="EntryId"/>.</summary>
-internal sealed class RowTree(LiteEngine engine)
+internal sealed class RowTree(LiteEngine engine, BatchTransactions transactions)
 {
-    private const int DeleteBlock = 256;
-    private readonly Collection _rows = new(engine, "rows");
-    private readonly LongValues _long = new(engine);
+    /// <summary>The first two blocks of a <see cref="RowLevel"/>. Their pages stay in memory until the transaction ends.</summary>
+    private const int DeleteBlock = 47;
+
+    private readonly Collection _rows = new(engine, "rows", transactions.CountWrite);
+    private readonly LongValues _long = new(engine, transactions);
 
     /// <summary>Numbers for what the next writes add; the owner stores them with the batch.</summary>
     public long NextNode { get; set; }
@@ -20,6 +23,27 @@ internal sealed class RowTree(LiteEngine engine)
         TryFindNode(key, out long node, out ReadOnlySpan<byte> end) && _rows.Find(EntryId.OfEnd(node, end)) is { } row
             ? ValueOf(row)
             : null;
+
+    /// <param name="batch">The changes.</param>
+    /// <param name="putsBelow">Puts from this key on are left out; null for none.</param>
+    public void Apply(WriteBatch batch, byte[]? putsBelow = null)
+    {
+        foreach (BatchRow row in batch)
+        {
+            switch (row.Operation)
+            {
+                case BatchOperation.Put when putsBelow is null || row.Key.SequenceCompareTo(putsBelow) < 0:
+                    Put(row.Key, row.Value);
+                    break;
+                case BatchOperation.Delete:
+                    Delete(row.Key);
+                    break;
+                case BatchOperation.DeleteRange:
+                    DeleteRange(row.Key.ToArray(), row.Value.ToArray());
+                    break;
+            }
+        }
+    }
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

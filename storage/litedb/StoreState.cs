@@ -16,6 +16,9 @@ internal sealed record StoreState(ulong Watermark, long Commits, long NextNode, 
 {
     public static StoreState New { get; } = new(0, 0, EntryId.Root + 1, 0);
 
+    /// <summary>Stands between two transactions of one batch. It has fewer commits than any other state, as if batches were lost.</summary>
+    public static StoreState Incomplete { get; } = New with { Commits = -1 };
+
     public static StoreState Read(Collection states) =>
         states.Find(0) is { } document
             ? new StoreState(

@@ -23,15 +23,23 @@ internal sealed class UnsureLog(string path)
     /// <summary>Whether the log is being written.</summary>
     public bool IsUnsure { get; private set; } = File.Exists(Path.ChangeExtension(path, null) + "-log.unsure");
 
+    public long Length => new FileInfo(_logPath) is { Exists: true } file ? file.Length : 0;
+
     /// <summary>Removes a log that was being written when the process or the machine ended.</summary>
     public void DropIfUnsure()
     {
         if (IsUnsure)
         {
-            File.Delete(_logPath);
-            DiskSync.SyncDirectory(_directory);
-            Forget();
+            Drop();
         }
+    }
+
+    /// <summary>Removes the log of a closed database durably.</summary>
+    public void Drop()
+    {
+        File.Delete(_logPath);
+        DiskSync.SyncDirectory(_directory);
+        Forget();
     }
 
     /// <summary>The log is about to be written; the file holds everything else.</summary>
@@ -45,17 +53,21 @@ internal sealed class UnsureLog(string path)
         }
     }
 
-    /// <summary>Waits until all of the log is on the disk: the file is going to need it.</summary>
-    /// <param name="length">The length it will have; the library writes it in the background, page after page.</param>
+    /// <summary>Waits until the library has written the log.</summary>
+    /// <param name="length">The low 32 bits of the length it will have, which is all that the library tells. It writes in the background.</param>
     /// <exception cref="IOException">It could not be written.</exception>
-    public void MakeSure(long length)
+    public void AwaitLength(int length)
     {
-        if (!SpinWait.SpinUntil(() => LengthOfFile() >= length, WriteWithin))
+        if (!SpinWait.SpinUntil(() => unchecked((int)Length - length) >= 0, WriteWithin))
         {
-            throw new IOException($"{_logPath} has {LengthOfFile()} bytes where {length} were written");
+            throw new IOException($"{_logPath} ends after {Length} bytes, before what was written");
         }
+    }
 
-        if (length > 0)
+    /// <summary>Syncs the log: the file is going to need it.</summary>
+    public void MakeSure()
+    {
+        if (Length > 0)
         {
             DiskSync.SyncFile(_logPath);
         }
@@ -65,8 +77,6 @@ internal sealed class UnsureLog(string path)
             Forget();
         }
     }
-
-    private long LengthOfFile() => new FileInfo(_logPath) is { Exists: true } file ? file.Length : 0;
 
     private void Forget()
     {

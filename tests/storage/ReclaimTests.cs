@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.LiteDb;
 using Marekvs.Storage.Memory;
 using Marekvs.Storage.RocksDb;
 using Marekvs.Testing;
@@ -11,6 +12,9 @@ public abstract class StorageReclaimContract<TProvider> : StorageContract<TProvi
 {
     private const int RowCount = 1000;
     private const int RowBytes = 10_000;
+
+    /// <summary>The most that a store with one small row takes.</summary>
+    protected virtual int EmptyBytesMax => RowBytes;
 
     [TestMethod]
     [DataRow("delete", false)]
@@ -30,7 +34,7 @@ public abstract class StorageReclaimContract<TProvider> : StorageContract<TProvi
         (restarts ? Reopen() : Store).ReclaimDeleted();
 
         await Eventually.HoldsAsync("the compaction has ended", () => !Store.IsReclaiming);
-        Assert.IsLessThan(RowBytes, Store.SizeBytes);
+        Assert.IsLessThan(EmptyBytesMax, Store.SizeBytes);
         Assert.AreEqual("02", Keys(Rows(Store)));
     }
 
@@ -65,6 +69,12 @@ public abstract class StorageReclaimContract<TProvider> : StorageContract<TProvi
 
 [TestClass]
 public sealed class RocksDbReclaimTests : StorageReclaimContract<RocksDbProvider>;
+
+[TestClass]
+public sealed class LiteDbReclaimTests : StorageReclaimContract<LiteDbProvider>
+{
+    protected override int EmptyBytesMax => 8 * LiteDbFile.PageBytes;
+}
 
 [TestClass]
 public sealed class MemoryReclaimTests : StorageReclaimContract<MemoryProvider>;
