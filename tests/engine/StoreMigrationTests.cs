@@ -11,6 +11,7 @@ using Marekvs.Modules.Zsets;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Migration;
 using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.LiteDb;
 using Marekvs.Storage.Memory;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -91,6 +92,24 @@ public sealed class StoreMigrationTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow("format1/litedb", 1.4)]
+    [DataRow("format2/litedb", 1.75, DisplayName = "under 100 pages")]
+    public void LiteDb_WithItsLog_StaysWellUnderTwiceTheDisk(string fixture, double growthMax)
+    {
+        using var directory = new TemporaryDirectory();
+        using var store = new PeakDiskStore(Open(new LiteDbProvider(), fixture, directory), directory.Combine("store-litedb/rows.db"));
+        long before = store.SizeBytes;
+        KeyspaceData data = _runner.Keyspace.Data;
+        data.Objects.Load(store);
+
+        new StoreMigration(data, store, static (_, _) => { }, _runner.Time, NullLogger.Instance).Run(CheckpointState.Read(store.Get(StorageKeys.State)));
+
+        Console.WriteLine($"{before} bytes before, {store.PeakBytes} at the peak, {store.SizeBytes} after");
+        Assert.IsEmpty(Rows(store, LegacyLayout.Records, StorageKeys.Heads));
+        Assert.IsLessThan(growthMax * before, store.PeakBytes);
+    }
+
+    [TestMethod]
     public void DamagedRecord_IsCopied_AndOtherKeysAreMigrated()
     {
         SortedStore store = Load(Format2);
@@ -124,12 +143,17 @@ public sealed class StoreMigrationTests : IAsyncDisposable
         store.Commit(batch);
     }
 
+    private static IStore Open(IStorageProvider provider, string fixture, TemporaryDirectory directory)
+    {
+        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Stored", fixture + ".zip"), directory.Path);
+        return provider.Open(new StorageContext(
+            directory.Combine("store-" + provider.Name), new ProviderSettings([], new Dictionary<string, string>()), NullLogger.Instance));
+    }
+
     private static SortedStore Load(string fixture)
     {
         using var directory = new TemporaryDirectory();
-        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Stored", fixture + ".zip"), directory.Path);
-        using IStore files = new MemoryProvider().Open(new StorageContext(
-            Path.Combine(directory.Path, "store-memory"), new ProviderSettings([], new Dictionary<string, string>()), NullLogger.Instance));
+        using IStore files = Open(new MemoryProvider(), fixture, directory);
         var batch = new WriteBatch { Watermark = files.Watermark };
         Rows(files, 0, byte.MaxValue).ForEach(row => batch.Put(row.Key, row.Value));
         var store = new SortedStore();
@@ -164,5 +188,32 @@ public sealed class StoreMigrationTests : IAsyncDisposable
         new StoreMigration(data, store, (done, total) => advance?.Invoke(done, total), _runner.Time, NullLogger.Instance) { BatchBytes = batchBytes }
             .Run(CheckpointState.Read(store.Get(StorageKeys.State)));
         return store;
+    }
+
+    /// <summary>Finds the peak of a LiteDB store. That is at the end of a flush, when the file has grown and the log is not yet emptied.</summary>
+    private sealed class PeakDiskStore(IStore inner, string path) : IStore
+    {
+        public long PeakBytes { get; private set; }
+
+        public ulong Watermark => inner.Watermark;
+
+        public ulong DurableWatermark => inner.DurableWatermark;
+
+        public long SizeBytes => inner.SizeBytes;
+
+        public byte[]? Get(ReadOnlySpan<byte> key) => inner.Get(key);
+
+        public IStoreScan Scan(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool reverse = false) => inner.Scan(from, to, reverse);
+
+        public void Commit(WriteBatch batch) => inner.Commit(batch);
+
+        public void Flush()
+        {
+            long logBytes = inner.SizeBytes - new FileInfo(path).Length;
+            inner.Flush();
+            PeakBytes = Math.Max(PeakBytes, inner.SizeBytes + logBytes);
+        }
+
+        public void Dispose() => inner.Dispose();
     }
 }

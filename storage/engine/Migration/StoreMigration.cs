@@ -28,7 +28,11 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
 
     private const int HeapShare = 6;
     private const int LoadBytesMax = 64 * 1024 * 1024;
-    private const int CommitBytes = 256 * 1024;
+    private const int CommitBytesMin = 16 * 1024;
+    private const int CommitBytesMax = 256 * 1024;
+
+    /// <summary>About what a store with pages needs for a row besides its key and value.</summary>
+    private const int RowOverheadBytes = 100;
 
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
@@ -41,7 +45,9 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
     private long _loggedAt;
 
     /// <summary>The size of a batch, which bounds the memory used. A bulk load makes files of this size, and the heap is still empty.</summary>
-    public long BatchBytes { get; init; } = store.CanLoad ? Math.Min(data.Room.Capacity / HeapShare, LoadBytesMax) : CommitBytes;
+    public long BatchBytes { get; init; } = store.CanLoad
+        ? Math.Min(data.Room.Capacity / HeapShare, LoadBytesMax)
+        : Math.Clamp(store.SizeBytes / ReclaimSteps / 4, CommitBytesMin, CommitBytesMax);
 
     /// <summary>Starts or continues the migration, if the store needs it.</summary>
     /// <exception cref="StorageException">The store failed; the next start continues.</exception>
@@ -66,7 +72,6 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
         Report();
         Convert((long)state.HashSeed);
         DeleteBefore([LegacyLayout.End]);
-        Reclaim();
         _batch.Delete(MigrationCursor.Row);
         Commit();
         store.EndLoads();
@@ -115,10 +120,9 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
             data.Objects.Write(_batch);
             duplicated += _batch.ByteCount;
             Load();
-            if (Math.Max(duplicated, store.SizeBytes - size) >= _totalBytes / ReclaimSteps && _cursor.Next[0] == LegacyLayout.Records)
+            if (Math.Max(duplicated, store.SizeBytes - size) >= _totalBytes / ReclaimSteps)
             {
-                DeleteBefore(_cursor.Next);
-                Reclaim();
+                DeleteBefore(_cursor.Next[0] == LegacyLayout.Records ? _cursor.Next : [LegacyLayout.Records + 1]);
                 (duplicated, size) = (0, store.SizeBytes);
             }
         }
@@ -129,11 +133,34 @@ internal sealed class StoreMigration(KeyspaceData data, IStore store, Action<lon
         }
     }
 
+    /// <summary>Deletes legacy rows, and waits until their disk space is free.</summary>
     /// <remarks>In a batch of its own: a file with both old and new keys would overlap, and be compacted with, the whole store.</remarks>
     private void DeleteBefore(byte[] end)
     {
-        _batch.DeleteRange([LegacyLayout.Records], end);
-        Commit();
+        // Empties the store's log, if it has one.
+        store.Flush();
+        for (byte[]? to = null; to != end;)
+        {
+            to = store.CanLoad ? end : EndOfStep(end);
+            _batch.DeleteRange([LegacyLayout.Records], to);
+            Commit();
+            Reclaim();
+        }
+    }
+
+    /// <summary>A store that deletes row by row may log every page that it changes, so it gets a large range in steps.</summary>
+    private byte[] EndOfStep(byte[] end)
+    {
+        using IStoreScan scan = store.ScanOnce([LegacyLayout.Records], end);
+        for (long bytes = 0; scan.MoveNext(); bytes += scan.Key.Length + scan.Value.Length + RowOverheadBytes)
+        {
+            if (bytes > _totalBytes / ReclaimSteps)
+            {
+                return scan.Key.ToArray();
+            }
+        }
+
+        return end;
     }
 
     private void Reclaim()
