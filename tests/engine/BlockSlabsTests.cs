@@ -57,8 +57,6 @@ public sealed class BlockSlabsTests
         blocks.ForEach(_slabs.Free);
         Assert.AreEqual(1, _slabs.Slabs, "one stays for the next that comes");
         Assert.AreNotEqual(0u, _slabs.TryAllocate(1000));
-        _slabs.Clear();
-        Assert.AreEqual(0, _slabs.Slabs);
     }
 
     [TestMethod]
@@ -108,7 +106,7 @@ public sealed class BlockSlabsTests
         Assert.ThrowsExactly<InvariantException>(() => _slabs.At(freed).Length);
         Assert.ThrowsExactly<InvariantException>(() => _slabs.Free(freed));
         Assert.AreEqual(104, _slabs.At(kept).Length);
-        _slabs.Clear();
+        _slabs.Free(kept);
         Assert.ThrowsExactly<InvariantException>(() => _slabs.At(kept).Length);
     }
 
@@ -127,16 +125,12 @@ public sealed class BlockSlabsTests
         });
         for (int round = 0; round < 30; round++)
         {
-            for (int i = 0; i < 5_000; i++)
-            {
-                _slabs.TryAllocate(1500);
-            }
-
-            _slabs.Clear();
+            List<uint> blocks = [.. Enumerable.Range(0, 5_000).Select(_ => _slabs.TryAllocate(1500))];
+            blocks.ForEach(_slabs.Free);
         }
 
         await isOver.CancelAsync();
         await prefetcher;
-        Assert.AreEqual(0, _slabs.Slabs);
+        Assert.AreEqual(1, _slabs.Slabs, "one stays for the next that comes");
     }
 }

@@ -55,8 +55,9 @@ public sealed class KeyTableTests : IAsyncDisposable
                 Data.Memory.DropClean();
             }
 
-            Assert.AreEqual(model.Count, Shard.Table.Counts.Cold + Shard.PackedKeys + Shard.Table.LiveEntries().Count(static entry => entry.IsCounted));
-            Assert.AreEqual(Shard.Blocks.Bytes + Shard.Table.LiveEntries().Sum(static entry => entry.Cost), Shard.ResidentBytes);
+            KeyEntry[] live = Array.FindAll(Shard.Table.Entries.ToArray(), static entry => !entry.IsDropped);
+            Assert.AreEqual(model.Count, Shard.Table.Counts.Cold + Shard.PackedKeys + live.Count(static entry => entry.IsCounted));
+            Assert.AreEqual(Shard.Blocks.Bytes + live.Sum(static entry => entry.Cost), Shard.ResidentBytes);
         }
 
         store.FailsCommits = false;

@@ -206,8 +206,12 @@ internal static class NodeChecks
         var all = new List<KeyEntry>();
         lock (shard.Lock)
         {
-            shard.Table.Slices.ForEach(shard.UnpackAll);
-            all.AddRange(shard.Table.LiveEntries());
+            foreach (SliceIndex index in shard.Table.Slices.Where(static index => !index.IsDetached))
+            {
+                all.AddRange(index.Pages.SelectMany(page => Enumerable.Range(0, page.Count).Select(at => new KeySlot(index, page, at)))
+                    .Select(slot => shard.Table.EntryAt(slot) ?? shard.Unpack(shard.Table.HashAt(slot), slot)));
+            }
+
             foreach (KeyEntry entry in all)
             {
                 if (entry.Elements is { IsPaged: false } elements && Derived(keyspace, elements, digests, entry) is { } fault)

@@ -45,7 +45,13 @@ internal sealed unsafe class BlockSlabs
     private int _count = 1;
     private int _unused;
 
-    ~BlockSlabs() => Release();
+    ~BlockSlabs()
+    {
+        foreach (ref Slab slab in _slabs.AsSpan())
+        {
+            Release(ref slab);
+        }
+    }
 
     /// <summary>Slabs in use.</summary>
     public int Slabs { get; private set; }
@@ -177,15 +183,6 @@ internal sealed unsafe class BlockSlabs
         return false;
     }
 
-    /// <summary>Frees everything at once.</summary>
-    public void Clear()
-    {
-        Release();
-        Array.Clear(_open);
-        _slabs = new Slab[4];
-        (_count, _unused, Slabs) = (1, 0, 0);
-    }
-
     /// <summary>Moves the blocks of a slab without neighbours, and closes it.</summary>
     private void Empty(int index, Action<uint, uint> move)
     {
@@ -211,14 +208,6 @@ internal sealed unsafe class BlockSlabs
 
     private byte* AddressOf(uint block) =>
         _slabs[block >> PlaceBits].Start + ((block & ((1u << PlaceBits) - 1)) << UnitBits);
-
-    private void Release()
-    {
-        foreach (ref Slab slab in _slabs.AsSpan())
-        {
-            Release(ref slab);
-        }
-    }
 
     private static void Release(ref Slab slab)
     {

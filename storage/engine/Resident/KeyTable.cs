@@ -88,9 +88,6 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
 
     public byte[]? NameOf(ulong hash) => Locate(hash) is { Exists: true } slot ? NameAt(slot).ToArray() : null;
 
-    /// <summary>A copy of the list of entries, without those of detached slices.</summary>
-    public KeyEntry[] LiveEntries() => Array.FindAll(Entries.ToArray(), static entry => !entry.IsDropped);
-
     /// <summary>The entries of a partition.</summary>
     public IEnumerable<KeyEntry> OfPartition(ushort partition) => slices.Of(partition).Where(static index => index.Counts.Entries > 0)
         .SelectMany(static index => KeySlot.In(index, index.Pages, SlotMarks.Entry)).Select(slot => EntryAt(slot)!);

@@ -146,21 +146,6 @@ internal sealed class Shard
         return entry;
     }
 
-    /// <summary>Unpacks all keys of a slice.</summary>
-    public void UnpackAll(SliceIndex index)
-    {
-        foreach (IndexPage page in index.IsDetached ? [] : index.Pages)
-        {
-            for (int at = 0; at < page.Count; at++)
-            {
-                if (new KeySlot(index, page, at) is { Block: not 0 } slot)
-                {
-                    Unpack(Table.HashAt(slot), slot);
-                }
-            }
-        }
-    }
-
     /// <summary>Packs a small key that nobody holds, dirty or not. Its entry then counts as dropped.</summary>
     /// <returns>False if it stays an entry.</returns>
     public bool TryPack(KeyEntry entry)

@@ -89,7 +89,7 @@ public sealed class FlushCostTests
     private static void AssertFree(KeyspaceRunner site, Action flush)
     {
         var store = (SortedStore)site.Store;
-        KeyEntry[] entries = [.. site.Keyspace.Data.Shards.SelectMany(static shard => shard.Table.LiveEntries())];
+        KeyEntry[] entries = [.. site.Keyspace.Data.Shards.SelectMany(static shard => shard.Table.Entries.ToArray()).Where(static entry => !entry.IsDropped)];
         (long Rows, long Lookups, long Dirty, long Changes) work() =>
             (store.RowsRead, store.Lookups, site.Keyspace.Data.DirtyKeys, entries.Sum(static entry => entry.Version));
         (long, long, long, long) before = work();
