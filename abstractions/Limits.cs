@@ -64,6 +64,12 @@ public static class Limits
     /// running.</summary>
     public const int ReplyBytesAheadOfAllMax = 256 * 1024 * 1024;
 
+    /// <summary>The bytes of <c>memory.max</c> for each cold key whose use is remembered for eviction, which takes about 28 of them.</summary>
+    public const int MemoryPerLedgerColdRow = 112;
+
+    /// <summary>The use of so many cold keys is remembered, however small <c>memory.max</c> is.</summary>
+    public const int LedgerColdRowsMin = 4096;
+
     /// <summary>The share of the heap that unread output of all clients may take while <c>maxmemory-clients</c> is 0.</summary>
     public const int UnreadOutputPercent = 25;
 

@@ -22,8 +22,10 @@ internal sealed class EvictionRounds
         KeyspaceData data, CausalContext context, CallRunner runner, ColdReader reader, Random random, ILogger logger)
     {
         (_data, _context) = (data, context);
-        Usage = new SharedUsage(data, random);
-        _evictor = new Evictor(data, context, runner, new VictimChoice(data, reader, random), Usage);
+        var sampler = new KeySampler(data, reader, random);
+        var stored = new LedgerReader(data, reader);
+        Usage = new SharedUsage(data, stored, random);
+        _evictor = new Evictor(data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random));
         var census = new KeyCensus(data, reader, context.Times);
         _evictions = new BackgroundRounds(logger, EvictAsync);
         _censuses = new BackgroundRounds(logger, () => Schedule(() => TakeCensus(census)));

@@ -83,8 +83,8 @@ internal sealed class PartitionSums
     {
         Partitions.Add(partition);
         Bytes += table.Bytes;
-        Keys += table.Count;
-        Candidates += table.CountCandidates(policy);
+        Keys += table.Rows + table.UnlistedCount;
+        Candidates += table.CountCandidates(policy) + table.CountUnlistedCandidates(policy);
     }
 
     public void Clear()

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Eviction;
@@ -13,15 +14,36 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
     public void Take(KeyLedger ledger)
     {
         long loads = data.Loads.Version;
-        if (!ledger.IsComplete)
+        if (ledger.IsComplete)
         {
-            // In this order: a key that has left memory is in the store.
-            data.VisitPages((shard, index, page) => EnterResident(ledger, shard, index, page));
-            Array.ForEach(data.Databases.SpacesInUse, space => EnterStored(ledger, space));
+            return;
         }
 
+        Restart(ledger);
+
+        // In this order: a key that has left memory is in the store.
+        data.VisitPages((shard, index, page) => EnterResident(ledger, shard, index, page));
+        Array.ForEach(data.Databases.SpacesInUse, space => EnterStored(ledger, space));
+        ledger.Counted = CensusCursor.End;
+
         // A bulk load tells only the ledger that there was when it made its rows.
-        ledger.IsComplete |= data.Loads.IsNoneSince(loads);
+        ledger.IsComplete = data.Loads.IsNoneSince(loads);
+    }
+
+    /// <summary>A repeated census cannot tell unlisted keys from those that were missed, so it enters both.</summary>
+    private void Restart(KeyLedger ledger)
+    {
+        ledger.Counted = CensusCursor.Start;
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        {
+            lock (data.ShardOf(partition).Lock)
+            {
+                foreach (LedgerTable table in ledger[partition].Tables)
+                {
+                    table.Unlisted = default;
+                }
+            }
+        }
     }
 
     private void EnterResident(KeyLedger ledger, Shard shard, SliceIndex index, IndexPage page)
@@ -46,6 +68,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
             }
 
             from = page.To;
+            ledger.Counted = new CensusCursor(space, from ?? ulong.MaxValue);
         }
     }
 
@@ -70,7 +93,7 @@ internal sealed class KeyCensus(KeyspaceData data, ColdReader reader, DeadlineCl
 
                 if (stored is not null && version == shard.StoreVersion)
                 {
-                    ledger.Enter(stored, UsageMarks.IdleMillisecondsMax);
+                    ledger.Enter(stored, UsageMarks.IdleMillisecondsMax, isFromStore: true);
                     return;
                 }
 

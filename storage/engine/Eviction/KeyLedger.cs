@@ -6,8 +6,8 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Eviction;
 
 /// <summary>
-/// Size and use of every key, whether it is awake, at rest or only in the store. Whoever speaks of a key holds the lock
-/// of its shard.
+/// The size and use of keys. Every resident key has a row, and so do as many cold keys as <see cref="LedgerTrimmer"/> allows. The others
+/// are <em>unlisted</em>: only their sums are kept. The caller holds the lock of a key's shard.
 /// </summary>
 /// <remarks>It stands beside the keys and only while there is a policy or a bound, so nobody else pays for it, and a key
 /// that leaves memory does not forget when it was used.</remarks>
@@ -28,6 +28,9 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
 
     /// <summary>Whether the keys are in it that were there before it.</summary>
     public bool IsComplete { get; set; }
+
+    /// <summary>How far the census has come. Before that place, a key without a row is unlisted.</summary>
+    public CensusCursor Counted { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = CensusCursor.Start;
 
     /// <summary>What the ledger itself took when it was last surveyed.</summary>
     public long Cost { get; set; }
@@ -56,20 +59,60 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
         uint mark = before.IsEmpty ? Marks.First(entry.Deadline)
             : isWritten ? Marks.Changed(before.Mark, entry.Deadline)
             : before.Mark;
-        if (Put(entry, mark) - before.Bytes is > 0 and long growth)
+        LedgerRow after = NewRow(entry, mark, isFromStore: false);
+        TableOf(entry).Put(after);
+        if (after.Bytes - before.Bytes is > 0 and long growth)
         {
             allowance.Spend(growth);
         }
     }
 
-    /// <summary>Enters a key that the census has found, unless it is known.</summary>
-    public void Enter(KeyEntry entry, long idleMilliseconds)
+    /// <summary>Enters a key that the census or a bulk load has found, unless it is known.</summary>
+    public void Enter(KeyEntry entry, long idleMilliseconds, bool isFromStore = false)
     {
         if (entry.HasContent && RowOf(entry).IsEmpty)
         {
-            Put(entry, Marks.First(entry.Deadline, idleMilliseconds));
+            TableOf(entry).Put(NewRow(entry, Marks.First(entry.Deadline, idleMilliseconds), isFromStore));
         }
     }
+
+    /// <summary>Gives an unlisted key a row again.</summary>
+    /// <param name="stored">The key as it was just read from the store.</param>
+    /// <returns>The row; an empty one if the key is not unlisted.</returns>
+    public LedgerRow Relist(KeyEntry stored)
+    {
+        if (!stored.IsCounted || !RowOf(stored).IsEmpty || !Counted.HasPassed(StoredName.SpaceOf(stored.Name), stored.Hash))
+        {
+            return default;
+        }
+
+        LedgerRow row = NewRow(stored, Marks.First(stored.Deadline, UsageMarks.IdleMillisecondsMax), isFromStore: true);
+        LedgerTable table = TableOf(stored);
+        table.Unlisted = table.Unlisted.Without(row);
+        table.Put(row);
+        return row;
+    }
+
+    public bool MayUnlist(LedgerRow row) => this[row.Partition].TableWith(row.Hash) is { } table && Counted.HasPassed(table.Space, row.Hash);
+
+    /// <summary>Moves the row of a cold key into the sums, unless it has changed.</summary>
+    /// <param name="row">The row.</param>
+    /// <param name="stored">The key as it is in the store, if the row is an estimate. <see cref="Relist"/> must subtract what is added here.</param>
+    public bool TryUnlist(LedgerRow row, KeyEntry? stored)
+    {
+        if (!MayUnlist(row) || !this[row.Partition].Find(row.Hash).Is(row) || stored is { IsCounted: false })
+        {
+            return false;
+        }
+
+        LedgerTable table = this[row.Partition].TableWith(row.Hash)!;
+        table.Unlisted = table.Unlisted.With(stored is null ? row : NewRow(stored, row.Mark, isFromStore: true));
+        table.Remove(row.Hash);
+        return true;
+    }
+
+    /// <summary>The rows of all partitions; needs no lock.</summary>
+    public long CountRows() => _tables.Sum(static partition => partition.Rows);
 
     public void Use(KeyEntry entry, Random random) => Use(entry.Partition, entry.Hash, count: 1, random);
 
@@ -88,10 +131,20 @@ internal sealed class KeyLedger(UsageMarks marks, GrowthAllowance allowance, Key
 
     private ref LedgerRow RowOf(KeyEntry entry) => ref this[entry.Partition].Find(entry.Hash);
 
-    private long Put(KeyEntry entry, uint mark)
-    {
-        var row = new LedgerRow(entry.Hash, KeySizes.Of(types, entry), entry.Deadline != Cell.NoDeadline, mark);
-        this[entry.Partition].TableOf(StoredName.SpaceOf(entry.Name)).Put(row);
-        return row.Bytes;
-    }
+    private LedgerTable TableOf(KeyEntry entry) => this[entry.Partition].TableOf(StoredName.SpaceOf(entry.Name));
+
+    /// <summary>The size of a collection in memory depends on how it was written.</summary>
+    private LedgerRow NewRow(KeyEntry entry, uint mark, bool isFromStore) => new(
+        entry.Hash, KeySizes.Of(types, entry), entry.Deadline != Cell.NoDeadline, mark,
+        isEstimate: !isFromStore && (entry.Elements is not null || entry.Doubt is not null));
+}
+
+/// <summary>A place in the order of the census: by space, then by hash.</summary>
+internal sealed record CensusCursor(int Space, ulong Hash)
+{
+    public static CensusCursor Start { get; } = new(0, 0);
+
+    public static CensusCursor End { get; } = new(int.MaxValue, ulong.MaxValue);
+
+    public bool HasPassed(int space, ulong hash) => space < Space || (space == Space && hash < Hash);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Eviction;
 
@@ -7,22 +8,29 @@ namespace Marekvs.Storage.Engine.Eviction;
 /// <param name="bytes">Its size.</param>
 /// <param name="isVolatile">Whether it has a deadline.</param>
 /// <param name="mark">See <see cref="UsageMarks"/>.</param>
-internal struct LedgerRow(ulong hash, long bytes, bool isVolatile, uint mark)
+/// <param name="isEstimate">Whether the key may have another size once it is read from the store.</param>
+internal struct LedgerRow(ulong hash, long bytes, bool isVolatile, uint mark, bool isEstimate = false)
 {
     private const int UnitBytes = 16;
 
     private readonly ulong _key = (hash << 1) | (isVolatile ? 1UL : 0);
-    private readonly uint _units = (uint)Math.Clamp((bytes + (UnitBytes / 2)) / UnitBytes, 1, uint.MaxValue);
+    private readonly uint _size = ((uint)Math.Clamp((bytes + (UnitBytes / 2)) / UnitBytes, 1, int.MaxValue) << 1) | (isEstimate ? 1U : 0);
 
     public uint Mark = mark;
 
     public readonly ulong Hash => _key >> 1;
 
+    public readonly ushort Partition => KeyHash.PartitionOf(Hash);
+
     public readonly bool IsVolatile => (_key & 1) != 0;
 
-    public readonly long Bytes => (long)_units * UnitBytes;
+    public readonly long Bytes => (long)(_size >> 1) * UnitBytes;
 
-    public readonly bool IsEmpty => _units == 0;
+    public readonly bool IsEstimate => (_size & 1) != 0;
+
+    public readonly bool IsEmpty => _size == 0;
+
+    public readonly bool Is(LedgerRow other) => (_key, _size, Mark) == (other._key, other._size, other.Mark);
 }
 
 /// <summary>The rows of one slice: open addressing with linear probing, guarded by the lock of its shard. Its sums
@@ -42,8 +50,10 @@ internal sealed class LedgerTable
 
     public int VolatileCount { get; private set; }
 
-    /// <summary>The sizes of all keys together.</summary>
+    /// <summary>The sizes of all rows together.</summary>
     public long Bytes { get; private set; }
+
+    public UnlistedKeys Unlisted { get; set; }
 
     /// <summary>What the table itself takes.</summary>
     public long Cost => (long)_slots.Length * Unsafe.SizeOf<LedgerRow>();

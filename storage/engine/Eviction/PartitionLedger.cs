@@ -7,12 +7,28 @@ internal sealed class PartitionLedger
     private LedgerTable[] _tables = [];
     private LedgerRow _none;
 
-    public long Count => Sum(static table => table.Count);
+    public ReadOnlySpan<LedgerTable> Tables => _tables;
 
-    public long Bytes => Sum(static table => table.Bytes);
+    public long Rows => Sum(static table => table.Count);
+
+    public long UnlistedCount => Sum(static table => table.Unlisted.Count);
+
+    public long Bytes => Sum(static table => table.Bytes + table.Unlisted.Bytes);
 
     public long Cost => Sum(static table => table.Cost);
 
+    public long CountUnlistedCandidates(EvictionPolicy policy)
+    {
+        long candidates = 0;
+        foreach (LedgerTable table in _tables)
+        {
+            candidates += table.Unlisted.CountCandidates(policy);
+        }
+
+        return candidates;
+    }
+
+    /// <summary>The rows that a policy may evict.</summary>
     public int CountCandidates(EvictionPolicy policy)
     {
         int candidates = 0;
@@ -38,6 +54,9 @@ internal sealed class PartitionLedger
 
         return ref _none;
     }
+
+    /// <summary>The table that has the row of a key.</summary>
+    public LedgerTable? TableWith(ulong hash) => Array.Find(_tables, table => !table.Find(hash).IsEmpty);
 
     public LedgerTable TableOf(int space)
     {

@@ -7,7 +7,7 @@ namespace Marekvs.Storage.Engine.Eviction;
 
 /// <summary>Exchanges key uses with the cluster. Reports of peers are queued for the evictor, because applying them takes locks.
 /// </summary>
-internal sealed class SharedUsage(KeyspaceData data, Random random) : IKeyUsage
+internal sealed class SharedUsage(KeyspaceData data, LedgerReader reader, Random random) : IKeyUsage
 {
     private readonly ConcurrentQueue<IReadOnlyList<UsedKey>> _reports = new();
 
@@ -25,18 +25,30 @@ internal sealed class SharedUsage(KeyspaceData data, Random random) : IKeyUsage
     }
 
     /// <summary>Enters the queued reports in the ledger.</summary>
+    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
     public void ApplyReports()
     {
         for (int left = _reports.Count; left > 0 && _reports.TryDequeue(out IReadOnlyList<UsedKey>? uses); left--)
         {
             foreach (UsedKey used in uses)
             {
-                ulong hash = data.HashOf(used.Key.Name);
-                lock (data.ShardOf(used.Key.Partition).Lock)
+                var key = new ColdKey(data.HashOf(used.Key.Name), used.Key.Partition, used.Key.Name);
+                if (data.Ledger is { } ledger && !TryUse(ledger, key, used.Count) && ledger[key.Partition].UnlistedCount > 0)
                 {
-                    data.Ledger?.Use(used.Key.Partition, hash, used.Count, random);
+                    reader.Relist(ledger, key);
+                    TryUse(ledger, key, used.Count);
                 }
             }
+        }
+    }
+
+    /// <returns>Whether the key has a row.</returns>
+    private bool TryUse(KeyLedger ledger, ColdKey key, int count)
+    {
+        lock (data.ShardOf(key.Partition).Lock)
+        {
+            ledger.Use(key.Partition, key.Hash, count, random);
+            return !ledger[key.Partition].Find(key.Hash).IsEmpty;
         }
     }
 }

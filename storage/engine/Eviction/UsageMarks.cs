@@ -38,6 +38,9 @@ internal sealed class UsageMarks(EvictionOptions options, DeadlineClock clock)
         _ => OfIdleTime(idleMilliseconds),
     };
 
+    /// <summary>The mark by which an unlisted key is ranked.</summary>
+    public uint Unlisted(long deadline) => Order == EvictionOrder.LeastFrequentlyUsed ? OfFrequency(0) : First(deadline, IdleMillisecondsMax);
+
     public uint Changed(uint mark, long deadline) => Order == EvictionOrder.LeastFrequentlyUsed ? mark : First(deadline);
 
     public uint Used(uint mark, Random random, int count = 1) => Order switch

@@ -9,7 +9,8 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Deletes keys while the data is beyond its bound, and tells the writes that wait whether there is room. It
 /// deletes as DEL does, so journal, peers, watches and tracking need know nothing of eviction.</summary>
-internal sealed class Evictor(KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage)
+internal sealed class Evictor(
+    KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage, LedgerTrimmer trimmer)
 {
     private readonly EvictionPlan _plan =
         new(context.Presence.IsHere, partition => usage.IsInEvictingRegion && context.Cluster.Leads(partition));
@@ -32,6 +33,7 @@ internal sealed class Evictor(KeyspaceData data, CausalContext context, CallRunn
             do
             {
                 usage.ApplyReports();
+                trimmer.Trim();
 
                 // Before the survey, so that nobody is refused for what was deleted before it came.
                 while (data.Allowance.Waiting.TryDequeue(out Action<bool>? write))
@@ -76,6 +78,13 @@ internal sealed class Evictor(KeyspaceData data, CausalContext context, CallRunn
         }
 
         choice.Choose(ledger, marks, _plan, _victims);
+        if (_victims.Count == 0 && !ledger.IsComplete)
+        {
+            // The next round starts the census.
+            allowance.Ask();
+            return false;
+        }
+
         var command = new CommandSpec(
             "EVICT", 1, CommandFlags.Write | CommandFlags.WholeKeyspace, KeySpec.None,
             (in CommandCall call) => Delete((EngineCall)call.Keyspace, ledger, marks));

@@ -36,6 +36,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         // The store does not say when this node wrote, but it was before now.
         entry.WrittenThrough = clock.Last;
         shard.Add(entry);
+        data.Ledger?.Relist(entry);
         shard.QueueDeadline(entry);
         shard.PackLater(entry);
         MakeRoom(shard, mayEvict);
