@@ -6,6 +6,7 @@ using Marekvs.Benchmarks.Export;
 using Marekvs.Benchmarks.Import;
 using Marekvs.Benchmarks.Large;
 using Marekvs.Benchmarks.Micro;
+using Marekvs.Benchmarks.Pauses;
 using Marekvs.Benchmarks.Regions;
 using Marekvs.Benchmarks.Size;
 using Marekvs.Benchmarks.Sustained;
@@ -42,6 +43,10 @@ const string Usage = """
                   --limit 256            memory.limit in MB
                   --data 10240           data in MB
                   --random 10            percentage of each value that does not compress
+      pauses    another client's longest wait during flushes and large trims, beside an idle baseline
+                  --only flush,trim,peer the steps to run; peer observes a flush on a second node
+                  --count 1000000        keys or elements that a command deletes
+                  --seconds 2            duration of the idle baseline before each command
       import    RDB import, full sync from a Redis master, and replication lag under load
                   --keys 2000000         small strings in the RDB file
                   --memory 1024          memory limit in MB
@@ -104,6 +109,9 @@ try
             return 0;
         case "budget":
             return await BudgetRun.RunAsync(options) ? 0 : 1;
+        case "pauses":
+            await PauseRun.RunAsync(options);
+            return 0;
         case "import":
             await new ImportRun(ImportOptions.From(options)).RunAsync();
             return 0;

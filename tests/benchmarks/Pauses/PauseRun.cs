@@ -1,0 +1,106 @@
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.Benchmarks.Pauses;
+
+/// <summary>How long other clients wait while a command deletes a million keys or elements, and during the background work after it.</summary>
+internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count, TimeSpan window)
+{
+    private const int PerCommand = 500;
+    private const int PerPipeline = 5000;
+    private const double QuietShare = 0.15;
+
+    private static readonly TimeProvider Time = TimeProvider.System;
+
+    public static async Task RunAsync(Options options)
+    {
+        (int count, TimeSpan window) = (options.Number("count", 1_000_000), TimeSpan.FromSeconds(options.Number("seconds", 2)));
+        IReadOnlyList<string> steps = options.Words("only", "flush,trim,peer");
+        options.RejectUnknown();
+        Console.WriteLine("| Command | Its reply, ms | Longest wait, first 0.1 s | Longest wait afterwards | p99 | Observed for, s | Longest wait, idle |");
+        Console.WriteLine("|---|--:|--:|--:|--:|--:|--:|");
+        if (steps.Contains("flush") || steps.Contains("trim"))
+        {
+            using var directory = new TemporaryDirectory();
+            using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = directory.Path, ShowsLog = false });
+            var run = new PauseRun(node, node, count, window);
+            await (steps.Contains("flush") ? run.FlushAsync("") : Task.CompletedTask);
+            await (steps.Contains("trim") ? run.TrimAsync() : Task.CompletedTask);
+        }
+
+        if (steps.Contains("peer"))
+        {
+            using ProcessCluster cluster = await ProcessCluster.StartAsync(2, showsLogs: false, isPatient: true);
+            await new PauseRun(cluster.Nodes[0], cluster.Nodes[1], count, window).FlushAsync(", at a peer");
+        }
+    }
+
+    private async Task FlushAsync(string where)
+    {
+        foreach (string command in new[] { "FLUSHDB", "FLUSHALL" })
+        {
+            Fill(["MSET"], PerCommand, static i => [$"{{{i / PerCommand}}}{i}", "value"]);
+            await MeasureAsync(command + where, command);
+        }
+    }
+
+    private async Task TrimAsync()
+    {
+        Fill(["RPUSH", "key"], PerCommand, static i => [$"element{i}"]);
+        await MeasureAsync("LTRIM", "LTRIM", "key", "-10", "-1");
+        Fill(["XADD", "key"], 1, static i => [$"{i + 1}-0", "field", "value"]);
+        await MeasureAsync("XTRIM", "XTRIM", "key", "MAXLEN", "10");
+        Fill(["ZADD", "key"], PerCommand, static i => [$"{i}", $"member{i}"]);
+        await MeasureAsync("ZREMRANGEBYSCORE", "ZREMRANGEBYSCORE", "key", "10", "+inf");
+    }
+
+    private void Fill(string[] command, int perCommand, Func<int, string[]> arguments)
+    {
+        using RespClient client = node.Connect();
+        client.Call("DEL", "key");
+        var commands = new CommandBuffer();
+        foreach (int[][] pipeline in Enumerable.Range(0, count).Chunk(perCommand).Chunk(PerPipeline / perCommand))
+        {
+            commands.Clear();
+            Array.ForEach(pipeline, items => commands.Add([.. command, .. items.SelectMany(arguments)]));
+            client.Send(commands.Written);
+            Array.ForEach(pipeline, _ => Assert.IsFalse(client.Read().IsError));
+        }
+    }
+
+    private async Task MeasureAsync(string title, params string[] command)
+    {
+        using RespClient client = node.Connect();
+        using RespClient other = observed.Connect();
+        await Eventually.HoldsAsync("the data has arrived", () => other.Call("DBSIZE").Integer == client.Call("DBSIZE").Integer);
+        client.Call("SAVE");
+        other.Call("SAVE");
+        using var probe = new WaitProbe(other);
+        await probe.TakeAsync(UntilQuietAsync());
+        List<double> idle = await probe.TakeAsync(Task.Delay(window, Time));
+
+        long sent = Time.GetTimestamp();
+        RespReply reply = client.Call(command);
+        double answered = Time.GetElapsedTime(sent).TotalMilliseconds;
+        Assert.IsFalse(reply.IsError, reply.ToString());
+
+        // The request that was waiting completes, and a peer gets the command.
+        List<double> during = await probe.TakeAsync(Task.Delay(TimeSpan.FromMilliseconds(100), Time));
+        List<double> after = await probe.TakeAsync(UntilQuietAsync());
+        double p99 = after.Order().ElementAt(after.Count * 99 / 100);
+        Console.WriteLine(
+            $"| {title} | {answered:F1} | {during.Max():F1} | {after.Max():F1} | {p99:F1} | {Time.GetElapsedTime(sent).TotalSeconds:F0} | {idle.Max():F1} |");
+    }
+
+    /// <summary>Completes after a second in which the node used little more CPU time than the probe costs.</summary>
+    private async Task UntilQuietAsync()
+    {
+        TimeSpan before;
+        do
+        {
+            before = observed.ProcessorTime;
+            await Task.Delay(TimeSpan.FromSeconds(1), Time);
+        }
+        while ((observed.ProcessorTime - before).TotalSeconds >= QuietShare);
+    }
+}
