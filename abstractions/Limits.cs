@@ -49,6 +49,9 @@ public static class Limits
     /// <summary>The same in a cluster.</summary>
     public const int LargeKeyBytesInCluster = 32 * 1024 * 1024;
 
+    /// <summary>Elements from which a trim runs in slices if it cannot write a range tombstone.</summary>
+    public const int SlicedTrimElementsMin = 4096;
+
     /// <summary>Handlers of sliced commands that run at once, each on its own thread.</summary>
     public const int SlicedHandlersMax = 4;
 

@@ -156,7 +156,7 @@ internal readonly ref struct StreamKey
         StreamId last = LastIdOf(head);
         long removed = references.IsEmpty && OldestEntries.TryRemove(Key, count)
             ? count
-            : RemoveUnreferenced(trim, references, count, mayRunInSlices && trim.Policy == ReferencePolicy.Acknowledged);
+            : RemoveUnreferenced(trim, references, count, mayRunInSlices && !references.IsEmpty);
         if (removed > 0)
         {
             SetHead(head with { LastId = last, Removed = head.Removed + removed });
@@ -183,10 +183,17 @@ internal readonly ref struct StreamKey
                 return 0;
             }
 
+            if (_call.Keyspace.IsSliced && trim.Strategy == TrimStrategy.MaxLength && Length - removed <= trim.MaxLength)
+            {
+                // A peer has trimmed the stream meanwhile.
+                break;
+            }
+
             going.Add((walk.Origin, walk.Id));
             if (_call.Keyspace.IsSliced)
             {
                 // There, writes do not disturb the walk.
+                references.Drop(walk.Id);
                 removed += RemoveAll(going);
                 going.Clear();
             }

@@ -36,6 +36,7 @@ public sealed class SimulationTests
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
+        ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
         ["flushes"] = static seed => (seed % 4 == 0 ? SimulationOptions.StreamsAlone(seed) : SimulationOptions.From(seed)) with { HasFlushes = true },
         ["patches"] = SimulationOptions.WithPatches,
         ["streams"] = SimulationOptions.StreamsAlone,
@@ -61,6 +62,9 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void RangeTombstones_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, FamilySeeds), "trims");
+
+    [TestMethod]
+    public void SlicedTrims_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, FamilySeeds), "sliced-trims");
 
     [TestMethod]
     public void Flushes_ManySeeds_SpareConcurrentWrites() =>

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
@@ -10,19 +11,9 @@ namespace Marekvs.Storage.Engine.Execution;
 /// </summary>
 internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, ElementVerbs verbs)
 {
-    /// <summary>The number of elements from which a removal is written as a range tombstone. There is none where the version vector
-    /// may not cover all elements, or peers have to be sent the totals of counters.</summary>
-    public long ThresholdOf(KeyEntry entry, RecordKind order)
-    {
-        Collection elements = entry.Elements!;
-        long bytesMax = Math.Min(SweepSlices.BytesMax, call.WorkingBytes / 4);
-        long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
-        bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
-            data.Kinds.RefusalOf(RangeTombstone.Tag) is null && entry.Doubt is null && (!elements.HasCounters || call.IsAlone) &&
-            (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&
-            context.Presence.IsHeld(entry.Partition) && deltas.IsTidy(entry);
-        return isPossible ? threshold : long.MaxValue;
-    }
+    /// <summary>The number of elements from which a removal is written as a range tombstone, or else runs in slices.</summary>
+    public long ThresholdOf(KeyEntry entry, RecordKind order) => TombstoneThresholdOf(entry, order) ??
+        (call.Slicing == Slicing.Ranges ? data.LargeKeys.TrimElements(entry.Elements!, data.Memory.BytesMax) : long.MaxValue);
 
     /// <summary>Removes the elements from one name through another.</summary>
     public void Remove(KeyEntry entry, RecordKind order, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, long count)
@@ -33,7 +24,14 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         }
 
         Collection elements = entry.Elements!;
-        if (count == data.Types.TypeOf(order.Tag)!.Kinds.Sum(kind => CountOf(entry, kind)))
+        bool isAll = count == data.Types.TypeOf(order.Tag)!.Kinds.Sum(kind => CountOf(entry, kind));
+        if (TombstoneThresholdOf(entry, order) is null && (!isAll || elements.HasCounters))
+        {
+            call.Reservations.WantsSlices = true;
+            return;
+        }
+
+        if (isAll)
         {
             verbs.Clear(entry);
             return;
@@ -147,6 +145,19 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
 
         // A miss makes the rank 0.
         return Math.Max(0, rank);
+    }
+
+    /// <summary>There is no tombstone where the version vector may not cover all elements, or peers have to be sent the totals of counters.</summary>
+    private long? TombstoneThresholdOf(KeyEntry entry, RecordKind order)
+    {
+        Collection elements = entry.Elements!;
+        long bytesMax = Math.Min(SweepSlices.BytesMax, call.WorkingBytes / 4);
+        long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
+        bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
+            data.Kinds.RefusalOf(RangeTombstone.Tag) is null && entry.Doubt is null && (!elements.HasCounters || call.IsAlone) &&
+            (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&
+            context.Presence.IsHeld(entry.Partition) && deltas.IsTidy(entry);
+        return isPossible ? threshold : null;
     }
 
     private SkippingCursor Skipping(KeyEntry entry, RecordKind kind, HiddenRanges hidden, RecordCursor walk, bool reverse) =>

@@ -109,6 +109,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the handler has asked to run in slices.</summary>
     internal bool WantsSlices { get; set; }
 
+    /// <summary>Why the engine has asked in its place.</summary>
+    internal Slicing Slicing { get; set; }
+
     internal ISlicedCommand? Sliced { get; set; }
 
     /// <summary>The keys that it holds, if this is the ticket of a command's slices.</summary>

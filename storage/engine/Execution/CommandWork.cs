@@ -50,12 +50,19 @@ internal readonly ref struct CommandWork(CommandSpec command, CommandArgs args) 
     public Reply Run(EngineCall call, ISession session, RespWriter writer, CallRetry retry)
     {
         call.BeginCommand(command, _args);
+        call.Slicing = command.Slicing;
         Reply reply = command.Run(new CommandCall(command, _args, call, writer, session, retry));
+        if (call.Slicing == Slicing.Elements && call.Needs.IsOfStore && call.Direct.HasLoadedTooMuch(command, _args))
+        {
+            call.Needs.Clear();
+            call.Reservations.WantsSlices = true;
+        }
+
         call.EndCommand(command, _args);
         if (call.Reservations.WantsSlices && call.Needs.IsEmpty)
         {
             // Only now is it known that the command runs on this node, and that it sees the writes that precede it.
-            (call.Ticket!.WantsSlices, call.Ticket.Seed) = (true, (ulong)call.Random.Next());
+            (call.Ticket!.WantsSlices, call.Ticket.Slicing, call.Ticket.Seed) = (true, call.Slicing, (ulong)call.Random.Next());
             call.RunElsewhere();
         }
 

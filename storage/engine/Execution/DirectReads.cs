@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -20,6 +21,9 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     private Cache? _cache;
     private HeapMeter _loaded = new(data.Room);
 
+    // The allowance of a call that reads directly, for which only the elements that it writes are still loaded.
+    private long _writeAllowance = long.MaxValue;
+
     public bool IsActive => _cache is not null;
 
     /// <summary>The bytes that may be loaded for a call before it reads directly.</summary>
@@ -30,7 +34,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
 
     public void Begin(CallTicket? ticket) => _cache = ticket is { Supplies.ReadsDirectly: true } ? new Cache() : null;
 
-    public void End() => _cache = null;
+    public void End() => (_cache, _writeAllowance) = (null, long.MaxValue);
 
     /// <summary>Decides how a call gets what it has missed.</summary>
     /// <returns>True if it reads directly from now on, and can be retried at once.</returns>
@@ -38,8 +42,23 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     {
         bool starts = supplies.IsExhausted;
         supplies.ReadsDirectly |= starts;
-        supplies.Allowance = supplies.ReadsDirectly ? long.MaxValue : Allowance;
+        supplies.Allowance = supplies.ReadsDirectly ? _writeAllowance : Allowance;
         return starts;
+    }
+
+    /// <summary>Limits what is loaded for a command that can run in slices instead. Short elements always fit, and so do old values
+    /// about as large as the new ones.</summary>
+    /// <returns>Whether it has reached that limit.</returns>
+    public bool HasLoadedTooMuch(CommandSpec command, CommandArgs args)
+    {
+        long request = 0;
+        for (int i = 0; i < args.Count; i++)
+        {
+            request += CallSupplies.ItemBytes + (command.Has(CommandFlags.DenyOom) ? args[i].Length : 0);
+        }
+
+        _writeAllowance = (3 * Allowance) + (2 * request);
+        return IsActive && call.Ticket!.Supplies.Bytes >= _writeAllowance;
     }
 
     /// <summary>Provides what a command of a script or transaction has missed, without parking the call.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
@@ -54,6 +55,13 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
             : state.Payload is { } payload
                 ? [new CellDot(state.Origin, state.Stamp, DotState.Live, payload.AsMemory(0, state.Length))]
                 : [];
+    }
+
+    /// <summary>The timestamp of the newest value or increment of an element.</summary>
+    public Stamp LastWriteOf(KeyEntry entry, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        RecordState state = Get(entry, Suffix(kind, element), out _);
+        return Stamp.Max(state.Stamp, state.Cell?.Version ?? Stamp.Zero);
     }
 
     /// <returns>True when the element was not seen before.</returns>
@@ -214,7 +222,18 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     }
 
     /// <summary>Deletes the collection.</summary>
-    public void Clear(KeyEntry entry) => deletes.Delete(entry, ElementsOf(entry), call);
+    public void Clear(KeyEntry entry)
+    {
+        if (call.Slicing == Slicing.Replacement && call.IsCostlyToDiscard(entry) && !call.Moment.IsPast(entry.Deadline) && !entry.IsHollow)
+        {
+            // This run will be rolled back. The key is emptied only so that its handler can finish.
+            call.Reservations.WantsSlices = true;
+            effects.EmptyElements(entry);
+            return;
+        }
+
+        deletes.Delete(entry, ElementsOf(entry), call);
+    }
 
     /// <summary>See <see cref="CollectionDeletes.ClearBeyond"/>.</summary>
     public void ClearBeyond(KeyEntry entry, VersionVector beyond) => deletes.ClearBeyond(entry, beyond, call);

@@ -201,6 +201,9 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public CallReservations Reservations { get; }
 
+    /// <summary>That of the command, unless it is nested or its handler has asked for slices itself.</summary>
+    public Slicing Slicing { get; set; }
+
     public DirectReads Direct { get; }
 
     public override long WorkingBytes => Limits.WorkingBytes(_data.Memory.BytesMax);
@@ -246,6 +249,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         Session = session;
         _swapped = null;
+        Slicing = Slicing.None;
         _leases.Begin();
         Footprint.KeepTo(ticket);
         Flushes.Truncate(0);
@@ -455,7 +459,11 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override void RunElsewhere() => Needs.IsOfThread = true;
 
-    public override bool TryRunInSlices() => Reservations.WantsSlices = !_runsCommands;
+    public override bool TryRunInSlices()
+    {
+        Slicing = Slicing.None;
+        return Reservations.WantsSlices = !_runsCommands;
+    }
 
     public override bool IsLarge(Key key) =>
         SeenUnswept(key) is { Elements: { } elements, Value.IsVisible: false } && _data.LargeKeys.IsLarge(elements, IsAlone, _data.Memory.BytesMax);
@@ -690,8 +698,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return existed;
     }
 
-    public override bool IsCostlyToDiscard(Key key) =>
-        !IsAlone && Find(key) is { Elements.HasCounters: true } entry && _presence.IsHere(entry.Partition) &&
+    public override bool IsCostlyToDiscard(Key key) => Find(key) is { } entry && IsCostlyToDiscard(entry);
+
+    public bool IsCostlyToDiscard(KeyEntry entry) =>
+        !IsAlone && entry.Elements is { HasCounters: true } && _presence.IsHere(entry.Partition) &&
         (entry.Elements.Counts.Total * LargeKeyLimits.RecordCost) + entry.Elements.PayloadBytes > WorkingBytes;
 
     public override bool Discard(Key key)

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Commands;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -33,7 +34,9 @@ internal sealed class PagedCursor : RecordCursor
         : base(call, call.KindOf(tag))
     {
         (_call, _entry, _tag, _reverse) = (call, entry, tag, reverse);
-        _isAdopting = isFromEnd && !call.IsReading;
+
+        // A command that removes many elements by name would adopt page after page, and never reach its limit.
+        _isAdopting = isFromEnd && !call.IsReading && !(call.Slicing == Slicing.Elements && call.Direct.IsActive);
         _place = (bound, IsPassed: false);
     }
 

@@ -9,7 +9,7 @@ namespace Marekvs.Storage.Engine.Redo;
 /// a sweep that removes only the observed records. So is a delete that would have to name every counter in one entry.</remarks>
 internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
 {
-    private long _position = RedoFile.FirstFrame;
+    private long _position = file.FirstFrame;
     private (int Key, long End)? _sweep;
     private bool _needsSweep;
 
@@ -27,7 +27,7 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
         }
 
         _sweep = _needsSweep ? (frame.Key, frame.End) : _sweep?.End == frame.End ? null : _sweep;
-        _position = _needsSweep ? RedoFile.FirstFrame : frame.End;
+        _position = _needsSweep ? file.FirstFrame : frame.End;
         return true;
     }
 

@@ -10,23 +10,25 @@ namespace Marekvs.Storage.Engine.Redo;
 /// <summary>
 /// The writes of one command that runs in slices. Renaming the synced draft to <c>*.redo</c> commits the command.
 /// <code>
-/// file, little-endian   "MKVREDO1" | 64 x u8: 1 if a client has since deleted the n-th key that the frames name | frames
+/// file, little-endian   "MKVREDO2" | marks u32 | marks x u8: 1 if a client has since deleted the n-th key that the frames name | frames
 /// frame                 length u32 | low half of XxHash3(body) u32 | body
 /// body                  kind u8 | klen varint | stored name | content, see RedoFrameKind
 /// </code>
+/// "MKVREDO1" is followed by 64 marks, without their number.
 /// </summary>
 internal sealed class RedoFile : IDisposable
 {
     public const string Extension = ".redo";
     public const string DraftExtension = ".redo-draft";
-    public const int FirstFrame = MagicBytes + KeysMax;
 
     private const int MagicBytes = 8;
-    private const int KeysMax = 64;
+    private const int MarksMin = 64;
     private const int FrameHeaderBytes = 8;
 
     private readonly RecordWriter _frame = new(kept: Limits.LargeKeyBytes);
-    private readonly byte[] _header = [.. "MKVREDO1"u8, .. new byte[KeysMax]];
+    private readonly Dictionary<byte[], int> _indexes = new(BytesComparer.Instance);
+    private byte[] _marks = [];
+    private int _marksAt = MagicBytes + sizeof(int);
     private SafeFileHandle _file;
     private string _path;
 
@@ -35,10 +37,18 @@ internal sealed class RedoFile : IDisposable
     /// <summary>The stored names of the keys, in the order of their first frames.</summary>
     public List<byte[]> Keys { get; } = [];
 
-    public long Length { get; private set; } = FirstFrame;
+    public long FirstFrame => _marksAt + _marks.Length;
+
+    public long Length { get; private set; }
 
     /// <param name="path">Without an extension.</param>
-    public static RedoFile Create(string path) => new(path + DraftExtension, FileMode.Create);
+    /// <param name="names">The number of keys that the command names. It may write a few of them in a second database.</param>
+    public static RedoFile Create(string path, int names)
+    {
+        var file = new RedoFile(path + DraftExtension, FileMode.Create) { _marks = new byte[MarksMin + names] };
+        file.Length = file.FirstFrame;
+        return file;
+    }
 
     /// <summary>Opens a committed file and verifies all its frames.</summary>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
@@ -48,9 +58,8 @@ internal sealed class RedoFile : IDisposable
         try
         {
             file.Length = RandomAccess.GetLength(file._file);
-            file.ReadExactly(file._header, 0);
-            file.Require(file._header.AsSpan().StartsWith("MKVREDO1"u8));
-            for (long at = FirstFrame; at < file.Length;)
+            file.ReadHeader();
+            for (long at = file.FirstFrame; at < file.Length;)
             {
                 at = file.Read(at).End;
             }
@@ -97,9 +106,22 @@ internal sealed class RedoFile : IDisposable
         return new RedoFrame(kind, key, _frame.WrittenMemory[reader.Position..], end);
     }
 
+    /// <summary>Discards all frames of a draft.</summary>
+    public void Clear()
+    {
+        if (Length > FirstFrame)
+        {
+            RandomAccess.SetLength(_file, Length = FirstFrame);
+            Keys.Clear();
+            _indexes.Clear();
+        }
+    }
+
     public void Sync()
     {
-        RandomAccess.Write(_file, _header, 0);
+        byte[] header = [.. "MKVREDO2"u8, .. new byte[sizeof(int)], .. _marks];
+        BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(MagicBytes), _marks.Length);
+        RandomAccess.Write(_file, header, 0);
         DiskSync.SyncFile(_file, _path);
     }
 
@@ -111,13 +133,13 @@ internal sealed class RedoFile : IDisposable
         _file = OpenHandle(_path, FileMode.Open);
     }
 
-    public bool IsDeleted(int key) => Volatile.Read(ref _header[MagicBytes + key]) != 0;
+    public bool IsDeleted(int key) => Volatile.Read(ref _marks[key]) != 0;
 
     /// <summary>Marks a key in place, which needs no room on the disk.</summary>
     public void MarkDeleted(int key)
     {
-        Volatile.Write(ref _header[MagicBytes + key], 1);
-        RandomAccess.Write(_file, [1], MagicBytes + key);
+        Volatile.Write(ref _marks[key], 1);
+        RandomAccess.Write(_file, [1], _marksAt + key);
         DiskSync.SyncFile(_file, _path);
     }
 
@@ -133,16 +155,26 @@ internal sealed class RedoFile : IDisposable
 
     private static SafeFileHandle OpenHandle(string path, FileMode mode) => File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite);
 
+    private void ReadHeader()
+    {
+        Span<byte> header = stackalloc byte[_marksAt];
+        ReadExactly(header, 0);
+        (_marksAt, int marks) = header.StartsWith("MKVREDO1"u8) ? (MagicBytes, MarksMin)
+            : (_marksAt, header.StartsWith("MKVREDO2"u8) ? BinaryPrimitives.ReadInt32LittleEndian(header[MagicBytes..]) : 0);
+        Require(marks >= MarksMin && marks < Length - _marksAt);
+        ReadExactly(_marks = new byte[marks], _marksAt);
+    }
+
     private int IndexOf(byte[] key)
     {
-        if (Keys.FindIndex(known => known.AsSpan().SequenceEqual(key)) is >= 0 and int index)
+        if (_indexes.TryGetValue(key, out int index))
         {
             return index;
         }
 
-        Invariant.That(Keys.Count < KeysMax, "a sliced command writes few keys");
+        Invariant.That(Keys.Count < _marks.Length, "a sliced command writes only the keys that it names");
         Keys.Add(key);
-        return Keys.Count - 1;
+        return _indexes[key] = Keys.Count - 1;
     }
 
     private void ReadExactly(Span<byte> bytes, long position) => Require(RandomAccess.Read(_file, bytes, position) == bytes.Length);

@@ -36,6 +36,18 @@ internal sealed class RedoOperations
 
         /// <summary>deadline i64 of the key</summary>
         PersistIfSame = 6,
+
+        /// <summary>deadline i64 of the key. The operations that follow do not recreate it without that deadline, or after it.</summary>
+        KeepLifetime = 7,
+
+        RemoveFinally = 8,
+
+        /// <summary>old deadline i64 | deadline i64 | length varint | payload | 0, or 1 and the counter. Restores an element that has
+        /// expired since the command extended its life.</summary>
+        Extend = 9,
+
+        /// <summary>stamp u64. Removes an element, or the one with an index entry, unless it was written later.</summary>
+        RemoveIfOlder = 10,
     }
 
     private enum PutDeadline : byte
@@ -53,11 +65,23 @@ internal sealed class RedoOperations
     public static void Apply(ReadOnlySpan<byte> operations, EngineCall call, Key key)
     {
         var scratch = new RecordWriter();
+        long lifetime = Cell.NoDeadline;
         for (var reader = new RecordReader(operations); reader.Remaining > 0;)
         {
             var code = (Code)reader.ReadByte();
             byte tag = reader.ReadByte();
             ReadOnlySpan<byte> element = reader.ReadBytes(reader.ReadLength());
+            if (code == Code.KeepLifetime)
+            {
+                lifetime = reader.ReadInt64();
+                if (!key.Exists && call.EndsAtOnce(lifetime))
+                {
+                    return;
+                }
+
+                continue;
+            }
+
             if (tag == 0)
             {
                 ApplyToKey(code, reader.ReadInt64(), call, key);
@@ -65,6 +89,7 @@ internal sealed class RedoOperations
             }
 
             RecordKind kind = call.KindOf(tag) ?? throw new RecordFormatException($"no loaded module knows record kind {tag}");
+            bool losesDeadline = lifetime != Cell.NoDeadline && !key.Exists;
             switch (code)
             {
                 case Code.Put:
@@ -85,9 +110,23 @@ internal sealed class RedoOperations
                     }
 
                     break;
+                case Code.RemoveFinally:
+                    key.RemoveFinally(kind, element);
+                    break;
+                case Code.Extend:
+                    ApplyExtend(ref reader, call, key, kind, element);
+                    break;
+                case Code.RemoveIfOlder:
+                    ApplyRemoveIfOlder(new Stamp(reader.ReadUInt64()), call, key, kind, element, scratch);
+                    break;
                 default:
                     key.Remove(kind, element);
                     break;
+            }
+
+            if (losesDeadline && key.Exists)
+            {
+                ApplyToKey(Code.SetDeadline, lifetime, call, key);
             }
         }
     }
@@ -113,11 +152,30 @@ internal sealed class RedoOperations
 
     public void Increment(RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount) => amount.Write(Begin(Code.Increment, kind, element));
 
-    /// <summary>The removed value is not in the file, but the slice has to load it.</summary>
-    public void Remove(RecordKind kind, ReadOnlySpan<byte> element, int valueBytes = 0)
+    /// <summary>Counts the old value of the next element. It is not in the file, but the slice has to load it.</summary>
+    public RedoOperations Loading(int valueBytes)
     {
-        Begin(Code.Remove, kind, element);
         _recordCost += valueBytes;
+        return this;
+    }
+
+    public void Remove(RecordKind kind, ReadOnlySpan<byte> element, bool isFinal = false) => Begin(isFinal ? Code.RemoveFinally : Code.Remove, kind, element);
+
+    public void RemoveIfOlder(RecordKind kind, ReadOnlySpan<byte> element, Stamp stamp) => Begin(Code.RemoveIfOlder, kind, element).WriteUInt64(stamp.Value);
+
+    public void KeepLifetime(long deadline) => Begin(Code.KeepLifetime, kind: null, element: default).WriteInt64(deadline);
+
+    public void Extend(RecordKind kind, ReadOnlySpan<byte> element, in ElementValue value, long deadline)
+    {
+        Begin(Code.Extend, kind, element).WriteInt64(value.Deadline);
+        _bytes.WriteInt64(deadline);
+        _bytes.WriteLength(value.Payload.Length);
+        _bytes.WriteBytes(value.Payload);
+        _bytes.WriteByte(value.HasCounter ? (byte)1 : (byte)0);
+        if (value.HasCounter)
+        {
+            value.CounterWorth.Write(_bytes);
+        }
     }
 
     public void SetDeadline(RecordKind? kind, ReadOnlySpan<byte> element, long deadline) => Begin(Code.SetDeadline, kind, element).WriteInt64(deadline);
@@ -138,6 +196,47 @@ internal sealed class RedoOperations
         _ = call.EndsAtOnce(deadline)
             ? key.Remove(kind, element)
             : key.Put(kind, element, payload, new PutOptions(deadline, mode == PutDeadline.Kept, state));
+    }
+
+    private static void ApplyExtend(ref RecordReader reader, EngineCall call, scoped Key key, RecordKind kind, scoped ReadOnlySpan<byte> element)
+    {
+        (long old, long deadline) = (reader.ReadInt64(), reader.ReadInt64());
+        ReadOnlySpan<byte> payload = reader.ReadBytes(reader.ReadLength());
+        CounterSum? counter = reader.ReadByte() == 0 ? null : CounterSum.Read(ref reader);
+        if (call.EndsAtOnce(deadline))
+        {
+            key.Remove(kind, element);
+        }
+        else if (!key.SetElementDeadline(kind, element, deadline) && call.EndsAtOnce(old))
+        {
+            if (counter is null || !payload.IsEmpty)
+            {
+                key.Put(kind, element, payload, new PutOptions(deadline));
+            }
+
+            if (counter is { } amount)
+            {
+                key.Increment(kind, element, amount);
+                key.SetElementDeadline(kind, element, deadline);
+            }
+        }
+    }
+
+    private static void ApplyRemoveIfOlder(Stamp stamp, EngineCall call, Key key, RecordKind order, ReadOnlySpan<byte> name, RecordWriter scratch)
+    {
+        RecordKind kind = order.Indexed ?? order;
+        ReadOnlySpan<byte> element = name[(order.Indexed?.Index!.NameOffset ?? 0)..];
+        if (!key.TryGet(kind, element, out ElementValue value))
+        {
+            return;
+        }
+
+        scratch.Clear();
+        order.Indexed?.Index!.WriteEntry(element, value, scratch);
+        if ((kind == order || scratch.Written.SequenceEqual(name)) && call.Elements.LastWriteOf(EngineCall.Find(key)!, kind, element) <= stamp)
+        {
+            key.Remove(kind, element);
+        }
     }
 
     private static void ApplyToKey(Code code, long deadline, EngineCall call, Key key)

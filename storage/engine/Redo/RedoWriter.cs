@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Journal;
 
@@ -13,7 +14,18 @@ internal sealed class RedoWriter(RedoFile file, int sliceBytes, DiskRoom room)
     private long _checkedAt;
 
     /// <summary>The frame for the next write of a key.</summary>
-    public RedoOperations Writes(byte[] key) => Continue(_writes, key);
+    /// <param name="key">The stored name.</param>
+    /// <param name="deadline">The deadline of the collection that the write changes, if it does not replace the key.</param>
+    public RedoOperations Writes(byte[] key, long deadline = Cell.NoDeadline)
+    {
+        RedoOperations operations = Continue(_writes, key);
+        if (deadline != Cell.NoDeadline && operations.Written.IsEmpty)
+        {
+            operations.KeepLifetime(deadline);
+        }
+
+        return operations;
+    }
 
     /// <summary>The frame for the next record that the delete of a key observes.</summary>
     public RedoOperations Observed(byte[] key) => Continue(_observed, key);

@@ -24,6 +24,7 @@ internal sealed class SliceRunner
     private readonly NodeSession _session = new();
     private readonly RespWriter _reply = new(capacity: 256);
     private (byte[] Key, SliceWork Work) _slice;
+    private EngineCall? _running;
 
     public SliceRunner(SliceServices services, CallTicket ticket)
     {
@@ -40,9 +41,15 @@ internal sealed class SliceRunner
     /// <exception cref="SliceRefusedException">Nothing was written.</exception>
     public bool TryWrite(byte[] key, SliceWork work) => !_services.Backlog.Hold(Ticket) && TryRun(_write, key, work);
 
-    /// <summary>Blocks until the slice has run.</summary>
+    /// <summary>Blocks until the slice has run. Within another slice on that key, it becomes a part of that one.</summary>
     public void Read(byte[] key, SliceWork work)
     {
+        if (_running is not null)
+        {
+            work(_running, _running.OpenStored(key));
+            return;
+        }
+
         _services.Closing.ThrowIfCancellationRequested();
         while (!TryRun(_read, key, work))
         {
@@ -70,9 +77,18 @@ internal sealed class SliceRunner
     {
         var call = (EngineCall)command.Keyspace;
         Key key = call.OpenStored(_slice.Key);
-        if (call.Needs.IsEmpty)
+        if (!call.Needs.IsEmpty)
         {
-            _slice.Work(call, key);
+            return Reply.None;
+        }
+
+        try
+        {
+            _slice.Work(_running = call, key);
+        }
+        finally
+        {
+            _running = null;
         }
 
         return Reply.None;

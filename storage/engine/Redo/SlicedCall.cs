@@ -7,10 +7,11 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Redo;
 
 /// <summary>The keyspace as the handler of a sliced command sees it: writes go to the redo file and change nothing yet.</summary>
-internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int[] spaces, Random random, RedoWriter redo, CallNotices notices)
+internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spaces, Random random, RedoWriter redo, CallNotices notices)
     : SlicedReads(services, slices, spaces, random)
 {
     private readonly HashSet<byte[]> _discarded = new(SuffixComparer.Instance);
+    private readonly HashSet<byte[]> _deleted = new(SuffixComparer.Instance);
     private Dot? _dot;
 
     /// <summary>Unique, but only for names and payloads: each slice is written under a later dot.</summary>
@@ -29,11 +30,18 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
 
     public override bool Remove(Key key, RecordKind kind, ReadOnlySpan<byte> element)
     {
-        Writes(key, kind).Remove(kind, element, HandleOf(key).AverageBytes);
+        Writes(key, kind).Loading(HandleOf(key).AverageBytes).Remove(kind, element);
         return true;
     }
 
-    public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) => Writes(key, kind).Remove(kind, walk.Element, walk.Value.Payload.Length);
+    public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element)
+    {
+        Writes(key, kind).Remove(kind, element, isFinal: true);
+        return true;
+    }
+
+    public override void RemoveAt(Key key, RecordKind kind, ElementCursor walk) =>
+        Writes(key, kind).Loading(walk.Value.Payload.Length).Remove(kind, walk.Element);
 
     public override void SetDeadline(Key key, long deadline) => redo.Writes(Writable(key)).SetDeadline(kind: null, element: default, deadline);
 
@@ -68,7 +76,7 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
             }
         }
 
-        redo.Delete(Writable(key), digest: null);
+        WriteDelete(key, digest: null);
         return key.Exists;
     }
 
@@ -81,9 +89,15 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
     public override void Notify(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name) =>
         notices.Add(eventClass, eventName, StoredNameOf(name));
 
-    public override void AfterCommit(Action effect) => notices.Add(effect);
+    public override void NotifySubkeys(KeyspaceEvents eventClass, string eventName, ReadOnlySpan<byte> name, IReadOnlyList<byte[]> subkeys)
+    {
+        if (Notifies(eventClass))
+        {
+            notices.AddSubkeys(eventName, StoredNameOf(name), subkeys);
+        }
+    }
 
-    public override bool RemoveFinally(Key key, RecordKind kind, ReadOnlySpan<byte> element) => throw Unsupported();
+    public override void AfterCommit(Action effect) => notices.Add(effect);
 
     public override bool Amend(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload) => throw Unsupported();
 
@@ -92,6 +106,15 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
     public override void Touch(Key key, long idleMilliseconds = 0) => throw Unsupported();
 
     public override void FlushAll() => throw Unsupported();
+
+    /// <summary>The frame for the next write of a record.</summary>
+    protected RedoOperations Writes(Key key, RecordKind kind)
+    {
+        RequireInUse((kind.Indexed ?? kind).Tag);
+        byte[] name = Writable(key);
+        bool keepsDeadline = key.Deadline != Cell.NoDeadline && kind != Services.Data.Types.Single?.Kind && !_deleted.Contains(name);
+        return redo.Writes(name, keepsDeadline ? key.Deadline : Cell.NoDeadline);
+    }
 
     /// <summary>Copies a key, deletes it, or both. One pass does both, so that a move deletes exactly what it has copied.</summary>
     private void Transfer(Key source, Key destination, bool copies, bool deletes)
@@ -115,8 +138,14 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
 
         if (deletes)
         {
-            redo.Delete(Writable(source), digest);
+            WriteDelete(source, digest);
         }
+    }
+
+    private void WriteDelete(Key key, ulong? digest)
+    {
+        _deleted.Add(Writable(key));
+        redo.Delete(Writable(key), digest);
     }
 
     private void TransferRecords(Key source, Key destination, bool copies, byte[]? observed)
@@ -175,12 +204,6 @@ internal sealed class SlicedCall(SliceServices services, SliceRunner slices, int
                 SetElementDeadline(destination, kind, element, value.Deadline);
             }
         }
-    }
-
-    private RedoOperations Writes(Key key, RecordKind kind)
-    {
-        RequireInUse(kind.Tag);
-        return redo.Writes(Writable(key));
     }
 
     private byte[] Writable(Key key)

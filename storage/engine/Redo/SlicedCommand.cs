@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
@@ -8,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Storage.Engine.Redo;
 
 /// <summary>A command to run in slices, with what its handler needs of the session.</summary>
-internal sealed record SlicedRequest(CommandSpec Command, KeptArguments Args, int Database, int[] Spaces, int ProtocolVersion, int Seed);
+internal sealed record SlicedRequest(CommandSpec Command, KeptArguments Args, int Database, int[] Spaces, int ProtocolVersion, int Seed, Slicing Slicing);
 
 internal enum SliceOutcome
 {
@@ -189,30 +190,61 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     private bool TryPrepare(SlicedRequest request, string path)
     {
         _file?.Dispose();
-        _file = RedoFile.Create(path);
-        _notices.Begin();
-        _reply.Clear();
-        _reply.ProtocolVersion = request.ProtocolVersion;
-        var redo = new RedoWriter(_file, services.SliceBytes, services.Journal.Room);
-        var call = new SlicedCall(services, _slices, request.Spaces, new Random(request.Seed), redo, _notices) { Database = request.Database };
-        var session = new NodeSession { Database = request.Database };
+        _file = RedoFile.Create(path, reservation.KeyCount);
         try
         {
-            Reply reply = request.Command.Run(new CommandCall(request.Command, request.Args.Value, call, _reply, session, CallRetry.None));
-            _reply.Write(reply.IsError ? throw new SliceRefusedException(reply.Payload) : reply);
+            HandlerRun run = default;
+            if (request.Slicing == Slicing.Ranges)
+            {
+                byte[] key = StoredName.Of(request.Spaces[request.Database], request.Args.Value[request.Command.Keys.First].ToArray());
+                _slices.Read(key, (_, _) => run = RunHandler(request, _file));
+            }
+            else
+            {
+                run = RunHandler(request, _file);
+            }
+
+            if (run.Error is not null)
+            {
+                throw new SliceRefusedException(run.Error);
+            }
+
+            (run.Call as SlicedRangeCall)?.ListRanges();
+            run.Redo.Flush();
         }
         catch (KeyVanishedException)
         {
             return false;
         }
 
-        redo.Flush();
         if (_file.Keys.Count > 0)
         {
             Commit(_file);
         }
 
         return true;
+    }
+
+    /// <summary>Discards what an earlier run has left, and runs the handler.</summary>
+    private HandlerRun RunHandler(SlicedRequest request, RedoFile file)
+    {
+        file.Clear();
+        _notices.Begin();
+        _reply.Clear();
+        _reply.ProtocolVersion = request.ProtocolVersion;
+        var redo = new RedoWriter(file, services.SliceBytes, services.Journal.Room);
+        var random = new Random(request.Seed);
+        SlicedCall call = request.Slicing switch
+        {
+            Slicing.Elements => new SlicedElementCall(services, _slices, request.Spaces, random, redo, _notices),
+            Slicing.Ranges => new SlicedRangeCall(services, _slices, request.Spaces, random, redo, _notices),
+            _ => new SlicedCall(services, _slices, request.Spaces, random, redo, _notices),
+        };
+        call.Database = request.Database;
+        var session = new NodeSession { Database = request.Database };
+        Reply reply = request.Command.Run(new CommandCall(request.Command, request.Args.Value, call, _reply, session, CallRetry.None));
+        _reply.Write(reply);
+        return new HandlerRun(call, redo, reply.IsError ? reply.Payload.ToArray() : null);
     }
 
     private void Commit(RedoFile file)
@@ -279,4 +311,6 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
             }
         }
     }
+
+    private readonly record struct HandlerRun(SlicedCall Call, RedoWriter Redo, byte[]? Error);
 }

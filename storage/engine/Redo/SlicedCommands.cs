@@ -64,7 +64,8 @@ internal sealed class SlicedCommands : IAsyncDisposable
             ticket.Sliced = running = new SlicedCommand(_services, reservation, ticket);
             ticket.ReleaseResources();
             var request = new SlicedRequest(
-                command, new KeptArguments(args), session.Database, _services.Data.Databases.Spaces, writer.ProtocolVersion, (int)ticket.Seed!);
+                command, new KeptArguments(args), session.Database, _services.Data.Databases.Spaces, writer.ProtocolVersion, (int)ticket.Seed!,
+                ticket.Slicing);
             Schedule(running, () => running.Prepare(request, NextPath()));
         }
 

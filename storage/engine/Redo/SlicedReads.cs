@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Redo;
 
@@ -11,9 +12,13 @@ internal sealed class KeyVanishedException : Exception;
 /// <summary>The reading half of <see cref="SlicedCall"/>: each read locks one key briefly and copies its result.</summary>
 internal abstract class SlicedReads(SliceServices services, SliceRunner slices, int[] spaces, Random random) : KeyspaceCall
 {
+    private readonly Moment _moment = services.Context.Times.Read();
+
     public override bool IsSliced => true;
 
-    public override long Now { get; } = services.Context.Times.Read().Now;
+    public override long Now => _moment.Now;
+
+    public override long TimeOfDay => _moment.Day;
 
     public override bool IsOfMaster => slices.Ticket.IsOfMaster;
 
@@ -124,7 +129,7 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     protected T? Read<T>(Key key, Func<EngineCall, Key, T> read)
     {
         T? result = default;
-        if (key.Exists)
+        if (HandleOf(key).Type is not null)
         {
             Run(HandleOf(key), (call, live) => result = read(call, live));
         }
@@ -135,7 +140,7 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     private ElementCursor Walk(Key key, RecordKind kind, Func<Key, ElementCursor> start, bool reverse = false)
     {
         SlicedKey handle = HandleOf(key);
-        return key.Exists ? new SlicedCursor(work => Run(handle, work), kind, start, reverse, Services.SliceBytes) : NoElements.Cursor;
+        return handle.Type is not null ? new SlicedCursor(work => Run(handle, work), kind, start, reverse, Services.SliceBytes) : NoElements.Cursor;
     }
 
     private void Run(SlicedKey key, SliceWork work)

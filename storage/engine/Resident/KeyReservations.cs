@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -38,16 +39,19 @@ internal sealed class KeyReservations
 internal sealed class Reservation(byte[][] names) : ICallObstacle
 {
     private readonly List<IKeyWaiter> _waiters = [];
-    private volatile byte[][] _written = [];
+    private readonly HashSet<byte[]> _names = new(names, BytesComparer.Instance);
+    private volatile HashSet<byte[]>? _writtenSet;
     private volatile byte[]? _refusal;
     private bool _hasEnded;
 
     /// <summary>The stored names of the keys that the command writes; empty until it commits.</summary>
     public byte[][] Written
     {
-        get => _written;
-        set => _written = value;
-    }
+        get;
+        set => (field, _writtenSet) = (value, new(value, BytesComparer.Instance));
+    } = [];
+
+    public int KeyCount => _names.Count;
 
     /// <summary>Called with an index into <see cref="Written"/> when a client deletes that key of a stalled command;
     /// null if none may.</summary>
@@ -67,12 +71,12 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
         }
     }
 
-    public bool Overlaps(Reservation other) => Array.Exists(names, name => other.Includes(name));
+    public bool Overlaps(Reservation other) => _names.Overlaps(other._names);
 
-    public bool Includes(ReadOnlySpan<byte> name) => IndexOf(names, name) >= 0;
+    public bool Includes(ReadOnlySpan<byte> name) => Contains(_names, name);
 
     public bool Excludes(ReadOnlySpan<byte> stored, bool writes) =>
-        writes && _written.Length == 0 ? Includes(StoredName.ForClients(stored)) : IndexOf(_written, stored) >= 0;
+        _writtenSet is { Count: > 0 } written ? Contains(written, stored) : writes && Includes(StoredName.ForClients(stored));
 
     public void Park(IKeyWaiter call)
     {
@@ -100,16 +104,7 @@ internal sealed class Reservation(byte[][] names) : ICallObstacle
         ResumeWaiters();
     }
 
-    private static int IndexOf(byte[][] all, ReadOnlySpan<byte> name)
-    {
-        int index = all.Length - 1;
-        while (index >= 0 && !name.SequenceEqual(all[index]))
-        {
-            index--;
-        }
-
-        return index;
-    }
+    private static bool Contains(HashSet<byte[]> all, ReadOnlySpan<byte> name) => all.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(name);
 
     private void ResumeWaiters()
     {

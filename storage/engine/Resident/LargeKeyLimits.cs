@@ -15,6 +15,10 @@ internal readonly struct LargeKeyLimits(int? records)
     public int SliceBytes(long memoryMax) =>
         (int)Math.Min(((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey, Limits.WorkingBytes(memoryMax) / SlicesInWorkingMemory);
 
+    /// <summary>The number of elements from which a trim without a range tombstone runs in slices.</summary>
+    public long TrimElements(Collection elements, long memoryMax) =>
+        (records + 1) ?? Math.Min(Limits.SlicedTrimElementsMin, 2 + (Limits.WorkingBytes(memoryMax) / ((2 * elements.AverageBytes) + RecordCost)));
+
     /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
     public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit
         ? elements.Counts.Total > limit

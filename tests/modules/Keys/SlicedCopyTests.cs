@@ -183,7 +183,7 @@ public sealed class SlicedCopyTests
         Assert.IsEmpty(Directory.GetFiles(node.JournalDirectory, "*.redo*"));
     }
 
-    private static SteppedClient Start(KeyspaceRunner node, string command, int slices = 0, KeyspaceConnection? session = null)
+    internal static SteppedClient Start(KeyspaceRunner node, string command, int slices = 0, KeyspaceConnection? session = null)
     {
         var client = new SteppedClient(session ?? node.Connect(), node.Keyspace, node.Modules, command);
         for (int i = 0; i < slices; i++)
@@ -194,7 +194,7 @@ public sealed class SlicedCopyTests
         return client;
     }
 
-    private static async Task<string?> FinishAsync(KeyspaceRunner node, SteppedClient client)
+    internal static async Task<string?> FinishAsync(KeyspaceRunner node, SteppedClient client)
     {
         for (int tick = 0; tick < 1000 && client.Reply is null; tick++)
         {

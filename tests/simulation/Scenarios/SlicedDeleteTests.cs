@@ -2,7 +2,7 @@ using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
-/// <summary>DEL of more counters than one call may reset.</summary>
+/// <summary>Commands that remove more counters than one call may reset.</summary>
 [TestClass]
 public sealed class SlicedDeleteTests
 {
@@ -31,5 +31,73 @@ public sealed class SlicedDeleteTests
         cluster.Expect("ZSCORE z 8", "1");
         cluster.Expect("ZCOUNT z 2 +inf", "0");
         cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow("SET z new", false)]
+    [DataRow("SET z new", true)]
+    [DataRow("MSET % z new", true)]
+    [DataRow("RENAME small z", true)]
+    [DataRow("SUNIONSTORE z none", false)]
+    [DataRow("PEXPIREAT z 1", false)]
+    [DataRow("DEL % z", true)]
+    public void Replacement_InSlices_ResetsEveryCounter(string command, bool losesPower)
+    {
+        using ScenarioCluster cluster = WithCounters();
+        cluster.Run(cluster.A, "SET small new");
+        StartInSlices(cluster, command.Replace("%", string.Join(' ', Enumerable.Range(0, 100).Select(i => $"k{i}")), StringComparison.Ordinal));
+        Finish(cluster, losesPower);
+        cluster.Expect("STRLEN z", command.Contains("new", StringComparison.Ordinal) || command.Contains("small", StringComparison.Ordinal) ? "3" : "0");
+        cluster.Run(cluster.B, "DEL z", "ZINCRBY z 1 8");
+        cluster.Agree();
+        cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "8 1");
+        cluster.Check();
+    }
+
+    /// <summary>The peer's removals shift the ranks, and its other writes move members into and out of the range.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Trim_InSlices_SparesWhatAPeerWritesMeanwhile(bool losesPower)
+    {
+        using ScenarioCluster cluster = WithCounters();
+        StartInSlices(cluster, "ZREMRANGEBYRANK z 0 -3");
+        foreach (string write in (string[])["ZINCRBY z 1000 590", "ZADD z 591 591", "ZADD z 592 new", "ZREM z 595"])
+        {
+            cluster.B.Run(write.Split(' '));
+        }
+
+        Finish(cluster, losesPower);
+        cluster.Expect("ZRANGE z 0 -1", "591 new 598 599 590");
+        cluster.Check();
+    }
+
+    private static ScenarioCluster WithCounters()
+    {
+        var cluster = new ScenarioCluster(default, options => options with { LargeKeyRecords = 300, SegmentBytes = 1024 * 1024, TickMilliseconds = 50 });
+        cluster.Run(cluster.B, [.. Enumerable.Range(0, 600).Select(member => $"ZINCRBY z {member} {member}")]);
+        cluster.Agree();
+        cluster.A.Keyspace.MemoryMax = 2 * 1024 * 1024;
+        return cluster;
+    }
+
+    /// <summary>Returns when a peer has seen some slices, but not all.</summary>
+    private static void StartInSlices(ScenarioCluster cluster, string command)
+    {
+        new SteppedClient(cluster.A).Send(command).Step();
+        cluster.WaitUntil(() => cluster.B.Run("ZCARD", "z") != ":600\r\n", "the first slice");
+        Assert.IsGreaterThan(100, long.Parse(ScenarioCluster.Answer(cluster.B, "ZCARD z"), provider: null));
+    }
+
+    private static void Finish(ScenarioCluster cluster, bool losesPower)
+    {
+        if (losesPower)
+        {
+            cluster.A.Crash(losesTail: true);
+            cluster.Start(cluster.A);
+        }
+
+        cluster.WaitUntil(new SteppedClient(cluster.A).Send("EXISTS z").GoOn, "the command ends");
+        cluster.Agree();
     }
 }
