@@ -21,13 +21,19 @@ public static class RdbPayload
 
     /// <summary>Completes a written value.</summary>
     /// <param name="value">The value.</param>
-    public static byte[] Seal(RdbWriter value)
+    public static byte[] Seal(RdbWriter value) => SealRest(value, checksum: 0);
+
+    /// <summary>Completes a value whose beginning has gone to its <see cref="RdbWriter.Sink"/>.</summary>
+    /// <param name="value">The value.</param>
+    /// <param name="checksum">The <see cref="Crc64"/> of that beginning.</param>
+    /// <returns>The rest of the payload.</returns>
+    public static byte[] SealRest(RdbWriter value, ulong checksum)
     {
         ArgumentNullException.ThrowIfNull(value);
         ReadOnlySpan<byte> written = value.Written;
         byte[] payload = new byte[written.Length + FooterBytes];
         written.CopyTo(payload);
-        WriteFooter(payload, value.Version);
+        WriteFooter(payload, value.Version, checksum);
         return payload;
     }
 
@@ -77,9 +83,9 @@ public static class RdbPayload
             ? payload[0] > RdbValueType.ValkeyHash
             : payload[0] == RdbValueType.ValkeyHash;
 
-    private static void WriteFooter(Span<byte> payload, ushort version)
+    private static void WriteFooter(Span<byte> payload, ushort version, ulong checksum = 0)
     {
         BinaryPrimitives.WriteUInt16LittleEndian(payload[^FooterBytes..], version);
-        BinaryPrimitives.WriteUInt64LittleEndian(payload[^sizeof(ulong)..], Crc64.Of(payload[..^sizeof(ulong)]));
+        BinaryPrimitives.WriteUInt64LittleEndian(payload[^sizeof(ulong)..], Crc64.Append(checksum, payload[..^sizeof(ulong)]));
     }
 }

@@ -25,6 +25,7 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
         "TRYAGAIN a key kept changing while it was migrated; it stays here, and the target has an earlier value";
 
     private readonly List<KeyWatch> _watches = [];
+    private readonly List<KeyDump> _dumps = [];
     private List<Transfer> _transfers = [];
     private string? _error;
     private bool _hasSent;
@@ -32,6 +33,7 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
 
     /// <returns>False when there was none of the keys.</returns>
     /// <exception cref="MigrationException">Some key was not moved, and is still here.</exception>
+    /// <exception cref="IOException">A scratch file failed.</exception>
     public async Task<bool> RunAsync()
     {
         while (_started < options.Keys.Length)
@@ -45,6 +47,7 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
             {
                 _watches.ForEach(watch => watch.End());
                 _watches.Clear();
+                DisposeDumps();
             }
         }
 
@@ -76,30 +79,62 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
         _error ??= _transfers.Count > 0 ? KeepsChanging : null;
     }
 
+    /// <summary>Deletes the keys that the target has as they are, and finds what it is to be told of the others.</summary>
     private async Task SettleAsync()
     {
-        if (_transfers.Count == 0)
+        if (_transfers.Exists(static transfer => transfer.Watch is not null))
         {
-            return;
+            await RunAsync(DeleteUnchanged, Slicing.Replacement);
         }
 
-        var command = new CommandSpec("MIGRATE", -2, CommandFlags.Write, KeySpec.All.Used(KeyUse.RM | KeyUse.Delete), Settle);
+        if (_transfers.Count > 0)
+        {
+            await RunAsync(Prepare, Slicing.None);
+        }
+    }
+
+    private async Task RunAsync(CommandHandler handler, Slicing slicing)
+    {
+        CommandSpec command = new CommandSpec("MIGRATE", -2, CommandFlags.Write, KeySpec.All.Used(KeyUse.RM | KeyUse.Delete), handler).Sliced(slicing);
         if (await calls.RunAsync(command, [[], .. _transfers.Select(transfer => transfer.Name)]) is [(byte)'-', .. var error, _, _])
         {
             throw new MigrationException(Encoding.UTF8.GetString(error));
         }
     }
 
-    /// <summary>Deletes the keys that the target has as they are, and finds what it is to be told of the others.</summary>
-    private Reply Settle(in CommandCall call)
+    private Reply DeleteUnchanged(in CommandCall call)
     {
+        List<Transfer> deleted = [];
+        foreach (Transfer transfer in _transfers)
+        {
+            if (call.Open(transfer.Name) is { Exists: true } key && transfer.Watch is { IsChanged: false })
+            {
+                key.Delete();
+                call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
+                deleted.Add(transfer);
+            }
+        }
+
+        // In slices, a peer may have written a key before the delete observed it.
+        if (call.Keyspace.IsSliced && deleted.Exists(static transfer => transfer.Watch!.IsChanged))
+        {
+            return Reply.Error(KeepsChanging);
+        }
+
+        call.Keyspace.AfterCommit(() => _transfers.RemoveAll(deleted.Contains));
+        return Reply.Ok;
+    }
+
+    private Reply Prepare(in CommandCall call)
+    {
+        DisposeDumps();
         List<Transfer> next = [];
         int started = _started;
         foreach (Transfer transfer in _transfers)
         {
             if (transfer.Command is [])
             {
-                if (next.Sum(static one => one.Command.Sum(static argument => argument.LongLength)) >= call.Keyspace.WorkingBytes / 2)
+                if (_dumps.Sum(static dump => dump.Bytes.Length) >= call.Keyspace.WorkingBytes / 4)
                 {
                     // The other keys go into the next batch.
                     break;
@@ -112,12 +147,7 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
             bool wasSent = transfer.Watch is not null;
             if (key.Type is not { } type)
             {
-                next.AddRange(wasSent ? [new Transfer(transfer.Name, Watch: null, [[.. "DEL"u8], transfer.Name])] : []);
-            }
-            else if (transfer.Watch is { IsChanged: false })
-            {
-                key.Delete();
-                call.Keyspace.Notify(KeyspaceEvents.Generic, "del", key.Name);
+                next.AddRange(wasSent ? [new Transfer(transfer.Name, Watch: null, MigrationTarget.Arguments([.. "DEL"u8], transfer.Name))] : []);
             }
             else if (type.Rdb is null)
             {
@@ -126,7 +156,7 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
             else if (call.Keyspace.Watch(key) is { } watch)
             {
                 _watches.Add(watch);
-                next.Add(new Transfer(transfer.Name, watch, Restore(key, type.Rdb, call.Now, wasSent || options.Replaces)));
+                next.Add(new Transfer(transfer.Name, watch, Restore(call, key, type.Rdb, wasSent || options.Replaces)));
             }
         }
 
@@ -134,22 +164,28 @@ internal sealed class KeyMigration(MigrateOptions options, InnerCalls calls, Mig
         return Reply.Ok;
     }
 
-    private static byte[][] Restore(Key key, RdbForm form, long now, bool replaces)
+    private Stream[] Restore(in CommandCall call, Key key, RdbForm form, bool replaces)
     {
-        var value = new RdbWriter();
-        form.Write(key, value);
-        long left = key.Deadline == Cell.NoDeadline ? 0 : Math.Max(1, key.Deadline - now);
-        byte[][] command =
+        _dumps.Add(new KeyDump(call.Keyspace));
+        _dumps[^1].Write(key, form);
+        long left = key.Deadline == Cell.NoDeadline ? 0 : Math.Max(1, key.Deadline - call.Now);
+        return
         [
-            [.. "RESTORE"u8], key.Name.ToArray(), Encoding.ASCII.GetBytes(left.ToString(CultureInfo.InvariantCulture)),
-            RdbPayload.Seal(value),
+            .. MigrationTarget.Arguments([.. "RESTORE"u8], key.Name.ToArray(), Encoding.ASCII.GetBytes(left.ToString(CultureInfo.InvariantCulture))),
+            _dumps[^1].Bytes,
+            .. replaces ? MigrationTarget.Arguments([[.. "REPLACE"u8]]) : [],
         ];
-        return replaces ? [.. command, [.. "REPLACE"u8]] : command;
+    }
+
+    private void DisposeDumps()
+    {
+        _dumps.ForEach(static dump => dump.Dispose());
+        _dumps.Clear();
     }
 
     /// <summary>A key on its way.</summary>
     /// <param name="Name">The key.</param>
     /// <param name="Watch">Tells whether it has changed since it was dumped; null when it was not.</param>
     /// <param name="Command">What makes it at the target what it was then.</param>
-    private sealed record Transfer(byte[] Name, KeyWatch? Watch, byte[][] Command);
+    private sealed record Transfer(byte[] Name, KeyWatch? Watch, Stream[] Command);
 }

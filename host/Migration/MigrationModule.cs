@@ -59,6 +59,10 @@ internal sealed class MigrationModule(ServerContext server) : IModule
         {
             return LateReplies.Error(Encoding.ASCII.GetString(e is StorageException ? RespErrors.StorageFailed : RespErrors.OutOfMemory));
         }
+        catch (IOException)
+        {
+            return LateReplies.Error(Encoding.ASCII.GetString(RespErrors.DiskFull));
+        }
         finally
         {
             calls.CreditWritesTo(session.Ticket);

@@ -1,6 +1,6 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
-using Marekvs.Abstractions.Resp;
 using Marekvs.Host.Tls;
 
 namespace Marekvs.Host.Migration;
@@ -21,17 +21,22 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
     private const string Reading = "IOERR error or timeout reading to target instance";
 
     private readonly byte[] _received = new byte[LineBytesMax];
+    private readonly byte[] _part = new byte[PartBytes];
     private Socket? _socket;
     private Stream? _stream;
     private int _length;
+    private int _partLength;
 
     /// <summary>Whether keys may go to a slot that a node of a Redis Cluster is only importing, as those of another
     /// such node may.</summary>
     public bool MayAsk { get; init; }
 
+    /// <summary>Arguments are seekable streams, because a dump may be in a file.</summary>
+    public static Stream[] Arguments(params byte[][] words) => Array.ConvertAll(words, static Stream (word) => new MemoryStream(word));
+
     /// <returns>For each command null when it was done, else the error for the client.</returns>
     /// <exception cref="MigrationException">The target cannot be reached, or is no server.</exception>
-    public async Task<string?[]> RunAsync(IReadOnlyList<byte[][]> commands)
+    public async Task<string?[]> RunAsync(IReadOnlyList<Stream[]> commands)
     {
         await SendAsync(commands);
         string?[] refusals = new string?[commands.Count];
@@ -45,7 +50,7 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
             // Not RESTORE-ASKING at once, which nodes of earlier versions do not know.
             if (refusals[i]?.StartsWith($"{Refused}MOVED ", StringComparison.Ordinal) == true)
             {
-                await SendAsync([[[.. "ASKING"u8]], commands[i]]);
+                await SendAsync([Arguments([[.. "ASKING"u8]]), commands[i]]);
                 await ReadAsync();
                 refusals[i] = await ReadAsync();
             }
@@ -56,28 +61,46 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
 
     /// <summary>Sends commands; before the first it connects, logs in and selects the database.</summary>
     /// <exception cref="MigrationException">That failed.</exception>
-    private async Task SendAsync(IEnumerable<byte[][]> commands)
+    private async Task SendAsync(IEnumerable<Stream[]> commands)
     {
         if (_socket is null)
         {
             await OpenAsync();
         }
 
-        var writer = new RespWriter();
-        foreach (byte[][] command in commands)
+        foreach (Stream[] command in commands)
         {
-            writer.Array(command.Length);
-            Array.ForEach(command, argument => writer.Bulk(argument));
+            await WriteAsync(string.Create(CultureInfo.InvariantCulture, $"*{command.Length}\r\n"));
+            foreach (Stream argument in command)
+            {
+                await WriteAsync(string.Create(CultureInfo.InvariantCulture, $"${argument.Length}\r\n"));
+                await WriteAsync(argument);
+                await WriteAsync("\r\n");
+            }
         }
 
-        byte[] part = new byte[Math.Min(PartBytes, writer.Length)];
-        for (int sent = 0; sent < writer.Length;)
+        await FlushAsync();
+    }
+
+    private Task WriteAsync(string line) => WriteAsync(new MemoryStream(Encoding.ASCII.GetBytes(line)));
+
+    private async Task WriteAsync(Stream bytes)
+    {
+        bytes.Position = 0;
+        while (await bytes.ReadAsync(_part.AsMemory(_partLength), CancellationToken.None) is > 0 and int read)
         {
-            int length = Math.Min(part.Length, writer.Length - sent);
-            writer.Written.Slice(sent, length).CopyTo(part);
-            await InTimeAsync(Writing, token => _stream!.WriteAsync(part.AsMemory(0, length), token));
-            sent += length;
+            _partLength += read;
+            if (_partLength == PartBytes)
+            {
+                await FlushAsync();
+            }
         }
+    }
+
+    private async Task FlushAsync()
+    {
+        await InTimeAsync(Writing, token => _stream!.WriteAsync(_part.AsMemory(0, _partLength), token));
+        _partLength = 0;
     }
 
     /// <summary>Reads the next reply.</summary>
@@ -135,7 +158,7 @@ internal sealed class MigrationTarget(MigrateOptions options, NodeTls tls, TimeP
 
     private async Task RequireAsync(byte[][] command)
     {
-        await SendAsync([command]);
+        await SendAsync([Arguments(command)]);
         if (await ReadAsync() is { } error)
         {
             throw new MigrationException(error);

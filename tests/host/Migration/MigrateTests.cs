@@ -49,6 +49,30 @@ public sealed class MigrateTests
     }
 
     [TestMethod]
+    public async Task Migrate_KeysLargerThanTheWorkingMemory_ArriveWhole()
+    {
+        await using TestNode source = await TestNode.StartAsync(Modules, ("MAREKVS_MEMORY_MAX", "2097152"));
+        await using TestNode target = await TestNode.StartAsync(Modules);
+        using RedisConnection from = source.Connect();
+        using RedisConnection to = target.Connect();
+        var random = new Random(1);
+        for (int i = 0; i < 200; i++)
+        {
+            string value = random.GetHexString(3000);
+            string[] writes = [$"RPUSH l {value}", $"HSET h {i} {value}", $"SADD t {value}", $"ZADD z {i} {value}", $"XADD x 1-{i} f {value}"];
+            Array.ForEach(writes, line => Assert.IsFalse(from.Run(line).StartsWith('-')));
+        }
+
+        string[] reads = ["LRANGE l 0 -1", "HGETALL h", "SORT t ALPHA", "ZRANGE z 0 -1 WITHSCORES", "XRANGE x - +"];
+        string[] values = [.. reads.Select(from.Run)];
+        await source.Server.Keyspace.ReloadAsync();
+
+        Assert.AreEqual(Ok, from.Run($"MIGRATE 127.0.0.1 {target.Server.RespEndPoint!.Port} \"\" 0 {Patience} KEYS l h t z x"));
+        CollectionAssert.AreEqual(values, reads.Select(to.Run).ToArray());
+        Assert.AreEqual(":0\r\n", from.Run("DBSIZE"));
+    }
+
+    [TestMethod]
     [DataRow("APPEND k more", "firstmore")]
     [DataRow("DEL k", "DEL")]
     public async Task Migrate_KeyChangedWhileTheTargetIsAwaited_TellsTheTarget(string change, string told)
