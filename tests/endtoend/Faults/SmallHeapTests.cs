@@ -67,6 +67,33 @@ public sealed class SmallHeapTests
         Console.WriteLine($"{_refused} commands refused");
     }
 
+    /// <summary>The same command succeeds on its own, where it runs in slices.</summary>
+    [TestMethod]
+    public async Task StoreInAScriptOrTransaction_MoreThanTheHeap_IsRefusedWithoutEffect()
+    {
+        const int Members = 5000;
+        using var data = new TemporaryDirectory();
+        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
+        {
+            DataDirectory = data.Path,
+            Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = HeapBytes },
+        });
+        Write(node, inFlight: 1, Members, number => ["SADD", "set", Key(number).PadRight(20_000)]);
+        using RespClient client = node.Connect();
+        client.Call("SET", "union", "old");
+
+        const string Script = "redis.call('INCR', 'before') redis.pcall('SUNIONSTORE', 'union', 'set') redis.call('INCR', 'after')";
+        Assert.AreEqual(OutOfMemory, client.Call("EVAL", Script, "0").Text);
+        client.Call("MULTI");
+        client.Call("INCR", "before");
+        client.Call("SUNIONSTORE", "union", "set");
+        Assert.AreEqual(OutOfMemory, client.Call("EXEC").Text);
+
+        Assert.AreEqual("old", client.Call("GET", "union").Text);
+        Assert.AreEqual(0, client.Call("EXISTS", "before", "after").Integer);
+        Assert.AreEqual(Members, client.Call("SUNIONSTORE", "union", "set").Integer);
+    }
+
     /// <summary>Runs a command that may need more than there is.</summary>
     /// <returns>False when it was refused.</returns>
     private bool Do(NodeProcess node, params string[] command)

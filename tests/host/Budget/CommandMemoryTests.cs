@@ -33,23 +33,12 @@ public sealed class CommandMemoryTests
         ["EXISTS huge"] = "large",
         ["DEL huge"] = "large",
 
-        // A write holds the old values of the elements that it names.
-        ["HPEXPIREAT hash 9000000000000 FIELDS 300 %"] = "large",
-        ["HDEL hash %"] = "large",
-        ["XDEL stream %-1"] = "large",
-
         // A script or transaction holds all that it changes.
         ["EVAL \"for i = 0, 299 do redis.call('PEXPIRE', '{k}' .. i, 1) end\" 0"] = "large",
         ["EVAL \"return redis.call('SUNIONSTORE', 'new', 'set')\" 0"] = "large",
-
-        // A key is sent as one RESTORE command.
-        ["MIGRATE 127.0.0.1 {port} list 0 60000"] = "small large",
-
-        // In a cluster, only DEL and UNLINK reset counters in slices.
-        ["SET counters replaced"] = "large",
     };
 
-    /// <summary>Commands and containers that never look at stored data.</summary>
+    /// <summary>Commands and containers that never look at stored data. SHUTDOWN writes what SAVE does, and leaves no node to measure.</summary>
     private static readonly string[] WithoutData =
     [
         "ACL", "ASKING", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "COMMANDLOG", "CONFIG", "ECHO", "FAILOVER", "FUNCTION", "HELLO", "HOTKEYS",
@@ -57,6 +46,10 @@ public sealed class CommandMemoryTests
         "READONLY", "READWRITE", "REPLCONF", "RESET", "ROLE", "SCRIPT", "SHUTDOWN", "SLOWLOG", "SPUBLISH", "SSUBSCRIBE", "SUBSCRIBE",
         "SUNSUBSCRIBE", "TIME", "UNSUBSCRIBE", "WAIT", "WAITAOF",
     ];
+
+    /// <summary>The subcommands of those containers that do.</summary>
+    private static readonly string[] WithData =
+        ["CLUSTER|COUNTKEYSINSLOT", "CLUSTER|FLUSHSLOT", "CLUSTER|GETKEYSINSLOT", "CLUSTER|SLOT-STATS", "CONFIG|SET"];
 
     private static readonly Dictionary<Dataset, TemporaryDirectory> Filled = [];
 
@@ -78,7 +71,7 @@ public sealed class CommandMemoryTests
         [
             .. from row in node.Blueprint.Registry.Rows.Select(row => row.Spec)
                where row.Has(CommandFlags.WholeKeyspace) || (row.Keys != KeySpec.None && !row.Keys.IsSlotOnly) ||
-                   !WithoutData.Contains(row.Name.Split('|')[0])
+                   !WithoutData.Contains(row.Name.Split('|')[0]) || WithData.Contains(row.Name)
                where !commands.Any(command => $"{command} ".StartsWith($"{row.Name.Replace('|', ' ')} ", StringComparison.Ordinal))
                select row.Name,
             .. KnownOffenders.Keys.Except(commands),
