@@ -17,6 +17,9 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
     private const int RetryMilliseconds = 1000;
 
+    /// <summary>A sweep replaces leaves all the time. Collected this often, few survive at once, so the pauses stay short.</summary>
+    private const long YoungBytes = 4 * 1024 * 1024;
+
     /// <summary>The memory budget for each empty record that may await a checkpoint; they then take about a sixteenth.</summary>
     private const int BudgetPerEmptied = 4096;
 
@@ -32,6 +35,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new(initialState: false, spinCount: 0);
     private readonly List<(KeyEntry Entry, byte[] Suffix)> _emptied = [];
+    private readonly ProcessMemory _process = new();
     private Task? _thread;
     private bool _hasBegun;
 
@@ -207,6 +211,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     {
         if (_hasBegun && options.BackgroundWork)
         {
+            _process.CollectYoung(YoungBytes);
             _stopped.Wait(PauseMilliseconds);
         }
     }

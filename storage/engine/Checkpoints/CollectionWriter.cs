@@ -157,6 +157,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
 
         removals?.Write();
         WriteCopies(entry);
+        shard.Queue.GiveWay();
         return parts;
     }
 

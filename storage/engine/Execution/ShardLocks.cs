@@ -87,7 +87,7 @@ internal sealed class ShardLocks(Shard[] shards)
     /// <returns>False if the call is parked: until a long script has ended, or to move to a thread that may block.</returns>
     public static bool TryEnter(Shard shard, CallTicket ticket)
     {
-        while (!shard.Lock.TryEnter(PatienceMilliseconds))
+        while (!shard.Lock.TryEnter() && !Contend(shard))
         {
             if (shard.Queue.TryWait(ticket))
             {
@@ -182,6 +182,14 @@ internal sealed class ShardLocks(Shard[] shards)
         {
             First(mask).Lock.Exit();
         }
+    }
+
+    private static bool Contend(Shard shard)
+    {
+        shard.Queue.CountContender(1);
+        bool isEntered = shard.Lock.TryEnter(PatienceMilliseconds);
+        shard.Queue.CountContender(-1);
+        return isEntered;
     }
 
     private static bool EntersAll(CommandSpec command, CommandArgs args) =>

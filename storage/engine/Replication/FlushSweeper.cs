@@ -42,6 +42,7 @@ internal sealed class FlushSweeper(
         while (Step(sweep))
         {
             Thread.Yield();
+            data.ShardOf(entry.Partition).Queue.GiveWay();
         }
     }
 

@@ -79,8 +79,8 @@ internal sealed class KeyPacking(KeyspaceData data)
 
             if (hasMore)
             {
-                // The lock is not fair.
                 Thread.Yield();
+                shard.Queue.GiveWay();
             }
         }
     }

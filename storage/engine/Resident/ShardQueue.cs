@@ -14,9 +14,24 @@ internal sealed class ShardQueue
     private readonly Lock _lock = new();
     private List<IKeyWaiter> _waiting = [];
     private int _state;
+    private int _contenders;
 
     /// <summary>How often calls have locked the shard; changed under that lock.</summary>
     public long Acquisitions { get; set; }
+
+    /// <summary>Counts calls that begin (1) or cease (-1) to wait for the lock itself.</summary>
+    public void CountContender(int change) => Interlocked.Add(ref _contenders, change);
+
+    /// <summary>Lets a waiting call take the lock, which the caller has just released and is about to take again. The lock is not fair: the
+    /// caller would have it back before the waiting thread has woken up.</summary>
+    public void GiveWay()
+    {
+        long acquisitions = Acquisitions;
+        if (Volatile.Read(ref _contenders) > 0)
+        {
+            SpinWait.SpinUntil(() => Volatile.Read(ref _contenders) == 0 || Acquisitions != acquisitions, millisecondsTimeout: 1);
+        }
+    }
 
     /// <summary>A script begins; the shard is entered.</summary>
     public void Begin() => Volatile.Write(ref _state, Busy);
