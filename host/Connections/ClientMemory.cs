@@ -131,22 +131,14 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
             ? session.OutputBytes
             : session.Pushes.Bytes + session.Output.WaitingPushBytes;
 
-    /// <summary>Output that backpressure allows every client, however many there are.</summary>
-    private static long AllowedBytes(Session session) => Math.Min(session.OutputBytes, 2 * ClientOutput.PartBytes);
-
-    /// <summary>The heap is nearly full, whatever the limit says: frees half of the unread output, NO-EVICT or not. If very many clients
-    /// have output waiting, half of them go too.</summary>
+    /// <summary>The heap is nearly full, whatever the limit says: frees half of the unread output, NO-EVICT or not.</summary>
     private void RelieveHeap()
     {
         lock (_lock)
         {
-            EvictHalf(UnreadBytes, DefaultLimit / ToleranceDivisor);
-            EvictHalf(AllowedBytes, DefaultLimit);
+            EvictDownTo(Math.Max(Measure(UnreadBytes).Sum(static client => client.Bytes) / 2, DefaultLimit / ToleranceDivisor), UnreadBytes);
         }
     }
-
-    private void EvictHalf(Func<Session, long> sizeOf, long keptBytes) =>
-        EvictDownTo(Math.Max(Measure(sizeOf).Sum(static client => client.Bytes) / 2, keptBytes), sizeOf);
 
     /// <returns>What the remaining clients hold.</returns>
     private long EvictDownTo(long limit, Func<Session, long> sizeOf)

@@ -86,27 +86,6 @@ public sealed class ClientEvictionTests
     }
 
     [TestMethod]
-    [DataRow(3, false)]
-    [DataRow(30, true)]
-    public async Task FullHeap_EvictsClientsThatHaveJustStoppedReading_OnlyIfTheyAreMany(int clients, bool evicts)
-    {
-        await using NodeRunner node = SmallNode();
-        List<Session> stalled = [];
-        for (int i = 0; i < clients; i++)
-        {
-            stalled.Add(await StallAsync(node, 100_000));
-        }
-
-        Assert.AreEqual(0, node.Statistics.EvictedClients);
-        _used = HeapBytes;
-
-        node.Clients.Memory.NoteGrowth(0, HeapRoom.AskFrom);
-
-        Assert.AreEqual(evicts, stalled.Exists(static session => session.IsEvicted));
-        Assert.IsTrue(stalled.Exists(static session => !session.IsEvicted));
-    }
-
-    [TestMethod]
     public async Task Monitor_NoMemoryForALine_IsEvictedInsteadOfTheWatchedClient()
     {
         await using NodeRunner node = SmallNode();
