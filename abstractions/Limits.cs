@@ -20,6 +20,15 @@ public static class Limits
     /// <summary>The longest value, in bytes; Redis's own bound for a string.</summary>
     public const int ValueBytesMax = 512 * 1024 * 1024;
 
+    /// <summary>A large value is stored in pages of this size. It is part of the data format.</summary>
+    public const int ValuePageBytes = 16 * 1024;
+
+    /// <summary>A stored value up to this size is loaded with its key; a longer one only when its bytes are needed.</summary>
+    public const int LoadedValueBytesMax = 64 * 1024;
+
+    /// <summary>A write further beyond the end of a value does not allocate the zeros in between.</summary>
+    public const int ValueGapBytesMax = 64 * 1024;
+
     /// <summary>The longest inline command and the longest length line of RESP, in bytes.</summary>
     public const int InlineBytesMax = 64 * 1024;
 

@@ -379,6 +379,20 @@ public sealed class Cell
         return copy;
     }
 
+    /// <summary>A copy whose dots hold their payloads in another form.</summary>
+    /// <param name="change">Replaces a dot with one of the same origin, stamp and state.</param>
+    public Cell WithDots(Func<CellDot, CellDot> change)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        Cell copy = Clone();
+        for (int i = 0; i < _dots.Count; i++)
+        {
+            copy._dots[i] = change(_dots[i]);
+        }
+
+        return copy;
+    }
+
     /// <summary>
     /// Forgets what the applied vector already says: a dead entry whose dot is covered, what was added to one that was
     /// removed, and, once every replica has seen them, a fully reset slot, and a final removal with what it hides. This

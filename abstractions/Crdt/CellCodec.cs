@@ -37,6 +37,11 @@ public static class CellCodec
     {
         ArgumentNullException.ThrowIfNull(cell);
         ArgumentNullException.ThrowIfNull(writer);
+        if (cell.DotList.Exists(static dot => dot.Paged is not null))
+        {
+            cell = cell.WithDots(static dot => dot.Load());
+        }
+
         if (IsSimple(cell))
         {
             long deadline = cell.DeadlineList.Count == 0 ? Cell.NoDeadline : cell.DeadlineList[0].Deadline;
@@ -314,7 +319,10 @@ public static class CellCodec
         {
             writer.WriteLength(dot.Payload.Length);
             writer.WriteBytes(dot.Payload.Span);
-            dot.Patched?.WriteRevisions(writer);
+            if (dot.Patched is { } patched)
+            {
+                ValueBlock.WriteRevisions(writer, patched.Revisions);
+            }
         }
     }
 

@@ -32,10 +32,10 @@ public static class CellDigest
                     writer.WriteBytes(dot.Payload.Span);
                 }
 
-                if (dot.Patched is { } patched)
+                if (dot.PatchDigest is ulong patches)
                 {
-                    writer.WriteUInt32((uint)patched.Bytes.Count);
-                    writer.WriteUInt64(patched.Digest);
+                    writer.WriteUInt32((uint)dot.Length);
+                    writer.WriteUInt64(patches);
                 }
             }
         }

@@ -7,8 +7,17 @@ namespace Marekvs.Abstractions.Crdt;
 /// <param name="Payload">The value of a live dot, or what was added to one; else empty.</param>
 public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State, ReadOnlyMemory<byte> Payload)
 {
-    /// <summary>The value of a live dot, or what was added to a sketch; else empty.</summary>
-    public ReadOnlyMemory<byte> Payload { get => Patched?.Bytes ?? field; init; } = Payload;
+    /// <summary>The value of a live dot, or what was added to a sketch; else empty. A paged one is read from the store each time.</summary>
+    public ReadOnlyMemory<byte> Payload { get => Paged is null ? Patched?.Bytes ?? field : Load().Payload; init; } = Payload;
+
+    /// <summary>The length of <see cref="Payload"/>, which is not loaded for that.</summary>
+    public int Length => Paged?.Length ?? Payload.Length;
+
+    /// <summary>The value of a live dot that is not in memory as a whole, or null.</summary>
+    public PagedValue? Paged { get; init; }
+
+    /// <summary>A hash of the blocks that patches have touched in a value; null if it was never patched.</summary>
+    public ulong? PatchDigest => Patched?.Digest ?? Paged?.Digest;
 
     /// <summary>The value of a live dot into which patches were joined, or null.</summary>
     public PatchedValue? Patched { get; init; }
@@ -21,7 +30,7 @@ public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State
     public Stamp Inserted { get; init; }
 
     /// <summary>Whether the dot is patched, or a patch.</summary>
-    public bool HasPatches => Patched is not null || Patch is not null;
+    public bool HasPatches => Patched is not null || Patch is not null || Paged?.Digest is not null;
 
     /// <summary>Whether the dot is a value.</summary>
     public bool IsLive => HasPayload && State != DotState.Added;
@@ -31,4 +40,7 @@ public readonly record struct CellDot(Origin Origin, Stamp Stamp, DotState State
 
     /// <summary>The identity of the write.</summary>
     public Dot Dot => new(Stamp, Origin);
+
+    /// <summary>The same dot with its value in one piece, read from the store if it is paged.</summary>
+    public CellDot Load() => Paged?.Load(this) ?? this;
 }

@@ -22,6 +22,9 @@ public sealed class Patch
     /// <summary>How long the value is at least.</summary>
     public int Length { get; }
 
+    /// <summary>The offsets of the blocks that it changes, in ascending order.</summary>
+    public IEnumerable<int> Offsets => Blocks.Select(static block => block.Index * ValueBlock.Size);
+
     internal ValueBlock[] Blocks => _below is null ? _run : Merge(_run, _below.Blocks);
 
     /// <summary>The patch that writes bytes into a value, zeros filling a gap behind its end.</summary>
@@ -31,13 +34,14 @@ public sealed class Patch
     /// <param name="write">The write; null when it only sets bits.</param>
     public static Patch Of(in CellDot value, int offset, ReadOnlySpan<byte> bytes, Dot? write)
     {
-        ReadOnlySpan<byte> old = value.Payload.Span;
         int first = offset / ValueBlock.Size;
         var blocks = new ValueBlock[bytes.IsEmpty ? 0 : ValueBlock.CountFor(offset + bytes.Length) - first];
-        int length = Math.Max(old.Length, offset + bytes.Length);
+        int length = Math.Max(value.Length, offset + bytes.Length);
         for (int i = 0, at = offset % ValueBlock.Size; i < blocks.Length; i++, at = 0)
         {
-            blocks[i] = ValueBlock.Of(old, first + i, RevisionAfter(value.Patched?.RevisionOf(first + i) ?? default, write));
+            blocks[i] = value.Paged?.BlockAt(first + i) ??
+                ValueBlock.Of(value.Payload.Span, first + i, value.Patched?.RevisionOf(first + i) ?? default);
+            blocks[i].Revision = RevisionAfter(blocks[i].Revision, write);
             int taken = Math.Min(bytes.Length, ValueBlock.Size - at);
             bytes[..taken].CopyTo(blocks[i].Bytes[at..]);
             bytes = bytes[taken..];

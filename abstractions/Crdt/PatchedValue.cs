@@ -24,11 +24,14 @@ public sealed class PatchedValue
 
     /// <summary>A copy of a value that no patch has touched yet.</summary>
     internal PatchedValue(ReadOnlySpan<byte> value)
+        : this(value.Length) => value.CopyTo(_bytes);
+
+    /// <summary>A value of zeros.</summary>
+    internal PatchedValue(int length)
     {
-        _revisions = new Dot[ValueBlock.CountFor(value.Length)];
+        _revisions = new Dot[ValueBlock.CountFor(length)];
         _bytes = new byte[_revisions.Length * ValueBlock.Size];
-        _length = value.Length;
-        value.CopyTo(_bytes);
+        _length = length;
     }
 
     /// <summary>The value, at the beginning of its array; until the next change.</summary>
@@ -39,6 +42,8 @@ public sealed class PatchedValue
 
     /// <summary>A hash of the blocks that were touched.</summary>
     internal ulong Digest { get; private set; }
+
+    internal ReadOnlySpan<Dot> Revisions => _revisions;
 
     /// <summary>Joins in a patch; nothing has changed when there is no memory for that.</summary>
     /// <param name="patch">The patch.</param>
@@ -66,7 +71,7 @@ public sealed class PatchedValue
             return left with { Patch = left.Patch.Join(right.Patch) };
         }
 
-        (CellDot whole, CellDot other) = left.IsLive && (left.Patched is not null || right.Patched is null)
+        (CellDot whole, CellDot other) = left.IsLive && (left.HasPatches || !right.IsLive || !right.HasPatches)
             ? (left, right)
             : (right, left);
         if (!whole.IsLive || !other.HasPatches)
@@ -74,6 +79,7 @@ public sealed class PatchedValue
             return whole;
         }
 
+        (whole, other) = (whole.Load(), other.Load());
         var joined = new PatchedValue(whole.Payload.Span);
         joined.Join(whole.Patched);
         joined.Join(other.Patched);
@@ -98,15 +104,13 @@ public sealed class PatchedValue
         return value;
     }
 
-    internal void WriteRevisions(RecordWriter writer)
+    /// <summary>Gives consecutive blocks, whose bytes are in place, their first revisions.</summary>
+    internal void SetRevisions(int first, ReadOnlySpan<Dot> revisions)
     {
-        writer.WriteLength(_revisions.Length - _revisions.AsSpan().Count(default(Dot)));
-        for (int index = 0; index < _revisions.Length; index++)
+        revisions.CopyTo(_revisions.AsSpan(first));
+        for (int i = 0; i < revisions.Length; i++)
         {
-            if (_revisions[index] != default)
-            {
-                ValueBlock.WriteHead(writer, index, _revisions[index]);
-            }
+            Digest ^= revisions[i] == default ? 0 : BlockAt(first + i).Digest;
         }
     }
 
@@ -161,12 +165,16 @@ public sealed class PatchedValue
     /// <summary>What a value was before a patch.</summary>
     public sealed class Undo
     {
-        private readonly PatchedValue _value;
-        private readonly (byte[] Bytes, Dot[] Revisions, int Length, ulong Digest) _was;
+        // One of the two.
+        private readonly PatchedValue? _value;
+        private readonly PagedValue? _paged;
+        private readonly (byte[] Bytes, Dot[] Revisions, int Length, ulong? Digest) _was;
         private readonly ValueBlock[] _replaced;
 
         internal Undo(PatchedValue value, ValueBlock[] replaced) =>
             (_value, _was, _replaced) = (value, (value._bytes, value._revisions, value._length, value.Digest), replaced);
+
+        internal Undo(PagedValue value, ValueBlock[] replaced) => (_paged, _was, _replaced) = (value, ([], [], value.Length, value.Digest), replaced);
 
         /// <summary>The parts that may differ since, with the last byte of a value that has grown; they may reach beyond
         /// its end.</summary>
@@ -188,7 +196,7 @@ public sealed class PatchedValue
                     }
                 }
 
-                int length = _value._length;
+                int length = _value?._length ?? _paged!.Length;
                 return length > Math.Max(_was.Length, ranges.LastOrDefault().End.Value) ? [.. ranges, (length - 1)..length] : ranges;
             }
         }
@@ -198,10 +206,15 @@ public sealed class PatchedValue
         {
             foreach (ref readonly ValueBlock block in _replaced.AsSpan())
             {
-                _value.Store(block);
+                _value?.Store(block);
+                _paged?.Store(block);
             }
 
-            (_value._bytes, _value._revisions, _value._length, _value.Digest) = _was;
+            _paged?.SetSummary(_was.Length, _was.Digest);
+            if (_value is not null)
+            {
+                (_value._bytes, _value._revisions, _value._length, _value.Digest) = (_was.Bytes, _was.Revisions, _was.Length, _was.Digest ?? 0);
+            }
         }
     }
 }

@@ -60,6 +60,19 @@ internal struct ValueBlock
         writer.WriteUInt32(revision.Origin.Value);
     }
 
+    /// <summary>Writes the count and the heads of the blocks that have a revision.</summary>
+    public static void WriteRevisions(RecordWriter writer, ReadOnlySpan<Dot> revisions)
+    {
+        writer.WriteLength(revisions.Length - revisions.Count(default(Dot)));
+        for (int index = 0; index < revisions.Length; index++)
+        {
+            if (revisions[index] != default)
+            {
+                WriteHead(writer, index, revisions[index]);
+            }
+        }
+    }
+
     /// <summary>Joins in another state of the same block.</summary>
     public void Join(in ValueBlock other)
     {

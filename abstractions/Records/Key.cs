@@ -69,6 +69,18 @@ public readonly ref struct Key
     public bool TryGet(RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value) =>
         _call.TryGet(this, kind, element, out value);
 
+    /// <summary>The length of a value that is paged from disk. <see cref="TryGet"/> would load all of it, <see cref="ReadPart"/> does not.</summary>
+    /// <param name="kind">The record kind of a single-record type.</param>
+    /// <returns>0 if the key is absent or has a counter, or if its value is in memory.</returns>
+    public int PagedLength(RecordKind kind) => _call.PagedLength(this, kind);
+
+    /// <summary>Reads the first part of a range of a value's payload. Repeat it to get the rest.</summary>
+    /// <param name="kind">The record kind of a single-record type.</param>
+    /// <param name="offset">The first byte.</param>
+    /// <param name="end">The end of the range, within the payload.</param>
+    /// <returns>At least one byte, unless the range is empty, or has to be loaded and the call runs again.</returns>
+    public ReadOnlySpan<byte> ReadPart(RecordKind kind, int offset, int end) => _call.ReadPart(this, kind, offset, end);
+
     /// <summary>Whether everything that a write's origin had written to the key's partition until then has arrived here;
     /// what has not may still arrive. Of a key that this node does not keep nobody can tell, and it is taken to have.
     /// </summary>

@@ -218,6 +218,19 @@ public abstract class KeyspaceCall
     public abstract bool Put(
         Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options);
 
+    /// <summary>See <see cref="Key.PagedLength"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    public virtual int PagedLength(Key key, RecordKind kind) => 0;
+
+    /// <summary>See <see cref="Key.ReadPart"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    /// <param name="offset">The first byte.</param>
+    /// <param name="limit">The end of the range.</param>
+    public virtual ReadOnlySpan<byte> ReadPart(Key key, RecordKind kind, int offset, int limit) =>
+        TryGet(key, kind, default, out ElementValue value) ? value.Payload[offset..limit] : default;
+
     /// <summary>See <see cref="Key.TryPatch"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>

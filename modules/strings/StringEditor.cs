@@ -11,20 +11,20 @@ namespace Marekvs.Modules.Strings;
 /// <param name="key">The key, maybe absent.</param>
 /// <param name="text">What it holds.</param>
 /// <param name="end">Up to where will be written.</param>
-internal ref struct StringEditor(Key key, ReadOnlySpan<byte> text, int end)
+internal ref struct StringEditor(Key key, StringView text, int end)
 {
     private readonly Key _key = key;
     private readonly int _length = Math.Max(text.Length, end);
     private byte[]? _copy;
 
     /// <summary>The string as it is now.</summary>
-    internal ReadOnlySpan<byte> Text { get; private set; } = text;
+    internal StringView Text { get; private set; } = text;
 
     private readonly bool IsPooled => _length <= Limits.ScratchBytesKept;
 
     /// <summary>Makes one change.</summary>
     /// <returns>The new length.</returns>
-    internal static int Overlay(Key key, ReadOnlySpan<byte> text, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    internal static int Overlay(Key key, StringView text, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
         var editor = new StringEditor(key, text, offset + bytes.Length);
         editor.Write(offset, bytes, meaning);
@@ -35,18 +35,35 @@ internal ref struct StringEditor(Key key, ReadOnlySpan<byte> text, int end)
     /// <summary>Lays bytes over the string, zeros filling a gap between the two.</summary>
     internal void Write(int offset, scoped ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
-        if (_copy is null && _key.TryPatch(StringRecord.Kind, offset, bytes, meaning))
+        if (_copy is null && TryPatch(offset, bytes, meaning))
         {
-            Text = StringRecord.Read(_key, scratch: default, out _);
             return;
         }
 
         if (_copy is null)
         {
+            ReadOnlySpan<byte> whole = Text.Whole();
+            if (whole.Length < Text.Length)
+            {
+                return;
+            }
+
+            if (offset - whole.Length > Limits.ValueGapBytesMax)
+            {
+                // The write takes a new dot as if it were whole, but a patch stands for the zeros.
+                _key.Put(StringRecord.Kind, default, whole.IsEmpty ? "\0"u8 : whole, new PutOptions(keepDeadline: true));
+                if (TryPatch(offset, bytes, meaning))
+                {
+                    return;
+                }
+
+                whole = StringRecord.Read(_key, scratch: default, out _);
+            }
+
             _copy = IsPooled ? ArrayPool<byte>.Shared.Rent(_length) : GC.AllocateUninitializedArray<byte>(_length);
-            Text.CopyTo(_copy);
-            _copy.AsSpan(Text.Length.._length).Clear();
-            Text = _copy.AsSpan(0, _length);
+            whole.CopyTo(_copy);
+            _copy.AsSpan(whole.Length.._length).Clear();
+            Text = new StringView(_copy.AsSpan(0, _length));
         }
 
         bytes.CopyTo(_copy.AsSpan(offset));
@@ -60,10 +77,21 @@ internal ref struct StringEditor(Key key, ReadOnlySpan<byte> text, int end)
             return;
         }
 
-        _key.Put(StringRecord.Kind, default, Text, new PutOptions(keepDeadline: true));
+        _key.Put(StringRecord.Kind, default, _copy.AsSpan(0, _length), new PutOptions(keepDeadline: true));
         if (IsPooled)
         {
             ArrayPool<byte>.Shared.Return(_copy);
         }
+    }
+
+    private bool TryPatch(int offset, scoped ReadOnlySpan<byte> bytes, PatchKind meaning)
+    {
+        if (!_key.TryPatch(StringRecord.Kind, offset, bytes, meaning))
+        {
+            return false;
+        }
+
+        Text = StringView.Of(_key, scratch: default, out _);
+        return true;
     }
 }

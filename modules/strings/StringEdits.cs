@@ -14,7 +14,7 @@ internal static class StringEdits
         Key key = call.Open(call.Args[1]);
         ReadOnlySpan<byte> added = call.Args[2];
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> old = StringRecord.Read(key, scratch, out bool isOther);
+        var old = StringView.Of(key, scratch, out bool isOther);
         if (isOther)
         {
             return Reply.WrongType;
@@ -46,7 +46,7 @@ internal static class StringEdits
         Key key = call.Open(call.Args[1]);
         ReadOnlySpan<byte> patch = call.Args[3];
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> old = StringRecord.Read(key, scratch, out bool isOther);
+        var old = StringView.Of(key, scratch, out bool isOther);
         if (isOther)
         {
             return Reply.WrongType;

@@ -10,10 +10,10 @@ internal static class StringPropagation
 {
     internal static bool Write(Key key, KeyChange change, ReplicaCommands commands)
     {
-        ReadOnlySpan<byte> text = StringRecord.Read(key, stackalloc byte[CountedValue.ScratchBytes], out _);
+        var text = StringView.Of(key, stackalloc byte[CountedValue.ScratchBytes], out _);
         if (change.Patches.Count == 0)
         {
-            commands.Begin("SET", key).Add(text);
+            commands.Begin("SET", key).Add(text.Whole());
             if (key.Deadline != Cell.NoDeadline)
             {
                 commands.Add("PXAT"u8).Add(key.Deadline);
@@ -24,7 +24,7 @@ internal static class StringPropagation
         {
             // It may be of a longer value that a concurrent one hides.
             int from = Math.Min(patch.Start.Value, text.Length);
-            commands.Begin("SETRANGE", key).Add(from).Add(text[from..Math.Min(patch.End.Value, text.Length)]);
+            commands.Begin("SETRANGE", key).Add(from).Add(text.Slice(from, Math.Min(patch.End.Value, text.Length)));
         }
 
         return true;

@@ -1,3 +1,4 @@
+using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -35,14 +36,9 @@ internal static class StringReads
 
     internal static Reply Length(in CommandCall call)
     {
-        Key key = call.Open(call.Args[1]);
-        if (!key.TryGet(StringRecord.Kind, default, out ElementValue value))
-        {
-            return StringRecord.Missing(key, Reply.Integer(0));
-        }
-
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        return Reply.Integer(CountedValue.Read(value, scratch).Length);
+        var text = StringView.Of(call.Open(call.Args[1]), scratch, out bool isOther);
+        return isOther ? Reply.WrongType : Reply.Integer(text.Length);
     }
 
     internal static Reply GetRange(in CommandCall call)
@@ -53,14 +49,15 @@ internal static class StringReads
             return Reply.Error(RespErrors.NotInteger);
         }
 
-        Key key = call.Open(call.Args[1]);
-        if (!key.TryGet(StringRecord.Kind, default, out ElementValue value))
+        Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
+        var text = StringView.Of(call.Open(call.Args[1]), scratch, out bool isOther);
+        if (isOther)
         {
-            return StringRecord.Missing(key, Reply.Bulk(default));
+            return Reply.WrongType;
         }
 
-        Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        call.Writer.Bulk(Slice(CountedValue.Read(value, scratch), start, end));
+        (int from, int to) = RangeIn(text.Length, start, end);
+        WriteRange(call.Writer, text, from, to);
         return Reply.Written;
     }
 
@@ -68,21 +65,39 @@ internal static class StringReads
     {
         Key key = call.Open(call.Args[1]);
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> text = StringRecord.Read(key, scratch, out bool isOther);
+        var text = StringView.Of(key, scratch, out bool isOther);
         return isOther ? Reply.WrongType
             : key.Exists ? Reply.Bulk(ValueCondition.DigestOf(text))
             : Reply.Nil;
     }
 
-    private static ReadOnlySpan<byte> Slice(ReadOnlySpan<byte> text, long start, long end)
+    private static void WriteRange(RespWriter writer, scoped StringView text, int from, int to)
+    {
+        ReadOnlySpan<byte> part = text.PartAt(from, to);
+        if (part.Length == to - from)
+        {
+            writer.Bulk(part);
+            return;
+        }
+
+        writer.Raw(Encoding.ASCII.GetBytes($"${to - from}\r\n"));
+        for (; !part.IsEmpty; part = text.PartAt(from += part.Length, to))
+        {
+            writer.Raw(part);
+        }
+
+        writer.Raw("\r\n"u8);
+    }
+
+    private static (int From, int To) RangeIn(int length, long start, long end)
     {
         if (start < 0 && end < 0 && start > end)
         {
             return default;
         }
 
-        long first = Math.Max(start < 0 ? start + text.Length : start, 0);
-        long last = Math.Min(Math.Max(end < 0 ? end + text.Length : end, 0), text.Length - 1);
-        return first > last ? default : text[(int)first..(int)(last + 1)];
+        long first = Math.Max(start < 0 ? start + length : start, 0);
+        long last = Math.Min(Math.Max(end < 0 ? end + length : end, 0), length - 1);
+        return first > last ? default : ((int)first, (int)(last + 1));
     }
 }

@@ -67,8 +67,7 @@ internal static class StringRecord
     private static string EncodingOf(Key key)
     {
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        key.TryGet(Kind, default, out ElementValue value);
-        ReadOnlySpan<byte> text = CountedValue.Read(value, scratch);
-        return RedisNumber.TryParseInt64(text, out _) ? "int" : text.Length <= EmbeddedBytesMax ? "embstr" : "raw";
+        var text = StringView.Of(key, scratch, out _);
+        return text.Length > EmbeddedBytesMax ? "raw" : RedisNumber.TryParseInt64(text.Whole(), out _) ? "int" : "embstr";
     }
 }

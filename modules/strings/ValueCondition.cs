@@ -14,8 +14,17 @@ internal readonly record struct ValueCondition(bool IsEqual, bool IsDigest, int 
     private const int DigestLength = 16;
 
     /// <summary>The digest of a value: its XXH3 hash as hexadecimal digits.</summary>
-    internal static byte[] DigestOf(ReadOnlySpan<byte> value) =>
-        Encoding.ASCII.GetBytes(Convert.ToHexStringLower(XxHash3.Hash(value)));
+    internal static byte[] DigestOf(StringView value)
+    {
+        var hash = new XxHash3();
+        ReadOnlySpan<byte> part;
+        for (int at = 0; !(part = value.PartAt(at, value.Length)).IsEmpty; at += part.Length)
+        {
+            hash.Append(part);
+        }
+
+        return Encoding.ASCII.GetBytes(Convert.ToHexStringLower(hash.GetCurrentHash()));
+    }
 
     /// <summary>Reads the name of a condition; what it compares with stands behind it.</summary>
     internal static ValueCondition? Parse(CommandArgs args, int at)
@@ -50,8 +59,8 @@ internal readonly record struct ValueCondition(bool IsEqual, bool IsDigest, int 
         }
 
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> text = StringRecord.Read(key, scratch, out _);
-        bool isSame = IsDigest ? Ascii.EqualsIgnoreCase(DigestOf(text), operand) : text.SequenceEqual(operand);
+        var text = StringView.Of(key, scratch, out _);
+        bool isSame = IsDigest ? Ascii.EqualsIgnoreCase(DigestOf(text), operand) : text.Length == operand.Length && text.Whole().SequenceEqual(operand);
         holds = isSame == IsEqual;
         return true;
     }

@@ -828,6 +828,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     {
         var recovery = new Recovery(_data, _context, _reader, _tombstones, _changes, _holdings, _remembered.Starts);
         _data.Objects.Load(_store);
+        (_data.ValuePages.Store, _data.ValuePages.AreInUse) = (_store, state is { HasPagedValues: true });
         if (state is not null)
         {
             new StoreMigration(_data, _store, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);

@@ -37,7 +37,8 @@ public sealed class MemoryLimitTests
         // Only a limit refuses a value that does not fit.
         bool hasLimit = ServerFigures.InfoNumber(client, "memory_limit") > 0;
         Assert.AreEqual(megabytes == peakMax, hasLimit);
-        RespReply reply = client.Call("SETRANGE", "huge", $"{120 * Megabyte}", "x");
+        Assert.IsFalse(client.Call("SETRANGE", "huge", $"{120 * Megabyte}", "x").IsError);
+        RespReply reply = client.Call("COPY", "huge", "copy");
         Assert.AreEqual(hasLimit, reply.IsError, reply.ToString());
     }
 

@@ -42,7 +42,7 @@ public sealed class StoredFormatTests
     public void CheckpointState_AnotherVersionOrCutShort_Stops()
     {
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([1, 0, 0, 0]));
-        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([7, .. new byte[40]]));
+        Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([8, .. new byte[40]]));
         Assert.ThrowsExactly<JournalException>(() => CheckpointState.Read([4, 0, 0, 0, 9]));
     }
 
@@ -103,12 +103,23 @@ public sealed class StoredFormatTests
     [TestMethod]
     public async Task Rows_OfALargeString_HaveTheseBytes() => Assert.AreEqual(
         $"""
-        10 0000 {HashOfK} 6B = 8102 01
-        12 0000 {HashOfK} 6B = 00 {Dot} {new string('7', 2 * 9000)}
+        10 0000 {HashOfK} 6B = 9104 01 19 01000100 0000007C291F9401 0100000000007307 28230000 00 00 {Dot}
         13 0000 0773 = slice
-        16 6F = 0000000000000000
+        16 6F = 0100000000000000
+        17 0000 {HashOfK} 0773000000000001 00000000 = A846 {new string('7', 2 * 9000)} 00
         """.Replace(" ", "", StringComparison.Ordinal),
         await RowsAsync(new RunnerSettings(), "SET k " + new string('w', 9000)));
+
+    [TestMethod]
+    public async Task Rows_OfAPatchedStringWithAGap_HaveTheseBytes() => Assert.AreEqual(
+        $"""
+        10 0000 {HashOfK} 6B = 9104 01 21 01000100 0000007C291F9401 0100000000007307 01000200 01 451E01C5FD66FC32 00 {Dot}
+        13 0000 0773 = slice
+        16 6F = 0100000000000000
+        17 0000 {HashOfK} 0773000000000001 00000000 = 808001 {new string('0', 2 * 16384)} 00
+        17 0000 {HashOfK} 0773000000000001 00000008 = 01 77 01 00000000 {Dot}
+        """.Replace(" ", "", StringComparison.Ordinal),
+        await RowsAsync(new RunnerSettings(), "SETRANGE k 131072 w"));
 
     [TestMethod]
     public async Task Rows_OfALargeCollection_HaveTheseBytes() => Assert.AreEqual(

@@ -208,9 +208,17 @@ internal sealed record SimulationOptions
     }
 
     /// <summary>Clients change parts of long strings; in every other seed nothing is compared.</summary>
-    public static SimulationOptions WithPatches(int seed) => (seed % 2 == 0 ? From(seed) : StreamsAlone(seed)) with
+    public static SimulationOptions WithPatches(int seed)
     {
-        IsNarrow = false,
-        Families = () => Workload.Patched(compares: seed % 2 == 0),
-    };
+        bool compares = seed % 2 == 0;
+        SimulationOptions options = compares ? From(seed) : StreamsAlone(seed);
+        return options with
+        {
+            IsNarrow = false,
+            Families = () => Workload.Patched(compares),
+
+            // Only repair brings a peer what was in a deleted segment, so the journal has to fit into its first.
+            SegmentBytes = compares ? options.SegmentBytes : 16 * 1024 * 1024,
+        };
+    }
 }

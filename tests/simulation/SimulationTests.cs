@@ -71,7 +71,8 @@ public sealed class SimulationTests
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "flushes");
 
     [TestMethod]
-    public void Patches_ManySeeds_BecomeTheSameAndLoseNoBit() => RunMany((1, FamilySeeds), "patches");
+    public void Patches_ManySeeds_BecomeTheSameAndLoseNoBit() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "patches");
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");

@@ -40,13 +40,14 @@ internal readonly record struct BitFieldType(int Width, bool IsSigned)
     }
 
     /// <summary>Reads an integer; behind the end there are zeros.</summary>
-    internal Int128 Read(ReadOnlySpan<byte> bytes, long offset)
+    internal Int128 Read(StringView text, long offset)
     {
         UInt128 read = 0;
-        long last = (offset + Width - 1) / 8;
-        for (long at = offset / 8; at <= last; at++)
+        Span<byte> bytes = stackalloc byte[(int)((offset % 8) + Width + 7) / 8];
+        text.CopyTo((int)(offset / 8), bytes);
+        foreach (byte next in bytes)
         {
-            read = (read << 8) | (at < bytes.Length ? bytes[(int)at] : (byte)0);
+            read = (read << 8) | next;
         }
 
         read = (read >> (int)(7 - ((offset + Width - 1) % 8))) & ((UInt128.One << Width) - 1);

@@ -45,7 +45,7 @@ internal static class BitFields
 
         Key key = call.Open(call.Args[1]);
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> text = StringRecord.Read(key, scratch, out bool isOther);
+        var text = StringView.Of(key, scratch, out bool isOther);
         if (isOther)
         {
             return Reply.WrongType;
@@ -114,7 +114,7 @@ internal static class BitFields
         {
             (int at, int bit) = ((int)(step.Offset / 8), (int)(step.Offset % 8));
             Span<byte> bytes = stackalloc byte[(bit + step.Type.Width + 7) / 8];
-            editor.Text.Slice(at, bytes.Length).CopyTo(bytes);
+            editor.Text.CopyTo(at, bytes);
             step.Type.Write(bytes, bit, value);
             editor.Write(at, bytes, step.Type.Width == 1 && old == 0 ? PatchKind.Bits : PatchKind.Fields);
         }

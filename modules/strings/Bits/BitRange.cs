@@ -53,9 +53,9 @@ internal readonly record struct BitRange(long Start, long End, bool HasEnd, bool
     }
 
     /// <summary>The first and last bit in a string; in an empty range the last comes before the first.</summary>
-    internal (long First, long Last) In(ReadOnlySpan<byte> text)
+    internal (long First, long Last) In(int bytes)
     {
-        long length = IsInBits ? 8L * text.Length : text.Length;
+        long length = IsInBits ? 8L * bytes : bytes;
         long first = Math.Max(0, Start < 0 ? Start + length : Start);
         long last = Math.Min(length - 1, Math.Max(0, End < 0 ? End + length : End));
         return IsInBits ? (first, last) : first > last ? (1, 0) : (8 * first, (8 * last) + 7);

@@ -20,9 +20,9 @@ internal static class BitReads
         }
 
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> text = StringRecord.Read(call.Open(call.Args[1]), scratch, out bool isOther);
+        var text = StringView.Of(call.Open(call.Args[1]), scratch, out bool isOther);
         return isOther ? Reply.WrongType
-            : Reply.Boolean(offset / 8 < text.Length && IsSet(text, offset));
+            : Reply.Boolean((text.ByteAt((int)(offset / 8)) & (0x80 >> (int)(offset % 8))) != 0);
     }
 
     internal static Reply Count(in CommandCall call)
@@ -33,13 +33,13 @@ internal static class BitReads
         }
 
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> text = StringRecord.Read(call.Open(call.Args[1]), scratch, out bool isOther);
+        var text = StringView.Of(call.Open(call.Args[1]), scratch, out bool isOther);
         if (isOther)
         {
             return Reply.WrongType;
         }
 
-        (long first, long last) = range.In(text);
+        (long first, long last) = range.In(text.Length);
         if (first > last || range.IsBackwards)
         {
             return Reply.Integer(0);
@@ -48,9 +48,15 @@ internal static class BitReads
         // Whole bytes, less what they have beside the range.
         int from = (int)(first / 8);
         int to = (int)(last / 8);
-        long count = Ones(text[from..(to + 1)]);
-        count -= OnesIn(text[from] & ~(0xFF >> (int)(first % 8)));
-        count -= OnesIn(text[to] & (0x7F >> (int)(last % 8)));
+        long count = 0;
+        ReadOnlySpan<byte> part = text.PartAt(from, to + 1);
+        for (int at = from; !part.IsEmpty; part = text.PartAt(at += part.Length, to + 1))
+        {
+            count += Ones(part);
+        }
+
+        count -= OnesIn(text.ByteAt(from) & ~(0xFF >> (int)(first % 8)));
+        count -= OnesIn(text.ByteAt(to) & (0x7F >> (int)(last % 8)));
         return Reply.Integer(count);
     }
 
@@ -73,7 +79,7 @@ internal static class BitReads
 
         Key key = call.Open(call.Args[1]);
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> text = StringRecord.Read(key, scratch, out bool isOther);
+        var text = StringView.Of(key, scratch, out bool isOther);
         if (isOther)
         {
             return Reply.WrongType;
@@ -84,7 +90,7 @@ internal static class BitReads
             return Reply.Integer(bit == 0 ? 0 : -1);
         }
 
-        (long first, long last) = range.In(text);
+        (long first, long last) = range.In(text.Length);
         long found = first > last ? -1 : Find(text, first, last, bit == 1);
 
         // Behind a string there are only zeros, unless the client says where to stop.
@@ -92,29 +98,27 @@ internal static class BitReads
     }
 
     /// <summary>The first bit of a kind in a range, or -1.</summary>
-    private static long Find(ReadOnlySpan<byte> text, long first, long last, bool isSet)
+    private static long Find(StringView text, long first, long last, bool isSet)
     {
         byte none = isSet ? (byte)0 : (byte)0xFF;
         int at = (int)(first / 8);
-        int inFirst = (text[at] ^ none) & (0xFF >> (int)(first % 8));
-        if (inFirst == 0)
+        int inFirst = (text.ByteAt(at) ^ none) & (0xFF >> (int)(first % 8));
+        while (inFirst == 0)
         {
-            int ahead = text[(at + 1)..((int)(last / 8) + 1)].IndexOfAnyExcept(none);
-            if (ahead < 0)
+            ReadOnlySpan<byte> part = text.PartAt(at + 1, (int)(last / 8) + 1);
+            if (part.IsEmpty)
             {
                 return -1;
             }
 
-            at += 1 + ahead;
-            inFirst = text[at] ^ none;
+            int ahead = part.IndexOfAnyExcept(none);
+            at += ahead < 0 ? part.Length : 1 + ahead;
+            inFirst = ahead < 0 ? 0 : part[ahead] ^ none;
         }
 
         long found = (8L * at) + BitOperations.LeadingZeroCount((uint)inFirst << 24);
         return found <= last ? found : -1;
     }
-
-    private static bool IsSet(ReadOnlySpan<byte> text, long offset) =>
-        (text[(int)(offset / 8)] & (0x80 >> (int)(offset % 8))) != 0;
 
     private static long Ones(ReadOnlySpan<byte> bytes)
     {

@@ -20,7 +20,7 @@ internal static class BitWrites
 
         Key key = call.Open(call.Args[1]);
         Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        ReadOnlySpan<byte> text = StringRecord.Read(key, scratch, out bool isOther);
+        var text = StringView.Of(key, scratch, out bool isOther);
         if (isOther)
         {
             return Reply.WrongType;
@@ -28,7 +28,7 @@ internal static class BitWrites
 
         int at = (int)(offset / 8);
         byte bit = (byte)(0x80 >> (int)(offset % 8));
-        byte old = at < text.Length ? text[at] : (byte)0;
+        byte old = text.ByteAt(at);
         byte changed = (byte)(value[0] == '1' ? old | bit : old & ~bit);
         if (at >= text.Length || changed != old)
         {

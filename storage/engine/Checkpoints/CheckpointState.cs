@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 6 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 6 or 7 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -19,16 +19,22 @@ internal sealed record CheckpointState(
 {
     private const uint Version = 6;
 
+    /// <summary>Format 3 with paged values. It differs only in that older programs refuse it.</summary>
+    private const uint PagedVersion = 7;
+
     /// <summary>Versions 4, 5 and 6 are data formats 1, 2 and 3.</summary>
     private const uint FirstVersion = 4;
 
     /// <summary>Whether it was read from a store whose migration has not begun.</summary>
     public bool IsLegacy { get; private init; }
 
+    /// <summary>See <see cref="Resident.ValuePageRows.AreInUse"/>.</summary>
+    public bool HasPagedValues { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.Clear();
-        writer.WriteUInt32(Version);
+        writer.WriteUInt32(HasPagedValues ? PagedVersion : Version);
         Identity.TryWriteBytes(writer.Reserve(16));
         writer.WriteUInt32(Origin.Value);
         writer.WriteUInt64(HashSeed);
@@ -43,17 +49,21 @@ internal sealed record CheckpointState(
         {
             var reader = new RecordReader(bytes);
             uint version = reader.ReadUInt32();
-            if (version is < FirstVersion or > Version)
+            if (version is < FirstVersion or > PagedVersion)
             {
                 throw new JournalException(
-                    $"The store was written by format version {version}; this program reads version {Version}. Use the program that wrote it.");
+                    $"The store was written by format version {version}; this program reads version {PagedVersion}. Use the program that wrote it.");
             }
 
             var identity = new Guid(reader.ReadBytes(16));
             var origin = new Origin(reader.ReadUInt32());
             ulong seed = reader.ReadUInt64();
             bool isClean = reader.ReadByte() == 1;
-            return new CheckpointState(identity, origin, seed, isClean, bytes[reader.Position..].ToArray()) { IsLegacy = version < Version };
+            return new CheckpointState(identity, origin, seed, isClean, bytes[reader.Position..].ToArray())
+            {
+                IsLegacy = version < Version,
+                HasPagedValues = version == PagedVersion,
+            };
         }
         catch (RecordFormatException e)
         {

@@ -75,7 +75,7 @@ internal sealed class Checkpointer
             }
 
             WriteTombstones(_data.Tombstones.Unwritten);
-            state.Write(_value);
+            (state with { HasPagedValues = _data.ValuePages.AreInUse }).Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
             _data.Moves.Write(_batch);
             _batch.Watermark = (ulong)watermark;
@@ -235,7 +235,8 @@ internal sealed class Checkpointer
             _collections.Write(shard, entry, elements);
         }
 
-        taken.HasLargeValueRow = _rows.WriteKey(entry);
+        taken.Values = _data.ValuePages.Write(entry, _batch, _value);
+        taken.HasLargeValueRow = _rows.WriteKey(entry, taken.Values);
         _taken.Add(taken);
         (entry.IsDirty, entry.IsFlushing) = (false, true);
         shard.Table.SetDirty(KeyTable.SlotOf(entry), isDirty: false);
@@ -278,6 +279,7 @@ internal sealed class Checkpointer
         }
 
         entry.HasLargeValueRow = taken.HasLargeValueRow;
+        taken.Values?.Confirm(entry);
         entry.StoredAttention = taken.Attention;
         if (!entry.IsDirty && entry.IsBlank)
         {
@@ -326,6 +328,7 @@ internal sealed class Checkpointer
         public KeyEntry Entry;
         public bool IsNew;
         public bool HasLargeValueRow;
+        public SavedValues? Values;
         public long Attention;
     }
 }

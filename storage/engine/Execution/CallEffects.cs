@@ -146,6 +146,12 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// </summary>
     public void PatchValue(KeyEntry entry, byte tag, in CellDot value, Patch patch)
     {
+        if (value.Paged is not null || (patch.Length - value.Length >= Math.Max(value.Length, Limits.ValueGapBytesMax) && data.ValuePages.CanPage(value)))
+        {
+            PatchPages(entry, tag, value, patch);
+            return;
+        }
+
         if (patch.Length >= HeapRoom.AskFrom && patch.Length > (value.Patched?.Bytes.Array!.Length ?? 0))
         {
             // With revisions and room to grow, or with the copy that is joined.
@@ -552,6 +558,26 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Body.Clear();
         Records = 0;
         Refusal = null;
+    }
+
+    /// <summary>Joins a patch into a paged value. One that is still whole is split first, so that a long gap takes no memory.</summary>
+    private void PatchPages(KeyEntry entry, byte tag, in CellDot value, Patch patch)
+    {
+        RecordState state = value.Paged is null ? data.ValuePages.Split(entry, value) : entry.Value;
+        state.TryGetLive(value.Dot, out CellDot paged);
+        ulong address = RecordDigests.AddressOf(entry, [tag]);
+        ulong before = _digests.Of(address, tag, entry.Value);
+
+        // Before anything changes: there may be no memory for a step.
+        _undo.Prepare();
+        _savedPatches.EnsureCapacity(_savedPatches.Count + 1);
+        _savedPatches.Add(paged.Paged!.Apply(patch));
+        Touch(entry);
+        ref UndoStep step = ref _undo.Add();
+        (step.Entry, step.Kind, step.State, step.SavedAt) = (entry, UndoKind.Patch, entry.Value, _savedPatches.Count - 1);
+        entry.Value = state.Dot == value.Dot ? state with { Length = paged.Length } : state;
+        step.Change = before ^ _digests.Of(address, tag, entry.Value);
+        Toggle(entry, step.Change);
     }
 
     private void Swap(KeyEntry from, KeyEntry to, long seed)

@@ -13,6 +13,7 @@ internal sealed class ColdNeeds
     private readonly List<ColdKey> _keys = [];
     private readonly List<ColdElement> _elements = [];
     private readonly List<ElementPageRequest> _elementPages = [];
+    private readonly List<ColdValue> _values = [];
     private readonly List<KeyName> _unleased = [];
     private long _bytes;
 
@@ -62,7 +63,7 @@ internal sealed class ColdNeeds
     public bool HasKeys => _keys.Count > 0;
 
     private bool HasNoData =>
-        _keys.Count == 0 && _elements.Count == 0 && _elementPages.Count == 0 && KeyPage is null;
+        _keys.Count == 0 && _elements.Count == 0 && _elementPages.Count == 0 && _values.Count == 0 && KeyPage is null;
 
     /// <summary>Limits the memory of the misses that one run notes. The next run finds the others again.</summary>
     public Func<long>? BytesMax { private get; set; }
@@ -72,6 +73,8 @@ internal sealed class ColdNeeds
     public void Add(in ColdElement element) => Note(_elements, element, element.Suffix);
 
     public void Add(ElementPageRequest page) => Note(_elementPages, page, page.Bound);
+
+    public void Add(in ColdValue value) => Note(_values, value, []);
 
     public void Add(KeyName unleased) => _unleased.Add(unleased);
 
@@ -98,6 +101,7 @@ internal sealed class ColdNeeds
             _keys.Capacity = Math.Min(_keys.Capacity, CapacityKept);
             _elements.Capacity = Math.Min(_elements.Capacity, CapacityKept);
             _elementPages.Clear();
+            _values.Clear();
             _unleased.Clear();
             KeyPage = null;
             Fence = null;
@@ -125,8 +129,13 @@ internal sealed class ColdNeeds
             ticket.Supplies.Pin(page);
         }
 
+        foreach (ColdValue value in _values)
+        {
+            ticket.Supplies.Pin(value.Entry);
+        }
+
         return new ColdRequest(
-            ticket.ResumeHere, ticket.Supplies, [.. _keys], KeyPage, [.. _elements], [.. _elementPages]);
+            ticket.ResumeHere, ticket.Supplies, [.. _keys], KeyPage, [.. _elements], [.. _elementPages], [.. _values]);
     }
 
     private void Note<T>(List<T> misses, T miss, byte[] name)

@@ -32,6 +32,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private readonly CallDeltas _deltas;
     private readonly ValueVerbs _values;
     private readonly ValuePatches _patches;
+    private readonly PagedValueReads _paged;
     private readonly ElementVerbs _elements;
     private readonly CallLeases _leases;
     private readonly List<KeyEntry> _expired = [];
@@ -77,7 +78,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _walk = new KeyspaceWalk(data, _presence, reader.Keys, _effects.Touched);
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
-        _patches = new ValuePatches(context, _deltas, _effects);
+        _paged = new PagedValueReads(data, Needs, () => Session is null || Direct!.IsActive);
+        _patches = new ValuePatches(context, _deltas, _effects, _paged);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
         Ranges = new CallRanges(this, data, context, _deltas, _elements);
         _effects.AwaitSweep = Ranges.AwaitSweep;
@@ -578,9 +580,22 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return false;
         }
 
+        if (entry.Value.Cell is not null)
+        {
+            return TryGetWhole(entry, out value);
+        }
+
         value = entry.Value.ToValue();
         return true;
     }
+
+    public override int PagedLength(Key key, RecordKind kind) =>
+        IsSingle(kind) && Find(key) is { Value: { Paged: { } paged, HasCounter: false } } && SeenUnswept(key) is not null ? paged.Length : 0;
+
+    public override ReadOnlySpan<byte> ReadPart(Key key, RecordKind kind, int offset, int limit) =>
+        IsSingle(kind) && offset < limit && SeenUnswept(key) is { Value.Paged: { } paged } entry
+            ? _paged.Read(entry, paged, offset, limit)
+            : base.ReadPart(key, kind, offset, limit);
 
     public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element)
     {
@@ -671,7 +686,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     public override void Memoize(Key key, RecordKind kind, int at, ReadOnlySpan<byte> derived)
     {
         Invariant.That(IsSingle(kind), "only a single record keeps what is computed from it");
-        if (Seen(key) is { Value: { Payload: byte[] payload, Patched: null } } entry)
+        if (Seen(key) is { Value: { Payload: byte[] payload, Patched: null, Paged: null } } entry)
         {
             derived.CopyTo(payload.AsSpan(0, entry.Value.Length)[at..]);
             if (Keys.Blocks.BlockOf(entry) is not 0 and uint block &&
@@ -783,7 +798,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         KeyEntry? from = Seen(source);
         Invariant.That(from is not null, "only an existing key can be copied");
-        new KeyCopying(this, _elements, _types).Copy(source, from, destination);
+        if (_paged.TryGetWhole(from, out RecordState value))
+        {
+            new KeyCopying(this, _elements, _types).Copy(source, from, value, destination);
+        }
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -973,7 +991,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         KeyEntry? entry = Find(key);
         return entry is null ? 0
             : Keys.Blocks.BlockOf(entry) is not 0 and uint block ? _data.ShardOf(entry.Partition).Blocks.CostOf(block)
-            : entry.Elements is not null ? KeySizes.Of(_types, entry)
+            : entry.Elements is not null || entry.Value.HasPages ? KeySizes.Of(_types, entry)
             : entry.Cost;
     }
 
@@ -998,6 +1016,14 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     /// <summary>Whether readers see an element.</summary>
     public bool IsSeen(ElementTree.Position at) => at.IsPacked || IsSeen(at.Unpacked);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool TryGetWhole(KeyEntry entry, out ElementValue value)
+    {
+        bool isLoaded = _paged.TryGetWhole(entry, out RecordState whole);
+        value = isLoaded ? whole.ToValue() : default;
+        return isLoaded;
+    }
 
     private CallSavepoint Save() =>
         _effects.Save() with { Events = Notices.Count, Undos = _undos.Count, Flushes = Flushes.Count };

@@ -7,11 +7,11 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <summary>Writes what a key shows under another name, as writes of the call: counters stay counters.</summary>
 internal readonly struct KeyCopying(EngineCall call, ElementVerbs elements, KeyTypeCatalog types)
 {
-    public void Copy(Key source, KeyEntry from, Key destination)
+    public void Copy(Key source, KeyEntry from, in RecordState value, Key destination)
     {
-        if (from.Value.IsVisible)
+        if (value.IsVisible)
         {
-            CopyRecord(source, from.Value, destination, types.Single!.Kind, element: default);
+            CopyRecord(source, value, destination, types.Single!.Kind, element: default);
             return;
         }
 

@@ -135,7 +135,7 @@ internal sealed class Reaper(
         foreach ((ColdKey key, long deadline) in due)
         {
             var kept = new CallSupplies();
-            reader.Load(key, kept);
+            reader.Load(key with { SkipsValue = true }, kept);
             Shard shard = data.ShardOf(key.Partition);
             lock (shard.Lock)
             {

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
@@ -6,7 +7,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Changes a part of a key's single record at the cost of that part, where that can be done.</summary>
-internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, CallEffects effects)
+internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads)
 {
     /// <summary>Up to here it is as cheap to write the whole, and the record stays a plain one.</summary>
     private const int WholeBytesMax = 1024;
@@ -17,13 +18,18 @@ internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, Cal
     /// <returns>False when the whole has to be written.</returns>
     public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
-        if (entry.Value.Length <= WholeBytesMax || bytes.Length > entry.Value.Length / PatchedPartMax ||
-            kind is not { Merge: null, Test: null } || !IsSettled(entry) ||
-            (meaning == PatchKind.Text && entry.Value.Origin != deltas.Dot.Origin) ||
+        if (!IsWorthwhile(entry.Value, offset, bytes.Length) || kind is not { Merge: null, Test: null } || !IsSettled(entry) ||
+            (meaning == PatchKind.Text && entry.Value.Origin != deltas.Dot.Origin && !context.Cluster.IsAlone) ||
             effects.RefusalOf(KindsInUse.PatchTag) is not null ||
             !entry.Value.TryGetLive(entry.Value.Dot, out CellDot value) || value.State == DotState.LiveUnion)
         {
             return false;
+        }
+
+        if (value.Paged is { } paged && !reads.Has(entry, paged, offset, offset + bytes.Length, readAhead: offset + bytes.Length))
+        {
+            // The call runs again.
+            return true;
         }
 
         var patch = Patch.Of(value, offset, bytes, meaning == PatchKind.Bits ? null : deltas.Dot);
@@ -31,6 +37,11 @@ internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, Cal
         effects.PatchValue(entry, kind.Tag, value, patch);
         return true;
     }
+
+    /// <summary>A short value takes a patch only from the call that wrote it, for a gap that is too long to be written.</summary>
+    private bool IsWorthwhile(in RecordState value, int offset, int count) =>
+        (value.Length > WholeBytesMax && count <= value.Length / PatchedPartMax) ||
+        (value.Dot == deltas.Dot && offset - value.Length >= Limits.ValueGapBytesMax);
 
     /// <summary>Whether this node keeps the key, and the key holds nothing but its value: a write replaces what else it
     /// has seen, which a patch cannot.</summary>

@@ -100,7 +100,8 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
 
     private static bool ShowsSame(in RecordState left, in RecordState right) =>
         left.IsVisible == right.IsVisible && left.Dot == right.Dot && left.HasCounter == right.HasCounter &&
-        left.CounterWorth.Equals(right.CounterWorth) && left.Visible.SequenceEqual(right.Visible);
+        left.CounterWorth.Equals(right.CounterWorth) && ReferenceEquals(left.Paged, right.Paged) &&
+        (left.Paged is not null || left.Visible.SequenceEqual(right.Visible));
 
     /// <returns>The type that the collection showed.</returns>
     private KeyType? FindElements(Collection elements, CallEffects effects)

@@ -24,6 +24,7 @@ public sealed class KeyspaceSnapshot : IDisposable
     private SnapshotTable? _heads;
     private SnapshotTable? _elements;
     private SnapshotTable? _largeValues;
+    private SnapshotValues? _pagedValues;
     private long _rows;
 
     /// <summary>Takes what the store does not know of the moment; all shards are entered.</summary>
@@ -71,13 +72,21 @@ public sealed class KeyspaceSnapshot : IDisposable
         {
             CountRow(file, cancellation);
             HeadRow head = ReadHead();
+            RecordState value = head.PagedValues.IsEmpty ? ValueOf(head) : _pagedValues!.Read(_heads.Key, head);
             if (head.ObjectId == 0)
             {
-                Begin(call, StorageKeys.NameIn(_heads.Key).ToArray(), head);
+                Begin(call, StorageKeys.NameIn(_heads.Key).ToArray(), head, value);
                 Write(call, file);
             }
             else
             {
+                if (!head.PagedValues.IsEmpty)
+                {
+                    var cell = new RecordWriter();
+                    value.Write(cell);
+                    head = head with { Value = cell.Written, PagedValues = default };
+                }
+
                 head.Write(row);
                 deferred.Add(StorageKeys.NameIn(_heads.Key), head.ObjectId, row.Written);
             }
@@ -86,7 +95,7 @@ public sealed class KeyspaceSnapshot : IDisposable
         foreach ((byte[] name, byte[] bytes) in deferred.Sorted())
         {
             HeadRow head = HeadRow.Read(bytes);
-            Begin(call, name, head);
+            Begin(call, name, head, ValueOf(head));
             for (byte[] prefix = StorageKeys.Element(StoredName.SpaceOf(name), head.ObjectId, []); _elements!.MoveNext(prefix);)
             {
                 CountRow(file, cancellation);
@@ -103,6 +112,7 @@ public sealed class KeyspaceSnapshot : IDisposable
         _heads?.Dispose();
         _elements?.Dispose();
         _largeValues?.Dispose();
+        _pagedValues?.Dispose();
     }
 
     /// <summary>Opens the scans. The store has all of the moment, and nothing is committed meanwhile.</summary>
@@ -113,6 +123,7 @@ public sealed class KeyspaceSnapshot : IDisposable
             _heads = new SnapshotTable(store, StorageKeys.Heads);
             _elements = new SnapshotTable(store, StorageKeys.Elements);
             _largeValues = new SnapshotTable(store, StorageKeys.LargeValues);
+            _pagedValues = new SnapshotValues(store);
         }
         catch
         {
@@ -120,6 +131,8 @@ public sealed class KeyspaceSnapshot : IDisposable
             throw;
         }
     }
+
+    private static RecordState ValueOf(in HeadRow head) => head.Value.IsEmpty ? default : RecordState.Read(head.Value);
 
     /// <summary>The current head row, with its value even if that is large.</summary>
     private HeadRow ReadHead()
@@ -130,12 +143,12 @@ public sealed class KeyspaceSnapshot : IDisposable
             : throw new RecordFormatException("the row of a large value is missing");
     }
 
-    private void Begin(SnapshotCall call, byte[] name, in HeadRow head)
+    private void Begin(SnapshotCall call, byte[] name, in HeadRow head, in RecordState value)
     {
         call.Begin(name, _doubts.GetValueOrDefault(name));
-        if (!head.Value.IsEmpty && _types.Single is { } single)
+        if (!value.IsEmpty && _types.Single is { } single)
         {
-            call.Add([single.Kind.Tag], RecordState.Read(head.Value));
+            call.Add([single.Kind.Tag], value);
         }
 
         if (!head.Register.IsEmpty)

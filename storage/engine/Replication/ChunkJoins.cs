@@ -140,15 +140,36 @@ internal sealed class ChunkJoins(
             return false;
         }
 
+        if (clear is null && entry.Value.HasPages && HasLargeValue(chunk))
+        {
+            Preload.NeedValue(entry);
+        }
+
         if (clear is not null && entry.Elements is { IsPaged: true })
         {
             Preload.NeedSurvivors(entry, clear.Vector.Common);
         }
 
-        return entry.Elements is { IsPaged: true } && (clear is not null || Preload.Loads >= LoadsMax ||
+        // A paged value that survives a change of its record is journaled with it.
+        bool mayReadValue = clear is null && entry.Value.HasPages;
+        return mayReadValue || (entry.Elements is { IsPaged: true } && (clear is not null || Preload.Loads >= LoadsMax ||
             !Preload.NeedRange(entry, chunk.From.ToArray(), chunk.IsLast ? null : chunk.To.ToArray(), PreloadBytesMax) ||
             chunk.Covers([StorageKeys.RegisterTag]) || (data.Types.Single is { } single && chunk.Covers([single.Kind.Tag])) ||
-            _joins.MayScan(entry));
+            _joins.MayScan(entry)));
+    }
+
+    /// <summary>Whether the peer may have the same large value. Replacing or deleting ours does not need its bytes.</summary>
+    private bool HasLargeValue(in KeyChunk chunk)
+    {
+        for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
+        {
+            if (records.Suffix[0] == data.Types.Single?.Kind.Tag && records.Record.Length > KeyRows.InlineValueBytesMax)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <returns>False when the journal cannot take it.</returns>
@@ -439,11 +460,15 @@ internal sealed class ChunkJoins(
         }
 
         _scratch.Clear();
-        left.Write(_scratch);
+        WithoutPages(left).Write(_scratch);
         int length = _scratch.Length;
-        right.Write(_scratch);
+        WithoutPages(right).Write(_scratch);
         return _scratch.Written[..length].SequenceEqual(_scratch.Written[length..]);
     }
+
+    /// <summary>A join that leaves a payload paged has not changed it, so its dot is enough to compare it.</summary>
+    private static RecordState WithoutPages(in RecordState state) =>
+        state.HasPages ? RecordState.From(state.WithDots(static dot => dot with { Paged = null })) : state;
 
     /// <summary>Whether both sides have the same record without a removal, as nearly all of a collection that differs in a few.
     /// </summary>

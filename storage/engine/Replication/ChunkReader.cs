@@ -66,6 +66,11 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         {
             // A key that takes several chunks is not read anew for each.
             KeyEntry? entry = (from.Length == 0 ? reader.CopyWithoutLoading(partition, name) : null) ?? reader.Bring(partition, name, supplies);
+            if (entry is not null && KeyRange.HasValueFrom(data.Types, from))
+            {
+                ValueLoader.LoadWhole(data, entry);
+            }
+
             if (readsAhead && entry?.Elements is { IsPaged: true })
             {
                 preload = new Preload(data, reader);

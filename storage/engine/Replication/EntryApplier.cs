@@ -196,8 +196,16 @@ internal sealed class EntryApplier(
             if (records.Partition == JournalEntry.EveryPartition)
             {
                 mayScan = true;
+                continue;
             }
-            else if (Preload.NeedKey(records.Partition, records.Name) is { Elements.IsPaged: true } key &&
+
+            KeyEntry? key = Preload.NeedKey(records.Partition, records.Name);
+            if (key is { Value.HasPages: true } && records.Tag == data.Types.Single?.Kind.Tag)
+            {
+                Preload.NeedPages(key, records.Delta);
+            }
+
+            if (key is { Elements.IsPaged: true } &&
                 records.Tag != RangeTombstone.Tag && !JournalEntry.IsMoment(records, out _) && !OverwriteRecord.IsOfElements(records))
             {
                 mayScan |= _joins.ConcernsWholeKey(records.Tag) || _joins.MayScan(key);

@@ -70,7 +70,7 @@ internal sealed class KeyCopies(
             using var locked = new PartitionLock(this, partition);
             while (locked.IsHeld && Volatile.Read(ref loaded) == loads)
             {
-                if (reader.TryKeep(partition, name, supplies))
+                if (reader.TryKeep(partition, name, supplies, needsValue: true))
                 {
                     return true;
                 }

@@ -18,6 +18,7 @@ internal sealed class KeyPartLoader(KeyspaceData data, ColdReader reader)
             return !data.Unswept.IsStale(shard, hash, part.Key.Name) && shard.Table.Find(hash, part.Key.Name) switch
             {
                 null => !shard.IsCold(hash, part.Key.Name),
+                { Value.HasPages: true } when KeyRange.HasValueFrom(data.Types, part.From) => false,
                 { Elements: { IsPaged: true } elements } => part.IsOneRecord
                     ? _ranges.IsOther(part.From) || elements.Knows(part.From)
                     : reader.Ranges.Find(elements, part.From) is not null,
@@ -65,6 +66,10 @@ internal sealed class KeyPartLoader(KeyspaceData data, ColdReader reader)
                     foreach (Tombstone record in data.Tombstones.In(partition).Where(static record => !Tombstones.IsLate(record.Suffix)))
                     {
                         preload.NeedRecord(record.Entry, record.Suffix);
+                        if (record.Suffix[0] == data.Types.Single?.Kind.Tag)
+                        {
+                            preload.NeedValue(record.Entry);
+                        }
                     }
                 }
             }
@@ -91,6 +96,11 @@ internal sealed class KeyPartLoader(KeyspaceData data, ColdReader reader)
                     if (preload.NeedKey(part.Key.Partition, part.Key.Name) is { } entry)
                     {
                         preload.Pin(entry);
+                        if (KeyRange.HasValueFrom(data.Types, part.From))
+                        {
+                            preload.NeedValue(entry);
+                        }
+
                         preload.NeedRange(entry, part.From, part.IsOneRecord ? [.. part.From, 0] : null, bytesMax);
                     }
                 }

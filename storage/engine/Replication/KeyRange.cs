@@ -34,6 +34,10 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
 
     public static long CostOf(in StoredElement record) => RecordCost + record.Suffix.Length + record.State.Cost;
 
+    /// <summary>Whether the records from a suffix on include the key's value.</summary>
+    public static bool HasValueFrom(KeyTypeCatalog types, ReadOnlySpan<byte> from) =>
+        types.Single is { } single && from.SequenceCompareTo([single.Kind.Tag]) <= 0;
+
     /// <summary>Whether a range has room for one suffix only.</summary>
     public static bool IsOneRecord(byte[] from, byte[]? to) => to is [_, .., 0] && to.AsSpan(..^1).SequenceEqual(from);
 
@@ -75,7 +79,8 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
             records = Insert(records, new StoredElement([StorageKeys.RegisterTag], collection.Register), from);
         }
 
-        return entry.Value.IsEmpty
+        // A flush may have deleted the pages of a dropped key.
+        return entry is { Value.IsEmpty: true } or { IsDropped: true, Value.HasPages: true }
             ? records
             : Insert(records, new StoredElement([data.Types.Single!.Kind.Tag], entry.Value), from);
     }

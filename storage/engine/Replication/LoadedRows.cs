@@ -64,7 +64,7 @@ internal sealed class LoadedRows
         }
 
         _effects.Reset();
-        _rows.WriteWhole(entry, _data.Objects);
+        _rows.WriteWhole(entry, _data.Objects, _data.ValuePages);
         Count(entry);
         into.Hashes.Add(hash);
         return true;

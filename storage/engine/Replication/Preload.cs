@@ -9,15 +9,19 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class Preload(KeyspaceData data, ColdReader reader)
 {
+    /// <summary>Pages may be unloaded before they are used. After this many loads they are read under the lock.</summary>
+    private const int PageLoadsMax = 4;
+
     private readonly KeyRange _reads = new(data, reader);
     private readonly List<ColdKey> _keys = [];
     private readonly List<ColdElement> _elements = [];
     private readonly List<ElementPageRequest> _ranges = [];
+    private readonly List<ColdValue> _values = [];
     private readonly List<StoredRange> _loaded = [];
     private readonly List<DeleteScan> _deletes = [];
     private CallSupplies? _supplies;
 
-    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count == 0 && _deletes is not [.., { IsRead: false }];
+    public bool IsComplete => _keys.Count + _elements.Count + _ranges.Count + _values.Count == 0 && _deletes is not [.., { IsRead: false }];
 
     /// <summary>How often <see cref="Load"/> was called for this operation.</summary>
     public int Loads { get; private set; }
@@ -42,6 +46,28 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     }
 
     public void Pin(KeyEntry entry) => Supplies.Pin(entry);
+
+    /// <summary>Needs the key's value in one piece.</summary>
+    public void NeedValue(KeyEntry entry)
+    {
+        if (entry.Value.HasPages)
+        {
+            Supplies.Pin(entry);
+            _values.Add(new ColdValue(entry));
+        }
+    }
+
+    /// <summary>Needs the pages of the key's value that a delta changes.</summary>
+    public void NeedPages(KeyEntry entry, ReadOnlySpan<byte> delta)
+    {
+        if (Loads < PageLoadsMax && CellCodec.IsPatch(delta) && CellCodec.Read(delta).Dots[0] is var added &&
+            entry.Value.TryGetLive(added.Dot, out CellDot live) && live.Paged is { } value)
+        {
+            Supplies.Pin(entry);
+            _values.AddRange(added.Patch!.Offsets.Where(at => ColdValue.IsMissing(value, at, at + 1))
+                .Select(at => ColdValue.Of(entry, value, at, at + 1)).Distinct());
+        }
+    }
 
     public void NeedRecord(KeyEntry entry, byte[] suffix)
     {
@@ -105,6 +131,11 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         }
 
         LoadedBytes += reader.LoadElements([.. _elements], mayEvict: true);
+        foreach (ColdValue value in _values)
+        {
+            LoadedBytes += ValueLoader.Load(data, value, bytesMax: 0, mayEvict: true);
+        }
+
         foreach (ElementPageRequest request in _ranges)
         {
             _loaded.Add(_reads.ReadStored(request));
@@ -149,5 +180,6 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         _keys.Clear();
         _elements.Clear();
         _ranges.Clear();
+        _values.Clear();
     }
 }

@@ -99,7 +99,7 @@ internal sealed class ReadSnapshot(
     private bool TryFill(KeyEntry copy)
     {
         KeyEntry? live = data.ShardOf(copy.Partition).Find(copy.Hash, copy.Name);
-        _bytes += (live ?? copy).Cost;
+        _bytes += (live ?? copy).Cost + (live?.Value.PagedBytes ?? 0);
         if (_bytes > Limits.SnapshotBytesMax || live is { Elements.IsPaged: true } or { Doubt: not null } ||
             data.RangeSweeps.Find(copy.Name) is not null ||
             (_bytes >= HeapRoom.AskFrom && !data.Room.Has(_bytes)))

@@ -88,11 +88,11 @@ internal sealed class ColdReader : IDisposable
         }
     }
 
-    /// <summary>Asks for a key that no call has missed.</summary>
+    /// <summary>Asks for a key that no call has missed, with all of its value.</summary>
     /// <param name="key">The key.</param>
     /// <param name="supplies">Keep it in memory.</param>
     /// <param name="done">Called when it is there, or cannot be read: who looks at it then is told why.</param>
-    public void Ask(ColdKey key, CallSupplies supplies, Action done) => Ask(() => Load(key, supplies), done);
+    public void Ask(ColdKey key, CallSupplies supplies, Action done) => Ask(() => ValueLoader.LoadWhole(_data, Load(key, supplies)), done);
 
     /// <summary>Reads records of a paged collection into the cache of the store.</summary>
     /// <param name="entry">The key.</param>
@@ -242,7 +242,7 @@ internal sealed class ColdReader : IDisposable
         lock (shard.Lock)
         {
             bool isCurrent = shard.StoreVersion == epoch && !shard.Has(hash, name) && !_data.Purge.Hides(StoredName.SpaceOf(name), partition);
-            return isCurrent && entry.Elements is not { IsPaged: true } ? entry : null;
+            return isCurrent && entry is { Elements: not { IsPaged: true }, Value.HasPages: false } ? entry : null;
         }
     }
 
@@ -265,8 +265,8 @@ internal sealed class ColdReader : IDisposable
     }
 
     /// <summary>Keeps a key in memory that is there.</summary>
-    /// <returns>False when it may be in the store.</returns>
-    public bool TryKeep(ushort partition, byte[] name, CallSupplies supplies)
+    /// <returns>False when it may be in the store, or with <paramref name="needsValue"/> when its value is.</returns>
+    public bool TryKeep(ushort partition, byte[] name, CallSupplies supplies, bool needsValue = false)
     {
         Shard shard = _data.ShardOf(partition);
         ulong hash = _data.HashOf(name);
@@ -278,7 +278,7 @@ internal sealed class ColdReader : IDisposable
             }
 
             supplies.Pin(entry);
-            return !_data.Unswept.IsStale(entry);
+            return !_data.Unswept.IsStale(entry) && !(needsValue && entry.Value.HasPages);
         }
     }
 
@@ -477,6 +477,12 @@ internal sealed class ColdReader : IDisposable
             {
                 request.Supplies.Add(request.ElementPages[i], _elements.Read(request.ElementPages[i]));
             }
+        }
+
+        for (int i = 0; i < request.Values.Length && !request.Supplies.IsExhausted; i++)
+        {
+            // The read-ahead doubles with each miss.
+            request.Supplies.Bytes += CallSupplies.ItemBytes + ValueLoader.Load(_data, request.Values[i], request.Supplies.Bytes, mayEvict);
         }
 
         // The sizes of elements are unknown until they are read, so the batches start small.

@@ -7,16 +7,22 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <param name="KeyPage">A part of the key space.</param>
 /// <param name="Elements">Elements of collections larger than memory.</param>
 /// <param name="ElementPages">Runs of such elements.</param>
+/// <param name="Values">Paged values, or parts of them.</param>
 internal sealed record ColdRequest(
     Action Resume,
     CallSupplies Supplies,
     ColdKey[] Keys,
     KeyPageRequest? KeyPage,
     ColdElement[] Elements,
-    ElementPageRequest[] ElementPages);
+    ElementPageRequest[] ElementPages,
+    ColdValue[] Values);
 
 /// <summary>A key a call needs that may be in the store.</summary>
-internal readonly record struct ColdKey(ulong Hash, ushort Partition, byte[] Name);
+internal readonly record struct ColdKey(ulong Hash, ushort Partition, byte[] Name)
+{
+    /// <summary>Whether a paged value stays on disk even if it is short enough to be loaded with its key.</summary>
+    public bool SkipsValue { get; init; }
+}
 
 /// <summary>A run of head rows a call needs from the store.</summary>
 internal sealed record KeyPageRequest(int Space, ulong From, int Rows, ulong Last = KeyHash.Last, long NameBytes = long.MaxValue);

@@ -10,6 +10,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x002 deadline i64
 /// 0x008 length varint | the collection's register, a cell
 /// 0x080 object ID u64 | length varint | CollectionRow
+/// 0x200 length varint | a StoredValue for each payload of the value that is stored in pages
 /// 0x010 length varint, only if a bundle follows | the value, a cell
 /// 0x020 ElementBundle, up to the end
 /// 0x040 (no field) the bundle has counters, or once had
@@ -31,7 +32,8 @@ internal ref struct HeadRow()
         Counters = 0x040,
         Object = 0x080,
         LargeValue = 0x100,
-        All = 0x1FF,
+        PagedValues = 0x200,
+        All = 0x3FF,
     }
 
     /// <summary>The type that readers see. Null for a key that is not counted, because it has only tombstones or hidden records.</summary>
@@ -49,6 +51,9 @@ internal ref struct HeadRow()
     public ReadOnlySpan<byte> Summary { get; set; }
 
     public ReadOnlySpan<byte> Value { get; set; }
+
+    /// <summary>See <see cref="StoredValue"/>.</summary>
+    public ReadOnlySpan<byte> PagedValues { get; set; }
 
     /// <summary>Whether the value is under <see cref="StorageKeys.LargeValues"/> instead.</summary>
     public bool HasLargeValue { get; set; }
@@ -76,6 +81,7 @@ internal ref struct HeadRow()
             Register = fields.HasFlag(Fields.Register) ? reader.ReadBytes(reader.ReadLength()) : default,
             ObjectId = fields.HasFlag(Fields.Object) ? reader.ReadUInt64() : 0,
             Summary = fields.HasFlag(Fields.Object) ? reader.ReadBytes(reader.ReadLength()) : default,
+            PagedValues = fields.HasFlag(Fields.PagedValues) ? reader.ReadBytes(reader.ReadLength()) : default,
             Value = !fields.HasFlag(Fields.Value) ? default
                 : reader.ReadBytes(fields.HasFlag(Fields.Bundle) ? reader.ReadLength() : reader.Remaining),
             Bundle = reader.ReadRest(),
@@ -113,6 +119,12 @@ internal ref struct HeadRow()
             row.WriteBytes(Summary);
         }
 
+        if (!PagedValues.IsEmpty)
+        {
+            row.WriteLength(PagedValues.Length);
+            row.WriteBytes(PagedValues);
+        }
+
         if (!Value.IsEmpty && !Bundle.IsEmpty)
         {
             row.WriteLength(Value.Length);
@@ -131,6 +143,7 @@ internal ref struct HeadRow()
         (Deadline == Cell.NoDeadline ? 0 : Fields.Deadline) |
         (Register.IsEmpty ? 0 : Fields.Register) |
         (ObjectId == 0 ? 0 : Fields.Object) |
+        (PagedValues.IsEmpty ? 0 : Fields.PagedValues) |
         (Value.IsEmpty ? 0 : Fields.Value) |
         (Bundle.IsEmpty ? 0 : Fields.Bundle) |
         (HasCounters ? Fields.Counters : 0) |

@@ -62,6 +62,9 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>The store may have a row for this key under <see cref="StorageKeys.LargeValues"/>.</summary>
     public bool HasLargeValueRow;
 
+    /// <summary>The payloads that the store has under <see cref="StorageKeys.ValuePages"/>; null for none.</summary>
+    public StoredValue[]? StoredValues;
+
     /// <summary>Counted in the number of keys.</summary>
     public bool IsCounted;
 

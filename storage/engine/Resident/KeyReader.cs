@@ -31,7 +31,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     public KeyEntry Decode(in ColdKey key, ReadOnlySpan<byte> row)
     {
         var entry = new KeyEntry(key.Name, key.Hash, key.Partition);
-        for (int attempt = 1; !row.IsEmpty && !TryFill(entry, HeadRow.Read(row)); attempt++)
+        for (int attempt = 1; !row.IsEmpty && !TryFill(entry, HeadRow.Read(row), key.SkipsValue); attempt++)
         {
             row = attempt < AttemptsMax ? store.Get(RowKey(key)) : throw new RecordFormatException("the row of a large value is missing");
         }
@@ -135,7 +135,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     }
 
     /// <returns>False if its large value is gone.</returns>
-    private bool TryFill(KeyEntry entry, in HeadRow head)
+    private bool TryFill(KeyEntry entry, in HeadRow head, bool skipsValue)
     {
         ReadOnlySpan<byte> value = head.HasLargeValue ? store.Get(StorageKeys.LargeValue(entry.Hash, entry.Name)) : head.Value;
         if (head.HasLargeValue && value.IsEmpty)
@@ -143,7 +143,17 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             return false;
         }
 
-        entry.Value = value.IsEmpty ? default : RecordState.Read(value);
+        if (head.PagedValues.IsEmpty)
+        {
+            entry.Value = value.IsEmpty ? default : RecordState.Read(value);
+        }
+        else
+        {
+            entry.StoredValues = StoredValue.ReadAll(head.PagedValues);
+            RecordState paged = data.ValuePages.Open(entry, value, entry.StoredValues);
+            entry.Value = skipsValue || paged.PagedBytes > Limits.LoadedValueBytesMax ? paged : paged.Load();
+        }
+
         entry.HasLargeValueRow = head.HasLargeValue;
         if (head.HasCollection)
         {

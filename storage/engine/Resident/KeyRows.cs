@@ -11,21 +11,31 @@ namespace Marekvs.Storage.Engine.Resident;
 /// <param name="batch">Receives them.</param>
 internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch batch)
 {
-    /// <summary>A longer value has a row of its own, so that listing keys does not read it.</summary>
+    /// <summary>A longer value is stored in pages or in a row of its own, so that listing keys does not read it.</summary>
     public const int InlineValueBytesMax = 8 * 1024;
 
     private readonly RecordWriter _key = new();
     private readonly RecordWriter _value = new();
     private readonly RecordWriter _register = new();
     private readonly RecordWriter _elements = new();
+    private readonly RecordWriter _paged = new();
     private readonly RecordWriter _head = new();
 
     /// <summary>Writes the head row of a key, its large value and its deadline row. Element rows must be written first.</summary>
+    /// <param name="entry">The key.</param>
+    /// <param name="saved">The result of <see cref="ValuePageRows.Write"/>.</param>
     /// <returns>Whether it has a large value now.</returns>
-    public bool WriteKey(KeyEntry entry)
+    public bool WriteKey(KeyEntry entry, SavedValues? saved)
     {
         MoveDeadline(entry.Partition, entry.Name, entry.StoredAttention, entry.HasContent ? entry.Attention : Cell.NoDeadline);
-        var head = new HeadRow { TypeOrder = types.TypeOf(entry)?.Order, Deadline = entry.Deadline, Value = Encode(entry.Value, _value) };
+        var head = new HeadRow { TypeOrder = types.TypeOf(entry)?.Order, Deadline = entry.Deadline, Value = Encode(saved?.Record ?? entry.Value, _value) };
+        if (saved is not null)
+        {
+            _paged.Clear();
+            Array.ForEach(saved.Values, value => value.Write(_paged));
+            head.PagedValues = _paged.Written;
+        }
+
         if (entry.Elements is { } elements)
         {
             head.Register = Encode(elements.Register, _register);
@@ -86,7 +96,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     }
 
     /// <summary>Writes a key that is in memory as a whole and has no element rows yet.</summary>
-    public void WriteWhole(KeyEntry entry, ObjectIds ids)
+    public void WriteWhole(KeyEntry entry, ObjectIds ids, ValuePageRows pages)
     {
         entry.Elements?.IsBundled = CanBundle(entry.Elements);
         if (entry.Elements is { IsBundled: false, Tree.Count: > 0 } elements)
@@ -98,7 +108,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
             }
         }
 
-        WriteKey(entry);
+        WriteKey(entry, pages.Write(entry, batch, _value));
     }
 
     /// <summary>Writes an element row, or deletes it if the record is empty.</summary>

@@ -27,6 +27,7 @@ internal sealed class KeyspaceData
     {
         _hashSeed = (long)hashSeed;
         Types = types;
+        ValuePages = new ValuePageRows(types, Objects);
         Partitions = new PartitionTable(clock);
         Unswept = new UnsweptSlices(Partitions);
         ResidentElementsMax = residentElementsMax;
@@ -80,6 +81,8 @@ internal sealed class KeyspaceData
     public TombstoneTable Tombstones { get; } = new();
 
     public ObjectIds Objects { get; } = new();
+
+    public ValuePageRows ValuePages { get; }
 
     /// <summary>Where the store has deadlines to look at.</summary>
     public StoredDeadlines StoredDeadlines { get; } = new();

@@ -176,6 +176,12 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             }
         }
 
+        if (entry.Value.HasPages)
+        {
+            entry.Value.TrimPages();
+            shard.Account(entry);
+        }
+
         if (entry.IsUsed)
         {
             entry.IsUsed = false;

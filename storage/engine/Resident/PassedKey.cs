@@ -13,7 +13,7 @@ internal readonly record struct PassedKey(byte[] Name)
     /// <summary>What the row holds.</summary>
     public PassedRows Form => Head.IsEmpty ? PassedRows.None : HeadRow.Read(Head.Span) switch
     {
-        { HasLargeValue: true } => PassedRows.None,
+        { HasLargeValue: true } or { PagedValues.IsEmpty: false } => PassedRows.None,
         { HasCollection: false } => PassedRows.Value,
         { Value.IsEmpty: true, Bundle.IsEmpty: false } => PassedRows.Bundle,
         _ => PassedRows.None,

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -13,7 +14,7 @@ internal struct RecordState
 {
     /// <summary>The visible payload in its first <see cref="Length"/> bytes; null when nothing or only a counter is
     /// visible. Owned by this record, or by its <see cref="Patched"/>: a shorter or equal value may be written into that
-    /// of a plain one in place.</summary>
+    /// of a plain one in place. It is empty if the value is <see cref="Paged"/>, and <see cref="Visible"/> then throws.</summary>
     public byte[]? Payload;
 
     /// <summary>Bytes of <see cref="Payload"/> in use; <see cref="CounterLength"/> marks a counter in the fields,
@@ -100,6 +101,39 @@ internal struct RecordState
     /// <summary>The visible value, if patches were joined into it.</summary>
     public readonly PatchedValue? Patched => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Patched : null;
 
+    /// <summary>The visible value, if it is not in memory as a whole.</summary>
+    public readonly PagedValue? Paged => Cell is not null && TryGetLive(Dot, out CellDot dot) ? dot.Paged : null;
+
+    /// <summary>Whether one of its values, visible or not, is paged.</summary>
+    public readonly bool HasPages => Cell is not null && SumOverPaged(static _ => 1) > 0;
+
+    /// <summary>The length of those values.</summary>
+    public readonly long PagedBytes => SumOverPaged(static value => value.Length);
+
+    /// <summary>The same record with all its values in memory, read from the store on this thread.</summary>
+    public readonly RecordState Load() => HasPages ? From(Cell!.WithDots(static dot => dot.Load()), sharesPayload: true) : this;
+
+    /// <summary>See <see cref="Cell.WithDots"/>. Unlike <see cref="ToCell"/> it copies no payload.</summary>
+    public readonly Cell WithDots(Func<CellDot, CellDot> change)
+    {
+        if (Cell is not null || Payload is null)
+        {
+            return ToCell().WithDots(change);
+        }
+
+        ReadOnlyMemory<byte> payload = Payload.AsMemory(0, Length);
+        return (this with { Length = 0 }).ToCell().WithDots(dot => change(dot with { Payload = payload }));
+    }
+
+    /// <summary>See <see cref="PagedValue.Trim"/>.</summary>
+    public readonly void TrimPages()
+    {
+        for (int i = 0; i < Cell?.Dots.Count; i++)
+        {
+            Cell.Dots[i].Paged?.Trim();
+        }
+    }
+
     /// <summary>Finds a live dot, visible or not; its payload is not copied.</summary>
     public readonly bool TryGetLive(Dot dot, out CellDot live)
     {
@@ -135,7 +169,7 @@ internal struct RecordState
 
     public readonly int Cost => (Payload is null ? 0 : Payload.Length + 24) +
         (Cell is null ? 0 : 200 + (Cell.Slots.Count * 160) + (Cell.Dots.Count * 64) + (Cell.Deadlines.Count * 24) +
-            (Patched?.Overhead ?? 0));
+            (Patched?.Overhead ?? 0) + (int)Math.Min(int.MaxValue / 2, SumOverPaged(static value => value.Cost)));
 
     /// <summary>What is left when everything live is gone: removals of what has yet to arrive.</summary>
     public readonly RecordState Tombstones
@@ -260,7 +294,9 @@ internal struct RecordState
         new(Origin, Generation, Stamp, new CounterSum((Int128)Total), Stamp.Zero, default);
 
     /// <summary>The record for a lattice element; takes the element over.</summary>
-    public static RecordState From(Cell cell)
+    /// <param name="cell">The element.</param>
+    /// <param name="sharesPayload">Whether nobody else has the array of the visible payload, so that it need not be copied.</param>
+    public static RecordState From(Cell cell, bool sharesPayload = false)
     {
         RecordState state = default;
         if (cell.IsEmpty)
@@ -299,14 +335,16 @@ internal struct RecordState
         state.Deadline = cell.EffectiveDeadline;
         if (cell.TryGetVisible(out CellDot dot))
         {
-            state.Payload = dot.Patched?.Bytes.Array ?? dot.Payload.ToArray();
-            state.Length = dot.Payload.Length;
+            state.Payload = dot.Paged is not null ? []
+                : dot.Patched?.Bytes.Array ??
+                    (sharesPayload && MemoryMarshal.TryGetArray(dot.Payload, out ArraySegment<byte> own) && own.Offset == 0 ? own.Array : dot.Payload.ToArray());
+            state.Length = dot.Length;
             (state.Stamp, state.Generation) = (dot.Stamp, dot.Inserted);
             state.Origin = dot.Origin;
         }
 
         bool plain = cell.Ending is null && cell.Dots.Count == 1 && cell.Slots.Count == 0 &&
-            dot is { State: DotState.Live, Patched: null };
+            dot is { State: DotState.Live, Patched: null, Paged: null };
         if (plain && cell.Deadlines.Count == 0)
         {
             return state;
@@ -400,5 +438,16 @@ internal struct RecordState
     {
         bool counts = HasCounter;
         return new ElementValue(Visible, counts, counts ? CounterWorth : default, Deadline, IsCounter ? default : Dot);
+    }
+
+    private readonly long SumOverPaged(Func<PagedValue, long> measure)
+    {
+        long sum = 0;
+        for (int i = 0; i < Cell?.Dots.Count; i++)
+        {
+            sum += Cell.Dots[i].Paged is { } value ? measure(value) : 0;
+        }
+
+        return sum;
     }
 }

@@ -150,7 +150,7 @@ internal sealed class Shard
     /// <returns>False if it stays an entry.</returns>
     public bool TryPack(KeyEntry entry)
     {
-        uint block = entry is { IsDropped: false, IsHeld: false, IsCounted: true, HasLargeValueRow: false } &&
+        uint block = entry is { IsDropped: false, IsHeld: false, IsCounted: true, HasLargeValueRow: false, StoredValues: null, Value.HasPages: false } &&
             !(entry.Elements?.Tree.Count > _bundledMax) && _types.TypeOf(entry) is { } type
             ? Blocks.TryAdd(entry, type.Order)
             : 0;

@@ -17,6 +17,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x14 deadline u64 | partition u16 | key          the earliest deadline of a key and its elements; empty value
 /// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones (TombstoneSweeper); empty value
 /// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
+/// 0x17 space u16 | hash u64 | object ID u64 | index u32      a page of a large payload, see StoredValue and PagedValue
 /// </code>
 /// Derived records stand beside those they are derived from: under tag 2 deadline u64 | suffix for an element with
 /// a deadline of its own, under tag 3 how many elements lie where (see CollectionRuns), under the tag of an index what
@@ -32,6 +33,7 @@ internal static class StorageKeys
     public const byte DeadlineSpace = 0x14;
     public const byte TombstoneSpace = 0x15;
     public const byte Counters = 0x16;
+    public const byte ValuePages = 0x17;
 
     /// <summary>Bytes before the name of a head row or a large value, and before the suffix of an element row.</summary>
     public const int PrefixBytes = 1 + sizeof(ushort) + sizeof(ulong);
@@ -59,7 +61,7 @@ internal static class StorageKeys
     public static ReadOnlySpan<byte> LastObjectId => [Counters, (byte)'o'];
 
     /// <summary>The tables whose rows begin with a space.</summary>
-    public static ReadOnlySpan<byte> TablesBySpace => [Heads, Elements, LargeValues, Slices];
+    public static ReadOnlySpan<byte> TablesBySpace => [Heads, Elements, LargeValues, Slices, ValuePages];
 
     /// <summary>Where a space begins in one of <see cref="TablesBySpace"/>, and the one before it ends.</summary>
     public static byte[] StartOf(byte table, int space) =>
@@ -77,6 +79,17 @@ internal static class StorageKeys
         WriteRow(writer, Heads, StoredName.SpaceOf(name), hash, name);
 
     public static byte[] LargeValue(ulong hash, ReadOnlySpan<byte> name) => Row(LargeValues, StoredName.SpaceOf(name), hash, name);
+
+    public static byte[] ValuePage(int space, ulong hash, ulong objectId, int index)
+    {
+        Span<byte> rest = stackalloc byte[sizeof(ulong) + sizeof(int)];
+        BinaryPrimitives.WriteUInt64BigEndian(rest, objectId);
+        BinaryPrimitives.WriteInt32BigEndian(rest[sizeof(ulong)..], index);
+        return Row(ValuePages, space, hash, rest);
+    }
+
+    public static (ulong ObjectId, int Index) ReadValuePage(ReadOnlySpan<byte> row) =>
+        (BinaryPrimitives.ReadUInt64BigEndian(row[PrefixBytes..]), BinaryPrimitives.ReadInt32BigEndian(row[^sizeof(int)..]));
 
     public static byte[] Element(int space, ulong objectId, ReadOnlySpan<byte> suffix) => Row(Elements, space, objectId, suffix);
 

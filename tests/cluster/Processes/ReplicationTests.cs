@@ -50,7 +50,7 @@ public sealed class ReplicationTests
         using ProcessCluster cluster = await ProcessCluster.StartAsync(2, isPatient: true);
         using (RespClient client = cluster.Nodes[0].Connect())
         {
-            client.Call("SETRANGE", "large", $"{Large - 1}", "x");
+            client.Call("SET", "large", new string('x', Large));
             client.Call("SET", "small", "v");
         }
 

@@ -240,7 +240,7 @@ public sealed class PartitionSweepTests : IAsyncDisposable
         Assert.IsFalse(sums.AsSpan().ContainsAnyExcept(0ul));
 
         await _runner.Keyspace.CheckpointAsync();
-        foreach (byte space in (byte[])[StorageKeys.Heads, StorageKeys.Elements, StorageKeys.LargeValues, StorageKeys.DeadlineSpace])
+        foreach (byte space in (byte[])[StorageKeys.Heads, StorageKeys.Elements, StorageKeys.LargeValues, StorageKeys.ValuePages, StorageKeys.DeadlineSpace])
         {
             using IStoreScan rows = _store.Scan([space], [(byte)(space + 1)]);
             Assert.IsFalse(rows.MoveNext(), $"rows of space {space}");

@@ -59,7 +59,7 @@ public sealed class StreamTests
         await using var sites = new Sites(2);
         sites.A.Run("SET before 1");
         Sites.Pull(sites.B, sites.A);
-        sites.A.Run($"SETRANGE long {Long - 1} x");
+        sites.A.Run($"SET long {new string('x', Long)}");
         sites.A.Run("SET after 2");
         Sites.Pull(sites.B, sites.A);
         Assert.AreEqual($":{Long}\r\n", sites.B.Run("STRLEN long"));

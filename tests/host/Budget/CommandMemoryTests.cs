@@ -28,13 +28,11 @@ public sealed class CommandMemoryTests
     /// <summary>The cases that exceed the bound, each with its datasets. docs/sizing.md lists them for users.</summary>
     private static readonly Dictionary<string, string> KnownOffenders = new()
     {
-        // A string is loaded whole.
-        ["SETRANGE huge 6299999 x"] = "large",
-        ["EXISTS huge"] = "large",
-        ["DEL huge"] = "large",
+        // These commands load a string whole.
+        ["INCR huge"] = "large",
+        ["COPY huge copy"] = "large",
 
         // A script or transaction holds all that it changes.
-        ["EVAL \"for i = 0, 299 do redis.call('PEXPIRE', '{k}' .. i, 1) end\" 0"] = "large",
         ["EVAL \"return redis.call('SUNIONSTORE', 'new', 'set')\" 0"] = "large",
     };
 

@@ -79,7 +79,8 @@ public sealed class HeadMoveTests
         await using KeyspaceRunner node = ModuleSet.Open(Moving with { SegmentBytes = 8 << 20 });
         Fill(node, "SADD a #");
         await node.Keyspace.CheckpointAsync();
-        Fill(node, "RENAME a b; SADD a new; SETRANGE {b}filler 600000 x; SETRANGE c 600000 x", count: 1);
+        string filler = new('x', 600_000);
+        Fill(node, $"RENAME a b; SADD a new; SET {{b}}filler {filler}; SET c {filler}", count: 1);
         var store = (SortedStore)node.Store;
         store.AfterCommit = () => store.FailsCommits = true;
         await Assert.ThrowsAsync<Exception>(() => node.Keyspace.CheckpointAsync());

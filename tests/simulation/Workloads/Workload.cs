@@ -138,6 +138,10 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "flag", "SETBIT K 9000 1", "SETBIT K 20000 0", "SETBIT K T 1", "BITFIELD K INCRBY u16 T U SET u8 9000 U",
             "BITFIELD K INCRBY i64 9200 T", "APPEND K U", "DEL K", "COPY K L REPLACE", "PERSIST K",
             compares ? "PEXPIRE K T" : "EXPIRE K 100000"),
+        new MixedFamily(
+            "paged", "SETRANGE K 70000 U", "SETBIT K 600000 1", "SETBIT K T 1", "SETBIT K 300000 0", "BITFIELD K INCRBY u32 131060 T",
+            "APPEND K U", "GETRANGE K 16380 16390", "BITCOUNT K", "DEL K", "SET K U", "COPY K L REPLACE", "PERSIST K",
+            compares ? "PEXPIRE K T" : "EXPIRE K 100000"),
     ];
 
     /// <summary>Few keys, which are often deleted.</summary>

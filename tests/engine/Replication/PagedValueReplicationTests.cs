@@ -1,0 +1,87 @@
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests.Replication;
+
+/// <summary>Peers' writes to a large string that is on disk.</summary>
+[TestClass]
+public sealed class PagedValueReplicationTests : IAsyncDisposable
+{
+    private static readonly string Large = new Random(1).GetString("abcdefgh", 500_000);
+
+    private readonly Sites _sites = new(2);
+
+    public ValueTask DisposeAsync() => _sites.DisposeAsync();
+
+    [TestMethod]
+    [DataRow("DEL k", 0, false)]
+    [DataRow("DEL k", 0, true)]
+    [DataRow("SET k short", 0, false)]
+    [DataRow("SET k short", 0, true)]
+    [DataRow("EXPIRE k 100", 0, false)]
+    [DataRow("SETRANGE k 400000 x", 1, false)]
+    [DataRow("SETBIT k 9000000 1", 0, false)]
+    public async Task WriteOfAPeer_ReadsOnlyThePagesItChanges(string line, int pages, bool isRepaired)
+    {
+        _sites.A.Run($"SET k {Large}");
+        await ConvergeAsync(isRepaired: false);
+        _sites.A.Run(line);
+        var store = (SortedStore)_sites.B.Store;
+        _sites.B.Run("EXISTS k");
+        long before = store.RowsRead;
+        if (isRepaired)
+        {
+            Sites.Exchange(_sites.B, _sites.A);
+        }
+        else
+        {
+            Sites.Pull(_sites.B, _sites.A);
+        }
+
+        // A comparison also lists the head row.
+        Assert.IsInRange(pages, pages + (isRepaired ? 2 : 0), store.RowsRead - before);
+        await ConvergeAsync(isRepaired);
+        _sites.AssertAll(_sites.A.Run("GET k"), "GET k");
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task ConcurrentPatches_AreAllKept(bool isRepaired)
+    {
+        _sites.A.Run("SETBIT k 4000000 1");
+        await ConvergeAsync(isRepaired);
+        _sites.A.Run("SETBIT k 8 1");
+        _sites.B.Run("SETBIT k 9 1");
+        _sites.B.Run("SETBIT k 5000000 1");
+        await UnloadAsync();
+        await ConvergeAsync(isRepaired);
+        _sites.AssertAll(Resp.Integer(4), "BITCOUNT k");
+        _sites.AssertAll(Resp.Integer(625_001), "STRLEN k");
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task ConcurrentValues_AreBothStored_UntilOneIsDeleted(bool isRepaired)
+    {
+        _sites.A.Run($"SET k {Large}");
+        _sites.B.Advance(5);
+        _sites.B.Run($"SET k newer{Large}");
+        await UnloadAsync();
+        Sites.Pull(_sites.A, _sites.B);
+        await UnloadAsync();
+        Assert.AreEqual(Resp.Bulk("newer"), _sites.A.Run("GETRANGE k 0 4"));
+        _sites.B.Run("DEL k");
+        await ConvergeAsync(isRepaired);
+        _sites.AssertAll(Resp.Bulk(Large), "GET k");
+    }
+
+    private async Task ConvergeAsync(bool isRepaired)
+    {
+        (isRepaired ? (Action)_sites.ExchangeAll : _sites.PullAll)();
+        await UnloadAsync();
+        _sites.AssertSame();
+    }
+
+    private Task UnloadAsync() => Task.WhenAll(_sites.All.Select(static site => site.Keyspace.ReloadAsync()));
+}
