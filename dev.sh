@@ -122,7 +122,7 @@ case "$command" in
   demo) dotnet run -c Release --project tests/cluster -- demo ;;
   soak | upgrade) dotnet run -c Release --project tests/cluster -- "$command" "$@" ;;
   docs) dotnet run -c Release --project tests/compat -- docs ;;
-  pack) packaging/pack.sh "$@" ;;
+  pack) deploy/packaging/pack.sh "$@" ;;
   bench) dotnet run -c Release --project tests/benchmarks -- "$@" ;;
   *)
     usage

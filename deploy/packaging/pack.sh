@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes what people install, in artifacts/dist.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 umask 022
 
 usage() {
@@ -44,13 +44,13 @@ publish_native() {
   local made=artifacts/publish/native library=librocksdb.so
   [[ $1 == linux-* ]] || fail "the native build is made on Linux"
   [[ $1 != *-musl-* ]] || library=librocksdb-musl.so
-  dotnet publish packaging/native -c Release --nologo -v q -o "$made"
+  dotnet publish deploy/packaging/native -c Release --nologo -v q -o "$made"
   install -D "$made/Marekvs.Native" "$2/marekvs"
   install -m 644 -t "$2" "$made/$library" modules.json
 }
 
 publish_operator() {
-  dotnet publish operator -c Release --nologo -v q -r "$1" --self-contained -o "$2"
+  dotnet publish deploy/operator/src -c Release --nologo -v q -r "$1" --self-contained -o "$2"
   cp /etc/ssl/certs/ca-certificates.crt "$2"
   chmod -R u=rwX,go=rX "$2"
 }
@@ -70,8 +70,8 @@ make_deb() {
   local program=$stage/usr/lib/marekvs share=$stage/usr/share
   publish_usual "$this_system" "$program"
   install -D -m 640 modules.json "$stage/etc/marekvs/modules.json"
-  install -D -m 644 -t "$stage/usr/lib/systemd/system" packaging/debian/marekvs.service
-  install -D -t "$stage/DEBIAN" packaging/debian/{postinst,prerm,postrm}
+  install -D -m 644 -t "$stage/usr/lib/systemd/system" deploy/packaging/debian/marekvs.service
+  install -D -t "$stage/DEBIAN" deploy/packaging/debian/{postinst,prerm,postrm}
   mkdir -p "$stage/usr/bin" "$share"/{doc/marekvs,man/man1,bash-completion/completions}
   ln -s ../lib/marekvs/marekvs "$stage/usr/bin/marekvs"
   cp -r README.md docs "$share/doc/marekvs"
@@ -79,7 +79,7 @@ make_deb() {
   "$program/marekvs" --completion bash >"$share/bash-completion/completions/marekvs"
   echo /etc/marekvs/modules.json >"$stage/DEBIAN/conffiles"
   {
-    cat packaging/debian/control
+    cat deploy/packaging/debian/control
     echo "Version: $version"
     echo "Architecture: $(dpkg --print-architecture)"
     echo "Installed-Size: $(du -sk "$stage" | cut -f 1)"
@@ -93,9 +93,9 @@ make_image() {
   local builder name=${1:-marekvs}
   builder=$(command -v buildah || command -v podman || command -v docker) || fail "an image takes buildah, podman or docker"
   "$publish" "$this_system" "$stage/root/app"
-  packaging/image/furnish.sh "$stage/root"
+  deploy/packaging/image/furnish.sh "$stage/root"
   mkdir "$stage/data"
-  "$builder" build -q -f "${2:-packaging/image/Dockerfile}" -t "$name:$tag" "$stage"
+  "$builder" build -q -f "${2:-deploy/packaging/image/Dockerfile}" -t "$name:$tag" "$stage"
   local archive=$dist/$name-$tag-image.tar
   rm -f "$archive"
   if [[ $builder == */buildah ]]; then
@@ -111,7 +111,7 @@ publish=publish_usual tag=$version
 
 case "${1:-}" in
   nuget)
-    for project in host abstractions packaging/template; do
+    for project in host abstractions deploy/packaging/template; do
       dotnet pack "$project" -c Release --nologo -v q -o "$dist"
     done
     ;;
@@ -119,8 +119,8 @@ case "${1:-}" in
   deb) make_deb ;;
   native) make_archive "$this_system" ;;
   image | native-image) make_image ;;
-  operator) publish=publish_operator make_image marekvs-operator operator/Dockerfile ;;
-  test) exec packaging/test.sh "$dist" "$version" "$this_system" "${@:2}" ;;
+  operator) publish=publish_operator make_image marekvs-operator deploy/operator/src/Dockerfile ;;
+  test) exec deploy/packaging/test.sh "$dist" "$version" "$this_system" "${@:2}" ;;
   *)
     usage
     exit 2
