@@ -344,6 +344,12 @@ public static class Limits
     /// <summary>Attempts to load a key for a peer's request, after which the request is refused.</summary>
     public const int BackgroundLoadsMax = 4;
 
+    /// <summary>The share of the time in which one background job of a module may run.</summary>
+    public const int BackgroundJobPercent = 25;
+
+    /// <summary>Connections that a module's listener serves at a time; further ones wait to be accepted.</summary>
+    public const int ListenerConnectionsMax = 1024;
+
     /// <summary>Shared maps that peers may make known to a node.</summary>
     public const int SharedMapsMax = 64;
 

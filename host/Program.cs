@@ -14,7 +14,7 @@ if (ImportTools.AreMeant(args))
     return tools.Run(args);
 }
 
-return await new CommandLine(tools.CreateCommands()).RunAsync(args, environment, async options =>
+return await ModuleVerbs.TryRunAsync(args, environment, Console.Out, Console.Error) ?? await new CommandLine(tools.CreateCommands()).RunAsync(args, environment, async options =>
 {
     int? code = await LaunchAsync(options, restarts: 0);
     for (int restarts = 1; code is null; restarts++)
@@ -30,7 +30,6 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
 {
     const int Fine = 0;
     const int StartFailed = 1;
-    const int ConfigurationMistakes = 2;
     const int JournalFailed = 3;
 
     var time = new GuardedTimeProvider();
@@ -45,10 +44,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
     logging.Follow(blueprint.Server.Live);
     if (mistakes.Count > 0)
     {
-        await Console.Error.WriteLineAsync(
-            $"marekvs cannot start; configuration errors: {mistakes.Count}");
-        mistakes.ForEach(mistake => Console.Error.WriteLine($"  - {mistake}"));
-        return ConfigurationMistakes;
+        return CommandLine.ReportErrors(mistakes, Console.Error);
     }
 
     if (options.Report is { } report)

@@ -138,7 +138,8 @@ public sealed class CommandSpec
     }
 
     /// <summary>The same row in other ACL categories than that of its group.</summary>
-    /// <param name="categories">Their names, without the leading @; those that flags imply need not be named.</param>
+    /// <param name="categories">Their names, without the leading @; those that flags imply need not be named. A name that Redis
+    /// does not have adds a category.</param>
     public CommandSpec InCategories(params string[] categories) => With(row => row.Categories = categories);
 
     /// <summary>The same row for a command of which arguments are names of channels.</summary>

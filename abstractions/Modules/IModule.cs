@@ -4,8 +4,8 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Abstractions.Modules;
 
 /// <summary>
-/// A command family: a name, key types and command rows. A module is data plus functions; it has no lifecycle. The
-/// host finds it by the assembly attribute, makes one instance through dependency injection and registers it once.
+/// A command family: a name, key types and command rows. The host finds it by the assembly attribute, makes one instance
+/// through dependency injection and registers it once. For anything else, implement the interfaces in <c>Marekvs.Abstractions.Hosting</c>.
 /// </summary>
 public interface IModule
 {
@@ -29,9 +29,9 @@ public interface IModuleRegistry
     void AddKeyType(KeyType type);
 }
 
-/// <summary>Names the types a plugin assembly exports: modules, storage providers, cluster providers.</summary>
-/// <param name="types">Public classes that implement <see cref="IModule"/>, <c>IStorageProvider</c> or
-/// <c>IClusterProvider</c>.</param>
+/// <summary>Names the types a plugin assembly exports: modules, storage providers, cluster providers, extensions.</summary>
+/// <param name="types">Public classes that implement <see cref="IModule"/>, <c>IStorageProvider</c>,
+/// <c>IClusterProvider</c> or an extension point in <c>Marekvs.Abstractions.Hosting</c>.</param>
 [AttributeUsage(AttributeTargets.Assembly)]
 public sealed class MarekvsPluginAttribute(params Type[] types) : Attribute
 {

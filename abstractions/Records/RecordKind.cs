@@ -31,6 +31,10 @@ public sealed class RecordKind
     /// <summary>The join of payloads, or null for a dotted cell.</summary>
     public MergeFunction? Merge { get; }
 
+    /// <summary>Raise it whenever <see cref="Merge"/> gives another result for the same payloads. Nodes with different versions would
+    /// never converge, so they do not start to write the kind, and exchange no data once it is in use.</summary>
+    public int MergeVersion { get; init; }
+
     /// <summary>The second order of its elements, or null.</summary>
     public RecordIndex? Index { get; }
 

@@ -3,20 +3,25 @@ using Marekvs.Host.Commands;
 
 namespace Marekvs.Host.Access;
 
-/// <summary>The ACL categories, in Redis's words and in the order of its bits, and which of them a row belongs to.
-/// </summary>
+/// <summary>The ACL categories, and which of them a row belongs to. Redis's come first, in the order of its bits, and then those
+/// that modules name.</summary>
 internal static class AclCategories
 {
-    public static IReadOnlyList<string> All { get; } =
+    private static readonly string[] Standard =
     [
         "keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "array", "bitmap", "hyperloglog",
         "geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection", "transaction",
         "scripting",
     ];
 
+    /// <summary>The categories of a node.</summary>
+    public static List<string> In(CommandTable table) => [.. Standard.Union(table.All.SelectMany(Of))];
+
     /// <summary>Whether a category exists.</summary>
+    /// <param name="table">The commands.</param>
     /// <param name="name">Its name in any case, without the leading @.</param>
-    public static bool Exists(string name) => All.Contains(name, StringComparer.OrdinalIgnoreCase);
+    public static bool Exists(CommandTable table, string name) =>
+        Standard.Contains(name, StringComparer.OrdinalIgnoreCase) || table.All.Any(entry => Has(entry, name));
 
     /// <summary>The categories of a row, without the leading @: those its flags imply, and its own or its group's.
     /// </summary>
@@ -33,15 +38,15 @@ internal static class AclCategories
         AddIf(found, spec.Has(CommandFlags.Blocking), "blocking");
         if (spec.Categories is { } named)
         {
-            found.UnionWith(named);
+            found.UnionWith(named.Select(static name => name.ToLowerInvariant()));
         }
         else if (!entry.IsImplied)
         {
             string group = OfGroup(spec.Group);
-            AddIf(found, All.Contains(group), group);
+            AddIf(found, Standard.Contains(group), group);
         }
 
-        return [.. All.Where(found.Contains)];
+        return [.. Standard.Where(found.Contains), .. found.Except(Standard).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>Whether a row belongs to a category.</summary>

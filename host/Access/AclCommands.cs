@@ -190,12 +190,12 @@ internal sealed class AclCommands(ClientRegistry clients)
 
         if (call.Args.Count == 2)
         {
-            WriteAll(call.Writer, AclCategories.All);
+            WriteAll(call.Writer, AclCategories.In(Users.Table));
             return Reply.Written;
         }
 
         string category = Encoding.Latin1.GetString(call.Args[2]);
-        if (!AclCategories.Exists(category))
+        if (!AclCategories.Exists(Users.Table, category))
         {
             return Reply.Error((byte[])[.. "ERR Unknown category '"u8, .. call.Args[2], .. "'"u8]);
         }
@@ -310,7 +310,7 @@ internal sealed class AclCommands(ClientRegistry clients)
     /// <summary>Databases are told of where a rule names some: clients of Redis know none.</summary>
     private static int CountDatabases(AclSelector selector) => selector.Databases.Length > 0 ? 1 : 0;
 
-    private static void WriteAll(RespWriter writer, IReadOnlyList<string> words)
+    private static void WriteAll(RespWriter writer, List<string> words)
     {
         writer.Array(words.Count);
         foreach (string word in words)

@@ -116,7 +116,7 @@ internal sealed class CommandGrants
 
     private AclMistake ApplyCategory(string category, bool isAllowed)
     {
-        if (!AclCategories.Exists(category))
+        if (!AclCategories.Exists(_table, category))
         {
             return AclMistake.UnknownCommand;
         }

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using static Marekvs.Abstractions.Commands.CommandFlags;
 using static Marekvs.Abstractions.Commands.CommandRows;
@@ -16,19 +17,20 @@ internal sealed class ServerModule : IModule
     private readonly CommandQueries _queries;
     private readonly ConfigCommands _config;
     private readonly ConfigRewrite _rewrite;
-    private readonly InfoCommand _info;
+    private readonly Func<InfoCommand> _createInfo;
     private readonly ServerCommands _server;
     private readonly SaveCommands _save;
     private readonly WaitCommands _wait;
 
     public ServerModule(
-        ServerContext server, RateSampler sampler, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite)
+        ServerContext server, RateSampler sampler, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite,
+        IEnumerable<IInfoSection> sections)
     {
         var counters = new ResetCounters(server);
         _queries = new CommandQueries(server);
         _config = new ConfigCommands(server, parameters, rewrite, counters);
         _rewrite = rewrite;
-        _info = new InfoCommand(new InfoSections(server, sampler, counters).All);
+        _createInfo = () => new InfoCommand(ModuleInfoSections.Append(new InfoSections(server, sampler, counters).All, sections));
         _server = new ServerCommands(server);
         _save = new SaveCommands(server);
         _wait = new WaitCommands(server);
@@ -42,7 +44,7 @@ internal sealed class ServerModule : IModule
         RegisterConfig(registry);
         registry.AddCommands(
             "server",
-            Row("INFO", -1, Anywhere | Dangerous, _info.Run, "1.0.0", "O(1)",
+            Row("INFO", -1, Anywhere | Dangerous, _createInfo().Run, "1.0.0", "O(1)",
                 "Returns the node's status and metrics.", Varying, "request_policy:all_shards", "response_policy:special"),
             Row("DBSIZE", 1, ReadOnly | Fast, ServerCommands.KeyCount, "1.0.0", "O(1)",
                 "Counts the keys of the database.", "request_policy:all_shards", "response_policy:agg_sum")

@@ -2,7 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Host.Debugging;
+using Marekvs.Host.Commands;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Cluster;

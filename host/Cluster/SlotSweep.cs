@@ -3,7 +3,6 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Commands;
-using Marekvs.Host.Debugging;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Cluster;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Host.Commands;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Debugging;

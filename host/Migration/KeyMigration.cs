@@ -4,7 +4,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
-using Marekvs.Host.Debugging;
+using Marekvs.Host.Commands;
 
 namespace Marekvs.Host.Migration;
 

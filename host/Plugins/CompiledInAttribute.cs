@@ -3,7 +3,8 @@ using System.Reflection;
 
 namespace Marekvs.Host.Plugins;
 
-/// <summary>A plugin that is a part of the program, and stands for the folder <c>plugins/kind/name</c>.</summary>
+/// <summary>A plugin that is a part of the program, and stands for the folder <c>plugins/kind/name</c>. There is one for each
+/// type that the plugin exports.</summary>
 [AttributeUsage(AttributeTargets.Assembly, AllowMultiple = true)]
 internal sealed class CompiledInAttribute(
     string kind, string name,

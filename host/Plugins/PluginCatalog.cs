@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Storage;
 using McMaster.NETCore.Plugins;
@@ -18,7 +19,10 @@ namespace Marekvs.Host.Plugins;
 internal sealed class PluginCatalog
 {
     private static readonly Type[] Contracts =
-        [typeof(IModule), typeof(IStorageProvider), typeof(IClusterProvider)];
+    [
+        typeof(IModule), typeof(IStorageProvider), typeof(IClusterProvider), typeof(INodeLifecycle), typeof(IBackgroundJob), typeof(IListener),
+        typeof(ICommandLineVerb), typeof(IInfoSection), typeof(IMetricSource),
+    ];
 
     // Nothing loaded is ever given back: a node that starts again in its process would add all of it once more.
     private static readonly ConcurrentDictionary<string, Assembly> s_loaded = new();
@@ -55,9 +59,9 @@ internal sealed class PluginCatalog
 
     private void Add(string kind, string name)
     {
-        if (CompiledIn(kind).FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) is { } plugin)
+        if (CompiledIn(kind).Where(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).ToList() is [_, ..] parts)
         {
-            Export(plugin.Type);
+            parts.ForEach(part => Export(part.Type));
         }
         else if (PluginFolder.FindAssembly(RootOf(kind, name), kind, name, _mistakes) is { } file)
         {
@@ -173,13 +177,15 @@ internal sealed class PluginCatalog
         List<IModule> modules = [.. made.OfType<IModule>()];
         List<IStorageProvider> stores = [.. Resolve<IStorageProvider>(provider, made)];
         List<IClusterProvider> clusters = [.. made.OfType<IClusterProvider>()];
+        List<IModule> chosen = [.. selection.Modules.Select(name => Choose("module", "modules", name, modules, m => m.Name)).OfType<IModule>()];
         return new LoadedPlugins(
             provider,
-            [.. selection.Modules
-                .Select(name => Choose("module", "modules", name, modules, m => m.Name))
-                .OfType<IModule>()],
+            chosen,
             Choose("storage provider", "storage", selection.Storage, stores, s => s.Name),
-            Choose("cluster provider", "cluster", selection.Cluster, clusters, c => c.Name));
+            Choose("cluster provider", "cluster", selection.Cluster, clusters, c => c.Name))
+        {
+            Extensions = [.. made.Where(one => one is IModule ? chosen.Contains(one) : one is not (IStorageProvider or IClusterProvider))],
+        };
     }
 
     /// <summary>Services as the container hands them out, decorated; only when every one could be made.</summary>
@@ -232,5 +238,8 @@ internal sealed record LoadedPlugins(
     IStorageProvider? Storage,
     IClusterProvider? Cluster) : IAsyncDisposable
 {
+    /// <summary>The selected modules and the other classes that their assemblies export, which may implement extension points.</summary>
+    public IReadOnlyList<object> Extensions { get; init; } = [];
+
     public ValueTask DisposeAsync() => Container.DisposeAsync();
 }

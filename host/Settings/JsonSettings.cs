@@ -83,9 +83,13 @@ internal sealed class JsonSettings
             }
             else if (name is "storage.settings" or "cluster.settings")
             {
-                ReadProvider(path, name, property.Value);
+                ReadPlugin(name, property.Value, given => _reader.TakeGiven(path, given));
             }
-            else if (SettingTable.All.Any(s => s.Name.StartsWith(name + ".", StringComparison.Ordinal)))
+            else if (path == ModuleSettings.Section)
+            {
+                ReadPlugin(name, property.Value, given => _reader.TakeOfModule(given with { Name = $"{property.Name}.{given.Name}" }));
+            }
+            else if (name == ModuleSettings.Section || SettingTable.All.Any(s => s.Name.StartsWith(name + ".", StringComparison.Ordinal)))
             {
                 ReadObject(name, property.Value);
             }
@@ -108,7 +112,7 @@ internal sealed class JsonSettings
         }
     }
 
-    private void ReadProvider(string kind, string path, JsonElement element)
+    private void ReadPlugin(string path, JsonElement element, Action<GivenSetting> take)
     {
         if (element.ValueKind != JsonValueKind.Object)
         {
@@ -121,7 +125,7 @@ internal sealed class JsonSettings
             string place = Place($"{path}.{property.Name}");
             if (TryText(property.Value, ProviderForms, out string text))
             {
-                _reader.TakeGiven(kind, new GivenSetting(place, property.Name, text));
+                take(new GivenSetting(place, property.Name, text));
             }
             else
             {
@@ -152,7 +156,7 @@ internal sealed class JsonSettings
 
     private static IEnumerable<string> KnownNames() =>
         SettingTable.All.SelectMany(s => new[] { s.Name, s.Name.Split('.')[0] })
-            .Concat(["storage.settings", "cluster.settings"])
+            .Concat(["storage.settings", "cluster.settings", ModuleSettings.Section])
             .Distinct();
 
     private string Place(string name) => name.Length == 0 ? _file : $"{_file}: {name}";

@@ -8,7 +8,11 @@ namespace Marekvs.Host.Settings;
 /// <param name="Kind"><c>storage</c> or <c>cluster</c>; also its folder under plugins/.</param>
 /// <param name="Name">The provider.</param>
 /// <param name="Given">Its settings as given; the provider's declaration checks them.</param>
-internal sealed record ProviderChoice(string Kind, string Name, IReadOnlyList<GivenSetting> Given);
+internal sealed record ProviderChoice(string Kind, string Name, IReadOnlyList<GivenSetting> Given)
+{
+    /// <summary>Names it in messages.</summary>
+    public string Title { get; init; } = $"{Kind} provider {Name}";
+}
 
 /// <summary>A provider's setting as somebody gave it.</summary>
 /// <param name="Source">Where it stands, for messages.</param>
@@ -47,6 +51,9 @@ internal sealed class NodeSettings
     public ProviderChoice Storage { get; }
 
     public ProviderChoice Cluster { get; }
+
+    /// <summary>The settings of modules as they were given; of two with one name the later counts.</summary>
+    public IReadOnlyList<GivenSetting> OfModules { get; init; } = [];
 
     /// <summary>Variables that are no setting of the node; a provider may know them, else they are mistakes.</summary>
     public IReadOnlyList<GivenSetting> Strays { get; }

@@ -34,7 +34,7 @@ internal sealed class ProviderVariables(NodeSettings settings, List<string> mist
         {
             // One at a time, so that each mistake can name its place.
             var one = new ProviderSettings(declared, new Dictionary<string, string> { [given.Name] = given.Value });
-            mistakes.AddRange(one.Mistakes.Select(m => $"{given.Source} ({choice.Kind} provider {choice.Name}): {m}"));
+            mistakes.AddRange(one.Mistakes.Select(m => $"{given.Source} ({choice.Title}): {m}"));
             values[given.Name] = given.Value;
         }
 

@@ -29,12 +29,13 @@ internal sealed class SettingsReader
     private readonly Dictionary<Setting, string> _sources = [];
     private readonly HashSet<Setting> _explicit = [];
     private readonly List<GivenSetting> _strays = [];
+    private readonly List<GivenSetting> _ofModules = [];
     private readonly List<string> _mistakes;
 
     private SettingsReader(List<string> mistakes) => _mistakes = mistakes;
 
     /// <summary>Reads all settings.</summary>
-    /// <param name="file">The configuration file.</param>
+    /// <param name="file">The configuration file; empty for none.</param>
     /// <param name="environment">The environment variables.</param>
     /// <param name="mistakes">Receives what is wrong.</param>
     /// <param name="redis">What redis-server would have been started with.</param>
@@ -49,7 +50,11 @@ internal sealed class SettingsReader
             reader.SetDefault(setting, setting.Default);
         }
 
-        JsonSettings.Read(file, reader);
+        if (file.Length > 0)
+        {
+            JsonSettings.Read(file, reader);
+        }
+
         if (environment.TryGetValue(DefaultAddressVariable, out string? address))
         {
             reader.Take(DefaultAddressVariable, SettingTable.RespAddress, address);
@@ -68,6 +73,7 @@ internal sealed class SettingsReader
             reader.Choice("cluster", SettingTable.Cluster), reader._strays)
         {
             File = file,
+            OfModules = reader._ofModules,
             RedisFile = redis?.File,
             AllDirectives = conf.Directives,
             Directives = parameters,
@@ -110,6 +116,9 @@ internal sealed class SettingsReader
         _given[kind].RemoveAll(g => g.Name.Equals(given.Name, StringComparison.OrdinalIgnoreCase));
         _given[kind].Add(given);
     }
+
+    /// <summary>Takes a setting of a module, named <c>module.setting</c> or, from a variable, <c>MODULE_SETTING</c>.</summary>
+    public void TakeOfModule(GivenSetting given) => _ofModules.Add(given);
 
     public void Report(string mistake) => _mistakes.Add(mistake);
 
@@ -162,6 +171,10 @@ internal sealed class SettingsReader
                     // What it was typed in is lost, and nobody could give the password.
                     _mistakes.Add($"{variable} has invalid UTF-8");
                 }
+            }
+            else if (variable.StartsWith(ModuleSettings.VariablePrefix, StringComparison.Ordinal))
+            {
+                TakeOfModule(new GivenSetting(variable, variable[ModuleSettings.VariablePrefix.Length..], text));
             }
             else if (!TryProviderVariable(variable, text))
             {

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Host.Access;
 using Marekvs.Host.Backup;
@@ -34,7 +35,7 @@ internal static class BuiltinModules
             new MasterModule(server),
             new DebugModule(server, rewrite, blueprint.Logs.CreateLogger("debug")),
             new ClusterModule(server),
-            new ServerModule(server, blueprint.Sampler, parameters, rewrite),
+            new ServerModule(server, blueprint.Sampler, parameters, rewrite, blueprint.Plugins.Extensions.OfType<IInfoSection>()),
         ];
     }
 }

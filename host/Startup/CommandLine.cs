@@ -75,6 +75,19 @@ internal sealed class CommandLine
         });
     }
 
+    /// <summary>The configuration file, unless the command line names one.</summary>
+    public static string FileFrom(IReadOnlyDictionary<string, string> environment) =>
+        environment.GetValueOrDefault(SettingTable.ConfigVariable) ??
+        Path.Combine(AppContext.BaseDirectory, "modules.json");
+
+    /// <returns>The exit code for configuration errors.</returns>
+    public static int ReportErrors(List<string> mistakes, TextWriter errors)
+    {
+        errors.WriteLine($"marekvs cannot start; configuration errors: {mistakes.Count}");
+        mistakes.ForEach(mistake => errors.WriteLine($"  - {mistake}"));
+        return 2;
+    }
+
     /// <summary>Runs the program.</summary>
     /// <param name="args">The command line.</param>
     /// <param name="environment">The environment variables.</param>
@@ -111,10 +124,6 @@ internal sealed class CommandLine
         string?[] lines = [$"{node.Settings.RedisFile ?? node.Settings.File} is fine", node.Directives.Idle, node.Directives.Unmet];
         return string.Concat(lines.OfType<string>().Select(line => line + Environment.NewLine));
     }
-
-    private static string FileFrom(IReadOnlyDictionary<string, string> environment) =>
-        environment.GetValueOrDefault(SettingTable.ConfigVariable) ??
-        Path.Combine(AppContext.BaseDirectory, "modules.json");
 
     private sealed class HelpWithSettings(HelpAction standard) : SynchronousCommandLineAction
     {

@@ -5,7 +5,9 @@ using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Extensions;
 using Marekvs.Host.Following;
 using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
@@ -27,6 +29,7 @@ internal sealed class Node : IAsyncDisposable
     private readonly ICluster _cluster;
     private readonly Listeners _listeners;
     private readonly ILogger _logger;
+    private readonly RunningExtensions _extensions;
 
     private Node(
         NodeBlueprint blueprint, DataDirectory data, Keyspace keyspace, ICluster cluster, Listeners listeners)
@@ -37,6 +40,7 @@ internal sealed class Node : IAsyncDisposable
         _cluster = cluster;
         _listeners = listeners;
         _logger = blueprint.Logs.CreateLogger("Marekvs");
+        _extensions = new RunningExtensions(blueprint.Plugins.Extensions, Server.Time, blueprint.Logs.CreateLogger("modules"));
     }
 
     private ServerContext Server => _blueprint.Server;
@@ -48,32 +52,17 @@ internal sealed class Node : IAsyncDisposable
     /// <exception cref="OperationCanceledException">It was asked to stop before its data was open.</exception>
     public static async Task<Node> StartAsync(NodeBlueprint blueprint, bool repairJournal)
     {
-        DataDirectory data = DataDirectory.Hold(blueprint.Settings.DataDirectory);
-        Listeners? listeners = null;
-        try
+        Node node = await CreateAsync(blueprint, repairJournal);
+        if (await node.StartExtensionsAsync() is { } failure)
         {
-            listeners = Listeners.Build(blueprint);
-            await ListenAsync(blueprint, listeners);
-            (Keyspace keyspace, ICluster cluster) = await OpenAsync(blueprint, data, repairJournal, listeners);
-            var node = new Node(blueprint, data, keyspace, cluster, listeners);
-            node.Serve();
-            return node;
+            bool wasStopped = blueprint.Server.Lifetime.IsStopping;
+            blueprint.Server.Lifetime.RequestStop();
+            await node.DisposeAsync();
+            throw wasStopped ? new OperationCanceledException() : new StartException(failure);
         }
-        catch (Exception e)
-        {
-            if (listeners is not null)
-            {
-                await listeners.DisposeAsync();
-            }
 
-            data.Dispose();
-            if (e is StorageException or JournalException or ClusterException or IOException or SocketException)
-            {
-                throw new StartException(e.Message, e);
-            }
-
-            throw;
-        }
+        node.Serve();
+        return node;
     }
 
     /// <summary>Serves until somebody asks to stop, or until journal or store take nothing more before they are opened
@@ -108,6 +97,8 @@ internal sealed class Node : IAsyncDisposable
         await new ReplicaHandover(Server, _logger).RunAsync();
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
         await _listeners.DisposeAsync();
+        await _extensions.DisposeAsync();
+        _blueprint.Commands.Close();
         await Server.Jobs.EndAsync();
         if (arePeersInStep)
         {
@@ -122,6 +113,34 @@ internal sealed class Node : IAsyncDisposable
         await _keyspace.DisposeAsync();
         _data.Dispose();
         _logger.LogInformation("Stopped");
+    }
+
+    private static async Task<Node> CreateAsync(NodeBlueprint blueprint, bool repairJournal)
+    {
+        DataDirectory data = DataDirectory.Hold(blueprint.Settings.DataDirectory);
+        Listeners? listeners = null;
+        try
+        {
+            listeners = Listeners.Build(blueprint);
+            await ListenAsync(blueprint, listeners);
+            (Keyspace keyspace, ICluster cluster) = await OpenAsync(blueprint, data, repairJournal, listeners);
+            return new Node(blueprint, data, keyspace, cluster, listeners);
+        }
+        catch (Exception e)
+        {
+            if (listeners is not null)
+            {
+                await listeners.DisposeAsync();
+            }
+
+            data.Dispose();
+            if (e is StorageException or JournalException or ClusterException or IOException or SocketException)
+            {
+                throw new StartException(e.Message, e);
+            }
+
+            throw;
+        }
     }
 
     private static Keyspace OpenKeyspace(
@@ -289,6 +308,14 @@ internal sealed class Node : IAsyncDisposable
             await blueprint.Server.Keyspace.DisposeAsync();
             throw;
         }
+    }
+
+    private Task<string?> StartExtensionsAsync()
+    {
+        // The host's own commands need a connection.
+        var table = new CommandTable(_blueprint.Registry.Rows.Where(row => Server.Modules.Any(module => module.Name == row.Module)));
+        _blueprint.Commands.Open(_keyspace, table, () => _cluster.Refusal);
+        return _extensions.StartAsync(Server.Lifetime.StopRequested);
     }
 
     private void Serve()

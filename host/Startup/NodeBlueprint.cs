@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Scripts;
@@ -10,6 +11,7 @@ using Marekvs.Host.Cluster;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Following;
+using Marekvs.Host.Http;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
@@ -69,6 +71,9 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     /// <summary>Lets modules ask those of other nodes.</summary>
     public required PeerLookups Lookups { get; init; }
 
+    /// <summary>Runs commands for the modules' extensions.</summary>
+    public required NodeCommands Commands { get; init; }
+
     /// <summary>The storage provider's settings, checked.</summary>
     public ProviderSettings? StorageSettings { get; private set; }
 
@@ -80,8 +85,9 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     /// <param name="logs">Loggers for all parts.</param>
     /// <param name="time">The clock.</param>
     /// <param name="mistakes">Receives what is wrong; the blueprint is of no use then.</param>
+    /// <param name="compiledIn">The plugins that need no folder; by default those of the entry assembly.</param>
     public static NodeBlueprint Draw(
-        NodeSettings settings, ILoggerFactory logs, TimeProvider time, List<string> mistakes)
+        NodeSettings settings, ILoggerFactory logs, TimeProvider time, List<string> mistakes, IReadOnlyList<CompiledInAttribute>? compiledIn = null)
     {
         CollectorRegistry metrics = Prometheus.Metrics.NewCustomRegistry();
         var services = new ServiceCollection();
@@ -107,11 +113,15 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         services.AddSingleton<INestedCommands>(nested);
         var lookups = new PeerLookups();
         services.AddSingleton<IPeerLookups>(lookups);
+        var commands = new NodeCommands();
+        services.AddSingleton<INodeCommands>(commands);
         services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         services.AddSingleton(new StorageMeters(Prometheus.Metrics.WithCustomRegistry(metrics), time));
         var selection = new PluginSelection(
             settings.Get(SettingTable.Modules), settings.Storage.Name, settings.Cluster.Name);
-        LoadedPlugins plugins = PluginCatalog.Load(settings.PluginRoots, CompiledInAttribute.OfProgram, selection, services, mistakes);
+        LoadedPlugins plugins = PluginCatalog.Load(settings.PluginRoots, compiledIn ?? CompiledInAttribute.OfProgram, selection, services, mistakes);
+        metrics.AddBeforeCollectCallback(new ModuleMetrics(
+            [.. plugins.Extensions.OfType<IMetricSource>()], Prometheus.Metrics.WithCustomRegistry(metrics), logs.CreateLogger("modules")).Refresh);
 
         var live = new LiveSettings
         {
@@ -184,6 +194,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Following = new FollowControl(server, shared, logs.CreateLogger("replica")),
             Shared = shared,
             Lookups = lookups,
+            Commands = commands,
         };
         blueprint.Register(mistakes);
         return blueprint;
@@ -211,10 +222,17 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     {
         IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(Server);
         Directives.Apply(parameters, mistakes);
+        var providers = new ProviderVariables(Settings, mistakes);
+        var moduleSettings = new ModuleSettings(Settings, providers);
         foreach (IModule module in BuiltinModules.All(this, parameters).Concat(Plugins.Modules))
         {
             try
             {
+                if (module is IConfigurableModule configurable)
+                {
+                    configurable.Configure(moduleSettings.Of(configurable));
+                }
+
                 Registry.Register(module);
             }
 #pragma warning disable CA1031 // A module is foreign code: whatever it throws is one more mistake to report.
@@ -226,6 +244,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 #pragma warning restore CA1031
         }
 
+        mistakes.AddRange(moduleSettings.Unknown);
         mistakes.AddRange(Registry.Collisions);
         Server.Table = Registry.ToTable();
         Server.Table.Rename(Settings.Get(SettingTable.RenamedCommands), mistakes);
@@ -242,7 +261,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             mistakes.Add(conflict);
         }
 
-        var providers = new ProviderVariables(Settings, mistakes);
         StorageSettings = providers.Check(Settings.Storage, Plugins.Storage?.Settings);
         ClusterSettings = providers.Check(Settings.Cluster, Plugins.Cluster?.Settings);
         providers.ReportUnknown();

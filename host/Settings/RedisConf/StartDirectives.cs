@@ -66,6 +66,9 @@ internal sealed class StartDirectives(SettingsReader reader)
             case [("storage" or "cluster") and string kind, "settings", string name]:
                 reader.TakeGiven(kind, new GivenSetting(directive.Source, name, directive.Text));
                 return true;
+            case [string section, string module, string name] when section.Equals(ModuleSettings.Section, StringComparison.OrdinalIgnoreCase):
+                reader.TakeOfModule(new GivenSetting(directive.Source, $"{module}.{name}", directive.Text));
+                return true;
             default:
                 return TryTakeAlike(directive);
         }

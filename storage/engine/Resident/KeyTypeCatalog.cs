@@ -134,7 +134,8 @@ public sealed class KeyTypeCatalog
     internal KeyType? TypeOfOrder(byte order) => _types.Find(type => type.Order == order);
 
     private static string Describe(KeyType type, RecordKind kind) =>
-        $"{type.Name}/{type.Order}/{type.IsSingle}/{kind.Tag}/{kind.Name}/{kind.Order}/{kind.Merge is null}";
+        $"{type.Name}/{type.Order}/{type.IsSingle}/{kind.Tag}/{kind.Name}/{kind.Order}/{kind.Merge is null}" +
+        (kind.MergeVersion == 0 ? "" : $"/{kind.MergeVersion}");
 
     private static ulong HashOf(string text) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(text));
 }

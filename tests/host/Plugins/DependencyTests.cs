@@ -53,6 +53,22 @@ public sealed class DependencyTests
     }
 
     [TestMethod]
+    public void Modules_UseNoProviderContract()
+    {
+        var folders = new SourceFolders(Path.Combine(PluginRoot.Repository, "abstractions"));
+        string[] contracts = [.. typeof(IModule).Assembly.GetExportedTypes().Where(type => folders.Of(type) == "Providers").Select(type => type.FullName!)];
+        Assert.Contains("Marekvs.Abstractions.Storage.IStore", contracts);
+        foreach (string module in Directory.EnumerateFiles(Path.Combine(PluginRoot.HostPlugins, "modules"), "Marekvs.*.dll", SearchOption.AllDirectories))
+        {
+            using var image = new PEReader(File.OpenRead(module));
+            MetadataReader metadata = image.GetMetadataReader();
+            string[] used = [.. metadata.TypeReferences.Select(metadata.GetTypeReference)
+                .Select(type => $"{metadata.GetString(type.Namespace)}.{metadata.GetString(type.Name)}").Intersect(contracts)];
+            Assert.IsEmpty(used, $"{module} uses {string.Join(", ", used)}");
+        }
+    }
+
+    [TestMethod]
     public void Plugins_Folders_DoNotHoldWhatTheHostShares()
     {
         string[] shared = ["Marekvs.Abstractions.dll", "Marekvs.Storage.Engine.dll", "Marekvs.Host.dll", "Marekvs.Cluster.Coordination.dll",

@@ -24,7 +24,7 @@ public sealed class LayerTests
     /// <summary>What serves connections knows each other by way of the session and the server's context.</summary>
     private static readonly string[][] Host =
     [
-        ["RdbReading", "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
+        ["Extensions", "RdbReading", "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
         ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Replicas",
             "Sharing", "Tracking"],
         ["Backup", "Following", "Http", "Migration", "Sentinel", "WebConsole"], ["Import"], ["Startup"], [""],

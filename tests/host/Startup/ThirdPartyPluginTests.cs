@@ -29,12 +29,15 @@ public sealed class ThirdPartyPluginTests
     }
 
     [TestMethod]
-    public async Task Module_OfTheManual_IsPrintedThereAndWorks()
-    {
-        string manual = File.ReadAllText(Path.Combine(PluginRoot.Repository, "docs/modules.md"));
-        string source = File.ReadAllText(Path.Combine(PluginRoot.Repository, "tests/plugins/bags/BagsModule.cs"));
-        Assert.Contains($"```csharp\n{source}```", manual);
+    [DataRow("docs/modules.md", "deploy/packaging/template/module/src/ScoresModule.cs")]
+    [DataRow("docs/modules.md", "deploy/packaging/template/module/tests/ScoreTests.cs")]
+    [DataRow("docs/extension-points.md", "tests/plugins/visits/VisitsModule.cs")]
+    public void Example_OfTheManual_IsTheCodeThatIsTested(string page, string source) => Assert.Contains(
+        $"```csharp\n{File.ReadAllText(Path.Combine(PluginRoot.Repository, source))}```", File.ReadAllText(Path.Combine(PluginRoot.Repository, page)));
 
+    [TestMethod]
+    public async Task Module_WithAKeyType_Works()
+    {
         await using TestNode node = await TestNode.StartAsync(["bags"]);
         using RedisConnection client = node.Connect();
         Assert.AreEqual(":1\r\n", client.Run("BAG.PUT b key value"));

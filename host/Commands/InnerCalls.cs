@@ -2,7 +2,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine;
 
-namespace Marekvs.Host.Debugging;
+namespace Marekvs.Host.Commands;
 
 /// <summary>Runs commands for the node itself, one after the other. Where a connection would be parked it waits.</summary>
 internal sealed class InnerCalls(Keyspace keyspace)
