@@ -8,7 +8,7 @@ usage() {
   cat <<'TEXT'
 usage: ./dev.sh pack WHAT
 
-  nuget              the tool, the abstractions and the template for modules
+  nuget              the tool, the embedded node, and for module authors the abstractions, Marekvs.Testing and a template
   archive [SYSTEM]   the program with .NET, for this machine or for linux-x64, linux-arm64, linux-musl-x64, win-x64, osx-arm64
   deb                a Debian package for this machine
   image              an image from scratch for this machine, with buildah, podman or docker
@@ -111,9 +111,10 @@ publish=publish_usual tag=$version
 
 case "${1:-}" in
   nuget)
-    for project in host abstractions deploy/packaging/template; do
-      dotnet pack "$project" -c Release --nologo -v q -o "$dist"
+    for project in host abstractions deploy/embedded tests/testing; do
+      dotnet pack "$project" -c Release --nologo -v q -o "$dist" "${@:2}"
     done
+    dotnet pack deploy/packaging/template -c Release --nologo -v q -o "$dist"
     ;;
   archive) make_archive "${2:-$this_system}" ;;
   deb) make_deb ;;

@@ -160,9 +160,11 @@ try_nuget() {
   try_node tools/marekvs
   dotnet new install "$dist/Marekvs.Templates.$version.nupkg" --debug:custom-hive "$PWD/hive" >/dev/null
   dotnet new marekvs-module -n Baskets --debug:custom-hive "$PWD/hive"
-  PATH=$PWD/tools:$PATH
   cd Baskets
+
+  # Its tests use Marekvs.Testing and the embedded node. Then the tool loads the module that they have built.
   dotnet test -p:RestoreAdditionalProjectSources="$dist" -p:RestorePackagesPath="$work/packages"
+  expect 'is fine' "$(MAREKVS_MORE_PLUGINS=$PWD/plugins MAREKVS_MODULES=keys,scores ../tools/marekvs --check-config)"
 }
 
 (($# > 0)) || set -- nuget archive deb image native native-image
