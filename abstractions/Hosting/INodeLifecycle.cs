@@ -4,8 +4,8 @@ namespace Marekvs.Abstractions.Hosting;
 /// module's assembly exports.</summary>
 public interface INodeLifecycle
 {
-    /// <summary>Called once the data is open, in the order of the configured modules. A node of a cluster may still be catching up.
-    /// An exception stops the node.</summary>
+    /// <summary>Called once the data is open and before clients are served, in the order of the configured modules. A node of a
+    /// cluster may still be catching up. An exception stops the node.</summary>
     /// <param name="stopping">Cancelled when the node is asked to stop.</param>
     Task StartAsync(CancellationToken stopping);
 

@@ -30,9 +30,6 @@ internal sealed class Listeners : IAsyncDisposable
 
     public NodePorts Ports { get; }
 
-    /// <summary>Null on a standalone node.</summary>
-    public CallRouter? Router => _dispatcher.Router;
-
     /// <summary>Null where the node does not answer as one.</summary>
     public SentinelService? Sentinel { get; }
 

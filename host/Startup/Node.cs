@@ -27,17 +27,19 @@ internal sealed class Node : IAsyncDisposable
     private readonly DataDirectory _data;
     private readonly Keyspace _keyspace;
     private readonly ICluster _cluster;
+    private readonly CallRouter? _router;
     private readonly Listeners _listeners;
     private readonly ILogger _logger;
     private readonly RunningExtensions _extensions;
 
     private Node(
-        NodeBlueprint blueprint, DataDirectory data, Keyspace keyspace, ICluster cluster, Listeners listeners)
+        NodeBlueprint blueprint, DataDirectory data, Keyspace keyspace, ICluster cluster, CallRouter? router, Listeners listeners)
     {
         _blueprint = blueprint;
         _data = data;
         _keyspace = keyspace;
         _cluster = cluster;
+        _router = router;
         _listeners = listeners;
         _logger = blueprint.Logs.CreateLogger("Marekvs");
         _extensions = new RunningExtensions(blueprint.Plugins.Extensions, Server.Time, blueprint.Logs.CreateLogger("modules"));
@@ -109,7 +111,7 @@ internal sealed class Node : IAsyncDisposable
         _blueprint.Sampler.Dispose();
         _blueprint.Shared.Dispose();
         await _cluster.DisposeAsync();
-        _listeners.Router?.Dispose();
+        _router?.Dispose();
         await _keyspace.DisposeAsync();
         _data.Dispose();
         _logger.LogInformation("Stopped");
@@ -123,8 +125,8 @@ internal sealed class Node : IAsyncDisposable
         {
             listeners = Listeners.Build(blueprint);
             await ListenAsync(blueprint, listeners);
-            (Keyspace keyspace, ICluster cluster) = await OpenAsync(blueprint, data, repairJournal, listeners);
-            return new Node(blueprint, data, keyspace, cluster, listeners);
+            (Keyspace keyspace, ICluster cluster, CallRouter? router) = await OpenAsync(blueprint, data, repairJournal);
+            return new Node(blueprint, data, keyspace, cluster, router, listeners);
         }
         catch (Exception e)
         {
@@ -230,9 +232,9 @@ internal sealed class Node : IAsyncDisposable
             "Opening the data in {Directory}; clients get LOADING meanwhile", blueprint.Settings.DataDirectory);
     }
 
-    /// <summary>Opens data and cluster, and lets the connections that are there reach them.</summary>
-    private static async Task<(Keyspace Keyspace, ICluster Cluster)> OpenAsync(
-        NodeBlueprint blueprint, DataDirectory data, bool repairJournal, Listeners listeners)
+    /// <summary>Opens data and cluster; clients still get LOADING.</summary>
+    private static async Task<(Keyspace Keyspace, ICluster Cluster, CallRouter? Router)> OpenAsync(
+        NodeBlueprint blueprint, DataDirectory data, bool repairJournal)
     {
         NodeSettings settings = blueprint.Settings;
         var dump = InheritedDump.Find(blueprint.Server);
@@ -276,16 +278,7 @@ internal sealed class Node : IAsyncDisposable
             await InheritAsync(blueprint, dump);
         }
 
-        listeners.Open(blueprint, calls);
-        blueprint.Following.Begin();
-        cluster.OnChange(() =>
-        {
-            blueprint.Server.FollowCluster();
-            listeners.Sentinel?.View.Follow();
-        });
-        blueprint.Server.FollowCluster();
-        blueprint.Sampler.Start();
-        return (keyspace, cluster);
+        return (keyspace, cluster, calls);
     }
 
     private static async Task RewriteMovedKeysAsync(NodeBlueprint blueprint, DataDirectory data)
@@ -318,8 +311,18 @@ internal sealed class Node : IAsyncDisposable
         return _extensions.StartAsync(Server.Lifetime.StopRequested);
     }
 
+    /// <summary>Lets the connections that are there reach the data.</summary>
     private void Serve()
     {
+        _listeners.Open(_blueprint, _router);
+        _blueprint.Following.Begin();
+        _cluster.OnChange(() =>
+        {
+            Server.FollowCluster();
+            _listeners.Sentinel?.View.Follow();
+        });
+        Server.FollowCluster();
+        _blueprint.Sampler.Start();
         _cluster.Announce(Server.AnnouncedPort, _listeners.Ports.Http.Port);
         Server.Lifetime.BeginServing();
         _listeners.Sentinel?.View.Follow();

@@ -1,3 +1,6 @@
+using System.Net.Sockets;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Modules;
 using Marekvs.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -107,6 +110,24 @@ public sealed class MarekvsServerTests
     }
 
     [TestMethod]
+    public async Task Clients_GetLoading_UntilTheStartHooksHaveEnded()
+    {
+        using var directory = new TemporaryDirectory();
+        string path = directory.Combine("socket");
+        Task<MarekvsServer> starting = MarekvsServer.StartAsync(new MarekvsOptions { Settings = { ["unixsocket"] = path } }.AddModule<SlowStart>("slow"));
+        await SlowStart.Entered.Task.WaitAsync(Eventually.Patience);
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
+        using var client = new RedisConnection(new NetworkStream(socket));
+        string early = client.Run("GET key");
+
+        SlowStart.Released.SetResult();
+        await using MarekvsServer server = await starting;
+        Assert.StartsWith("-LOADING", early);
+        Assert.AreEqual("$-1\r\n", client.Run("GET key"));
+    }
+
+    [TestMethod]
     public async Task HostedService_RunsWithTheHost()
     {
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
@@ -123,5 +144,26 @@ public sealed class MarekvsServerTests
 
         await host.StopAsync();
         Assert.IsTrue(server.Stopped.IsCompletedSuccessfully);
+    }
+
+    public sealed class SlowStart : IModule, INodeLifecycle
+    {
+        public static TaskCompletionSource Entered { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public static TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public string Name => "slow";
+
+        public void Register(IModuleRegistry registry)
+        {
+        }
+
+        public Task StartAsync(CancellationToken stopping)
+        {
+            Entered.SetResult();
+            return Released.Task;
+        }
+
+        public Task StopAsync() => Task.CompletedTask;
     }
 }
