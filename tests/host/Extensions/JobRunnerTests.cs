@@ -17,7 +17,8 @@ public sealed class JobRunnerTests
         {
             stop.Cancel();
             return true;
-        }));
+        }
+        ));
 
         await JobRunner.RunAsync(job, time, logger, stop.Token).WaitAsync(Eventually.Patience);
 
