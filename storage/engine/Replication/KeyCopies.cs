@@ -191,7 +191,7 @@ internal sealed class KeyCopies(
         data.IsAskedByPeer = true;
         if (data.Unswept.HasIn(query.Space))
         {
-            var swept = new TaskCompletionSource<KeyListing?>();
+            var swept = new TaskCompletionSource<KeyListing?>(TaskCreationOptions.RunContinuationsAsynchronously);
             _ = ListAfterSweepAsync(query, swept, arrived);
             return swept.Task;
         }
@@ -202,7 +202,7 @@ internal sealed class KeyCopies(
             return Task.FromResult<KeyListing?>(listing.Count());
         }
 
-        var listed = new TaskCompletionSource<KeyListing?>();
+        var listed = new TaskCompletionSource<KeyListing?>(TaskCreationOptions.RunContinuationsAsynchronously);
         reader.Ask(() => listed.SetResult(listing.List()), () =>
         {
             listed.TrySetResult(null);
@@ -276,7 +276,7 @@ internal sealed class KeyCopies(
             }
         }
 
-        var trimmed = new TaskCompletionSource<bool>();
+        var trimmed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         reader.Ask(() => trimmed.SetResult(TryTrim(key, isWanted, new CallEffects(data, tombstones))), () =>
         {
             trimmed.TrySetResult(false);

@@ -100,12 +100,12 @@ internal sealed class ColdReader : IDisposable
     /// <param name="bytesMax">About how much to read.</param>
     /// <param name="done">Called when that has been done, or has failed.</param>
     public Task ReadAhead(KeyEntry entry, byte[] from, int bytesMax, Action done) =>
-        ReadAhead(() => _elements.ReadAhead(entry, from, bytesMax), done);
+        ReadAhead(() => _elements.ReadAhead(entry, from, bytesMax), done, TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Brings in keys that calls will probably miss, as far as the store may have them. Nothing keeps them.</summary>
     /// <returns>Completes on the thread that has read them, whatever came of it.</returns>
     public Task ReadAhead(IEnumerable<byte[]> names) =>
-        ReadAhead(() => _prefetcher.Load([.. names.Select(Identify)], mayEvict: true), done: null);
+        ReadAhead(() => _prefetcher.Load([.. names.Select(Identify)], mayEvict: true), done: null, TaskCreationOptions.None);
 
     /// <summary>Opens a stream over elements of a paged collection; the lock of its key is held.</summary>
     /// <param name="entry">The key.</param>
@@ -392,9 +392,9 @@ internal sealed class ColdReader : IDisposable
         }
     }
 
-    private Task ReadAhead(Action read, Action? done)
+    private Task ReadAhead(Action read, Action? done, TaskCreationOptions options)
     {
-        var ended = new TaskCompletionSource();
+        var ended = new TaskCompletionSource(options);
         Ask(read, () =>
         {
             ended.SetResult();

@@ -298,6 +298,51 @@ public sealed class KeyCopiesTests
         Assert.IsInRange(10, 50, await ReadAheadAsync(Sites.Of(sites.A).Copies, "bag", store));
     }
 
+    /// <summary>A caller that disposed the keyspace on such a thread would wait for that thread, and so for itself.</summary>
+    [TestMethod]
+    [DataRow("list")]
+    [DataRow("read ahead")]
+    [DataRow("trim")]
+    public async Task BackgroundRead_DoesNotResumeItsCaller_OnTheReaderThread(string read)
+    {
+        await using var sites = new Sites(1, new RunnerSettings(ResidentElementsMax: 10));
+        for (int i = 0; i < 100; i++)
+        {
+            sites.A.Run($"BAG.PUT bag n{i} 1");
+        }
+
+        await sites.A.Keyspace.ReloadAsync();
+        (IKeyCopies copies, KeyName key) = (Sites.Of(sites.A).Copies, Named("bag"));
+        var arrival = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using KeptKey kept = copies.Keep(key.Partition, key.Name, arrival.SetResult);
+        await arrival.Task;
+
+        // The read cannot end before the continuation is attached.
+        using var attached = new ManualResetEventSlim();
+        Thread? reader = null;
+        bool hold()
+        {
+            reader = Thread.CurrentThread;
+            attached.Wait();
+            return false;
+        }
+
+        ((SortedStore)sites.A.Store).AfterScanOpened = () => hold();
+        Task pending = read switch
+        {
+            "list" => copies.ListAsync(new KeyQuery(Space: 0, PartitionSet.All, From: 0, Limit: 100, [(byte)'*']), static () => { }),
+            "trim" => copies.TrimAsync(key, hold, static () => { }),
+            _ => copies.ReadAhead(key.Partition, key.Name, from: [], bytesMax: 1000, static () => { }),
+        };
+        Task<Thread> resumed = pending.ContinueWith(
+            static _ => Thread.CurrentThread, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        attached.Set();
+
+        Thread caller = await resumed;
+        Assert.IsNotNull(reader);
+        Assert.AreNotSame(reader, caller);
+    }
+
     /// <summary>Reads the beginning of a key that is on disk.</summary>
     /// <returns>How many rows were read after the key itself was here.</returns>
     private static async Task<long> ReadAheadAsync(IKeyCopies copies, string name, SortedStore store)
