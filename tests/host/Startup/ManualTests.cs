@@ -7,6 +7,8 @@ namespace Marekvs.Host.Tests.Startup;
 [TestClass]
 public sealed partial class ManualTests
 {
+    private static readonly string[] TestFolders = ["tests", "deploy/packaging/template"];
+
     private static readonly string[] Pages =
         [.. new[] { "", "docs", "tests" }.SelectMany(folder => Directory.GetFiles(Path.Combine(PluginRoot.Repository, folder), "*.md"))];
 
@@ -23,7 +25,8 @@ public sealed partial class ManualTests
     public void TestClasses_ThatPagesName_Exist()
     {
         string[] named = [.. Pages.SelectMany(page => TestClass().Matches(File.ReadAllText(page))).Select(name => name.Value)];
-        string[] files = Directory.GetFiles(Path.Combine(PluginRoot.Repository, "tests"), "*Tests.cs", SearchOption.AllDirectories);
+        IEnumerable<string> files = TestFolders.SelectMany(
+            folder => Directory.GetFiles(Path.Combine(PluginRoot.Repository, folder), "*Tests.cs", SearchOption.AllDirectories));
 
         Assert.IsNotEmpty(named);
         Assert.AreEqual("", string.Join(' ', named.Except(files.Select(Path.GetFileNameWithoutExtension))));
