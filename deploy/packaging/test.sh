@@ -10,6 +10,9 @@ emulator=()
 trap '[[ -z $node ]] || kill -9 "$node" || true; rm -rf "$work"' EXIT
 chmod 755 "$work"
 cd "$work"
+
+# A node refuses to start with variables that it does not know, such as those of the other tests.
+unset "${!MAREKVS_TEST_@}"
 export MAREKVS_RESP_ADDR=127.0.0.1:0 MAREKVS_HTTP_ADDR=127.0.0.1:0 MAREKVS_SEGMENT=1mb
 
 fail() {
