@@ -58,6 +58,24 @@ public sealed class SlicedElementTests
         AssertSameData(plain, sliced);
     }
 
+    /// <summary>These commands look for the ends of the stream once per entry, while the entries that they have removed are still stored.</summary>
+    [TestMethod]
+    [DataRow("XDEL a", false)]
+    [DataRow("XDEL a", true)]
+    [DataRow("XDELEX a IDS 100", false)]
+    [DataRow("XDELEX a IDS 100", true)]
+    public async Task Removal_InSlices_ReadsALinearNumberOfRows(string command, bool newestFirst)
+    {
+        await using KeyspaceRunner node = await OpenAsync(Small with { RunsInline = false }, Stream);
+        var store = (SortedStore)node.Store;
+        long before = store.RowsRead;
+
+        node.Run($"{command} {string.Join(' ', Enumerable.Range(0, Count).Select(i => $"1-{(newestFirst ? Count - 1 - i : i)}"))}");
+
+        Assert.AreEqual(":0\r\n", node.Run("XLEN a"));
+        Assert.IsLessThan(50 * Count, store.RowsRead - before);
+    }
+
     [TestMethod]
     [DataRow("HSET a %,@")]
     [DataRow("HDEL a 1 2 3 4 5 6 7 8 9 10 11 12")]

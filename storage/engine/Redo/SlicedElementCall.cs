@@ -57,7 +57,10 @@ internal sealed class SlicedElementCall(SliceServices services, SliceRunner slic
     public override ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse)
     {
         ElementCursor walk = base.Scan(key, kind, from, reverse);
-        return Find(key, kind) is { } overlay ? new RemainingCursor(walk, overlay) : walk;
+        SlicedKey handle = HandleOf(key);
+        return Find(key, kind) is { } overlay
+            ? new RemainingCursor(walk, overlay, reverse, next => Walk(handle, kind, live => live.Scan(kind, next, reverse), reverse))
+            : walk;
     }
 
     public override bool Put(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
@@ -121,6 +124,12 @@ internal sealed class SlicedElementCall(SliceServices services, SliceRunner slic
             _keys[HandleOf(key).Name][kind] = overlay = new Overlay();
         }
 
+        if (!change.IsRemoved && overlay.IsRemoved(element))
+        {
+            overlay.ForwardRuns.Clear();
+            overlay.ReverseRuns.Clear();
+        }
+
         overlay.Changes[element.ToArray()] = change;
         overlay.Added += added;
     }
@@ -136,10 +145,19 @@ internal sealed class SlicedElementCall(SliceServices services, SliceRunner slic
     {
         public Dictionary<byte[], Change> Changes { get; } = new(Abstractions.BytesComparer.Instance);
 
+        /// <summary>From a removed element to a later one, with only removed elements between them.</summary>
+        public Dictionary<byte[], byte[]> ForwardRuns { get; } = new(Abstractions.BytesComparer.Instance);
+
+        public Dictionary<byte[], byte[]> ReverseRuns { get; } = new(Abstractions.BytesComparer.Instance);
+
         public long Added { get; set; }
+
+        public bool IsRemoved(ReadOnlySpan<byte> element) => Changes.GetValueOrDefault(element.ToArray()) is { IsRemoved: true };
     }
 
-    private sealed class RemainingCursor(ElementCursor walk, Overlay overlay) : ElementCursor
+    /// <summary>Hides the removed elements, which are still stored. It seeks over the runs of them that earlier walks have passed, or a
+    /// handler that walks once per removal would read a quadratic number of rows.</summary>
+    private sealed class RemainingCursor(ElementCursor walk, Overlay overlay, bool reverse, Func<byte[], ElementCursor> seek) : ElementCursor
     {
         public override ReadOnlySpan<byte> Element => walk.Element;
 
@@ -149,15 +167,26 @@ internal sealed class SlicedElementCall(SliceServices services, SliceRunner slic
 
         public override bool MoveNext()
         {
-            while (walk.MoveNext())
+            Dictionary<byte[], byte[]> runs = reverse ? overlay.ReverseRuns : overlay.ForwardRuns;
+            List<byte[]> passed = [];
+            bool hasNext;
+            while ((hasNext = walk.MoveNext()) && overlay.IsRemoved(walk.Element))
             {
-                if (overlay.Changes.GetValueOrDefault(walk.Element.ToArray()) is not { IsRemoved: true })
+                passed.Add(walk.Element.ToArray());
+
+                // An empty name would restart the walk.
+                if (runs.GetValueOrDefault(passed[^1]) is [_, ..] end)
                 {
-                    return true;
+                    walk = seek(end);
                 }
             }
 
-            return false;
+            for (int i = 0; i < passed.Count - 1; i++)
+            {
+                runs[passed[i]] = passed[^1];
+            }
+
+            return hasNext;
         }
     }
 }

@@ -99,12 +99,12 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
     public override ElementCursor Scan(Key key, RecordKind kind, ReadOnlySpan<byte> from, bool reverse)
     {
         byte[] first = from.ToArray();
-        return Walk(key, kind, live => live.Scan(kind, first, reverse), reverse);
+        return Walk(HandleOf(key), kind, live => live.Scan(kind, first, reverse), reverse);
     }
 
-    public override ElementCursor ScanFrom(Key key, RecordKind kind, ulong position) => Walk(key, kind, live => live.ScanFrom(kind, position));
+    public override ElementCursor ScanFrom(Key key, RecordKind kind, ulong position) => Walk(HandleOf(key), kind, live => live.ScanFrom(kind, position));
 
-    public override ElementCursor ScanAt(Key key, RecordKind kind, long index) => Walk(key, kind, live => live.ScanAt(kind, index));
+    public override ElementCursor ScanAt(Key key, RecordKind kind, long index) => Walk(HandleOf(key), kind, live => live.ScanAt(kind, index));
 
     public override ElementCursor? Draw(Key key, RecordKind kind) =>
         CountOf(key, kind) is > 0 and long count && ScanAt(key, kind, random.NextInt64(count)) is var walk && walk.MoveNext() ? walk : null;
@@ -137,11 +137,8 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
         return result;
     }
 
-    private ElementCursor Walk(Key key, RecordKind kind, Func<Key, ElementCursor> start, bool reverse = false)
-    {
-        SlicedKey handle = HandleOf(key);
-        return handle.Type is not null ? new SlicedCursor(work => Run(handle, work), kind, start, reverse, Services.SliceBytes) : NoElements.Cursor;
-    }
+    protected ElementCursor Walk(SlicedKey key, RecordKind kind, Func<Key, ElementCursor> start, bool reverse = false) =>
+        key.Type is not null ? new SlicedCursor(work => Run(key, work), kind, start, reverse, Services.SliceBytes) : NoElements.Cursor;
 
     private void Run(SlicedKey key, SliceWork work)
     {
