@@ -32,7 +32,7 @@ internal sealed class DigestScrub(
     private const int ChunkBytes = 32 * 1024;
     private const int AttemptsMax = 3;
 
-    /// <summary>Keys that are summed up at once, under the lock, when a partition changes all the time.</summary>
+    /// <summary>The elements of a collection, or the keys of a partition that changes all the time, that are summed up under one lock hold.</summary>
     private const int AtOnceMax = 1024;
 
     /// <summary>One look into the store may take long, as beside a large value. The rest of the upkeep waits meanwhile,
@@ -207,9 +207,9 @@ internal sealed class DigestScrub(
                 entry = reader.Bring(key.Partition, key.Name, supplies);
             }
 
-            if (entry?.Elements is { IsPaged: true })
+            if (entry?.Elements is { } large && IsLarge(large))
             {
-                foreach (int looked in CheckPaged(shard, entry))
+                foreach (int looked in CheckInSteps(shard, entry))
                 {
                     yield return looked;
                 }
@@ -227,18 +227,22 @@ internal sealed class DigestScrub(
     {
         lock (shard.Lock)
         {
-            if (entry.Elements is { IsPaged: false })
+            int looked = 0;
+            if (entry.Elements is { } elements && !IsLarge(elements))
             {
                 PutRight(shard, entry, _digests.SumOf(entry));
+                looked = elements.Tree.Count;
             }
 
             BucketOf(sums, entry) ^= _digests.Of(entry);
-            return entry.Elements is { IsPaged: false } elements ? elements.Tree.Count : 0;
+            return looked;
         }
     }
 
-    /// <summary>Checks a collection larger than memory, some records at a time.</summary>
-    private IEnumerable<int> CheckPaged(Shard shard, KeyEntry entry)
+    private static bool IsLarge(Collection elements) => elements.IsPaged || elements.Tree.Count > AtOnceMax;
+
+    /// <summary>Checks a large collection, some records at a time.</summary>
+    private IEnumerable<int> CheckInSteps(Shard shard, KeyEntry entry)
     {
         long revision = entry.Version;
         ulong sum = 0;

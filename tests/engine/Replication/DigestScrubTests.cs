@@ -72,6 +72,32 @@ public sealed class DigestScrubTests
         CollectionAssert.AreEqual(right, Digest(runner, partition));
     }
 
+    /// <summary>The lock shard is held for one step.</summary>
+    [TestMethod]
+    [DataRow(0)]
+    [DataRow(42)]
+    public async Task LargeCollection_InMemory_IsCheckedInSteps(int error)
+    {
+        const int Elements = 4000;
+        await using var runner = new KeyspaceRunner(new RunnerSettings(ScrubRecordsPerSecond: 1000), new SortedStore(), new BagModule());
+        Fill(runner, "bag", Elements);
+        Collection elements = Entry(runner, "bag").Elements!;
+        ulong right = elements.DigestSum;
+        elements.DigestSum ^= (ulong)error;
+
+        for (int tick = 0; tick < Elements && runner.Keyspace.Statistics.ScrubRounds == 0; tick++)
+        {
+            long before = runner.Keyspace.Statistics.ScrubbedRecords;
+            runner.Advance(100);
+            await runner.Keyspace.TickAsync();
+            Assert.IsLessThan(Elements / 4, runner.Keyspace.Statistics.ScrubbedRecords - before);
+        }
+
+        Assert.IsFalse(elements.IsPaged);
+        Assert.IsGreaterThan(Elements, runner.Keyspace.Statistics.ScrubbedRecords);
+        Assert.AreEqual((right, error != 0), (elements.DigestSum, runner.Keyspace.Statistics.DigestMismatches > 0));
+    }
+
     [TestMethod]
     [DataRow("k")]
     [DataRow("bag")]
