@@ -35,7 +35,9 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new(initialState: false, spinCount: 0);
     private readonly List<(KeyEntry Entry, byte[] Suffix)> _emptied = [];
-    private readonly ProcessMemory _process = new();
+
+    // Survivors would otherwise pile up in generation 1, and be promoted in one long pause.
+    private readonly ProcessMemory _process = new() { YoungGeneration = 1 };
     private Task? _thread;
     private bool _hasBegun;
 
