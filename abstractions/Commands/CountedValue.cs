@@ -77,8 +77,13 @@ public static class CountedValue
     /// <param name="value">What the keyspace holds.</param>
     /// <param name="number">The number.</param>
     /// <returns>False when it is no number.</returns>
-    public static bool TryReadNumber(in ElementValue value, out CounterSum number) =>
-        value.HasCounter ? TryTotal(value, out number) : CounterNumber.TryParse(value.Payload, out number);
+    public static bool TryReadNumber(in ElementValue value, out CounterSum number)
+    {
+        number = default;
+        return value.HasCounter
+            ? TryTotal(value, out number)
+            : value.Payload.Length <= RedisNumber.DoubleBytesMax && CounterNumber.TryParse(value.Payload, out number);
+    }
 
     /// <summary>Base and increments together.</summary>
     /// <returns>False when the payload is no number: the increments are masked then.</returns>

@@ -18,7 +18,7 @@ public static class RedisNumber
     internal const double IntegerMax = long.MaxValue / 2;
 
     /// <summary>Redis's own bound for a number with a fraction.</summary>
-    private const int DoubleBytesMax = 5 * 1024;
+    internal const int DoubleBytesMax = 5 * 1024;
 
     private const int PlainZerosMax = 7;
     private const int PlainExponentMax = 4;

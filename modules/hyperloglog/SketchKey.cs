@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -12,6 +13,8 @@ namespace Marekvs.Modules.HyperLogLogs;
 /// </summary>
 internal readonly ref struct SketchKey
 {
+    private const int HeaderBytes = HyperLogLog.CountAt + sizeof(long);
+
     private readonly Key _key;
     private readonly RecordKind _kind;
 
@@ -56,8 +59,8 @@ internal readonly ref struct SketchKey
         }
 
         HyperLogLogView sketch = default;
-        bool exists = key.TryGet(strings.Kind, default, out ElementValue value);
-        if (exists && (value.HasCounter || !HyperLogLogView.TryOpen(value.Payload, out sketch)))
+        bool exists = key.Exists;
+        if (exists && !TryRead(key, strings.Kind, out sketch))
         {
             error = Reply.Error("WRONGTYPE Key is not a valid HyperLogLog string value."u8);
             return false;
@@ -88,6 +91,18 @@ internal readonly ref struct SketchKey
         sketch.MarkStale();
         Write(sketch);
         call.Keyspace.Notify(KeyspaceEvents.String, "pfadd", _key.Name);
+    }
+
+    /// <summary>A string that is longer than a dense sketch is loaded only if it has the header of a sparse one.</summary>
+    private static bool TryRead(Key key, RecordKind kind, out HyperLogLogView sketch)
+    {
+        sketch = default;
+        if (key.PagedLength(kind) > Limits.LoadedValueBytesMax && !HyperLogLogView.TryOpen(key.ReadPart(kind, 0, HeaderBytes), out _))
+        {
+            return false;
+        }
+
+        return key.TryGet(kind, default, out ElementValue value) && !value.HasCounter && HyperLogLogView.TryOpen(value.Payload, out sketch);
     }
 
     private static KeyType? StringsOf(KeyspaceCall keyspace)

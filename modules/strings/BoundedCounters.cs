@@ -162,6 +162,12 @@ internal static class BoundedCounters
     {
         current = default;
         error = default;
+        if (StringRecord.IsPaged(key))
+        {
+            error = Reply.Error(isFloat ? RespErrors.NotFloat : RespErrors.NotInteger);
+            return false;
+        }
+
         if (!key.TryGet(StringRecord.Kind, default, out ElementValue value))
         {
             error = key.Exists ? Reply.WrongType : default;

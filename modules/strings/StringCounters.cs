@@ -33,6 +33,11 @@ internal static class StringCounters
     internal static Reply IncrementByFloat(in CommandCall call)
     {
         Key key = call.Open(call.Args[1]);
+        if (StringRecord.IsPaged(key))
+        {
+            return Reply.Error(RespErrors.NotFloat);
+        }
+
         CounterSum current = default;
         bool found = key.TryGet(StringRecord.Kind, default, out ElementValue value);
         if (!found && key.Exists)
@@ -62,6 +67,11 @@ internal static class StringCounters
     private static Reply Add(in CommandCall call, long amount)
     {
         Key key = call.Open(call.Args[1]);
+        if (StringRecord.IsPaged(key))
+        {
+            return Reply.Error(RespErrors.NotInteger);
+        }
+
         long current = 0;
         if (key.TryGet(StringRecord.Kind, default, out ElementValue value))
         {

@@ -46,6 +46,9 @@ internal static class StringRecord
         return isString ? CountedValue.Read(value, scratch) : default;
     }
 
+    /// <summary>Whether a string is paged. It is then too long to be a number, and need not be loaded to find that out.</summary>
+    internal static bool IsPaged(Key key) => key.PagedLength(Kind) > 0;
+
     /// <summary>Writes a string in the place of a key of any type.</summary>
     internal static void Replace(in CommandCall call, Key key, ReadOnlySpan<byte> text, PutOptions options)
     {

@@ -29,7 +29,6 @@ public sealed class CommandMemoryTests
     private static readonly Dictionary<string, string> KnownOffenders = new()
     {
         // These commands load a string whole.
-        ["INCR huge"] = "large",
         ["COPY huge copy"] = "large",
 
         // A script or transaction holds all that it changes.
