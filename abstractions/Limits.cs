@@ -58,6 +58,9 @@ public static class Limits
     /// <summary>The same in a cluster.</summary>
     public const int LargeKeyBytesInCluster = 32 * 1024 * 1024;
 
+    /// <summary>A longer value is written in the RDB format page by page, without being loaded.</summary>
+    public const int DumpedWholeBytesMax = 256 * 1024;
+
     /// <summary>Elements from which a trim runs in slices if it cannot write a range tombstone.</summary>
     public const int SlicedTrimElementsMin = 4096;
 

@@ -83,10 +83,24 @@ public static class Lzf
             return null;
         }
 
+        byte[] packed = new byte[room];
+        return TryPack(text, packed, out length) ? packed : null;
+    }
+
+    /// <summary>Packs a part of a string. The packed parts, one after the other, are the packed string.</summary>
+    /// <param name="part">The bytes.</param>
+    /// <param name="buffer">Twice as long, which is enough for bytes that cannot be compressed.</param>
+    internal static ReadOnlySpan<byte> PackPart(ReadOnlySpan<byte> part, Span<byte> buffer)
+    {
+        Invariant.That(TryPack(part, buffer, out int length), "packing at most doubles the length");
+        return buffer[..length];
+    }
+
+    private static bool TryPack(ReadOnlySpan<byte> text, Span<byte> packed, out int length)
+    {
         int bits = Math.Clamp(32 - int.LeadingZeroCount(text.Length), 6, TableBitsMax);
         int[] seen = ArrayPool<int>.Shared.Rent(1 << bits);
         seen.AsSpan(0, 1 << bits).Clear();
-        byte[] packed = new byte[room];
         var writer = new Writer(packed);
         int literalFrom = 0;
         int at = 0;
@@ -113,7 +127,7 @@ public static class Lzf
         writer.Literals(text[literalFrom..]);
         ArrayPool<int>.Shared.Return(seen);
         length = writer.Length;
-        return writer.IsFull ? null : packed;
+        return !writer.IsFull;
     }
 
     private static Span<byte> Room(byte[] text, int at, int count) => count <= text.Length - at

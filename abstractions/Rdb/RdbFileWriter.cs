@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Abstractions.Rdb;
 
-/// <summary>Writes an RDB file, as <see cref="RdbOpcode"/> draws it. No more of it is held than a part, or one string.
+/// <summary>Writes an RDB file, as <see cref="RdbOpcode"/> draws it. No more of it is held than a part, or one element.
 /// </summary>
 /// <remarks>The version stands first, before anybody knows which encodings the data will need. It is that of Redis 7.0:
 /// later versions go by the type of each value, so every Redis loads the file that knows all that is in it.</remarks>

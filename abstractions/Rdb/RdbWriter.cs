@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Abstractions.Rdb;
 
@@ -123,11 +124,52 @@ public sealed class RdbWriter
         }
     }
 
+    /// <summary>Writes a key's value as a string, page by page. It is read twice, because the packed length comes first.</summary>
+    /// <param name="key">The key. The result is the same whether its value is in memory or not.</param>
+    /// <param name="kind">The record kind of a single-record type.</param>
+    /// <param name="length">The length of the value.</param>
+    public void WriteLongString(Key key, RecordKind kind, int length)
+    {
+        byte[] buffer = new byte[2 * Limits.ValuePageBytes];
+        int packedLength = 0;
+        for (int offset = 0; offset < length; offset += Limits.ValuePageBytes)
+        {
+            if (PageAt(key, kind, offset, length) is not { IsEmpty: false } page)
+            {
+                // It has to be loaded, and the call runs again.
+                return;
+            }
+
+            packedLength += Lzf.PackPart(page, buffer).Length;
+        }
+
+        bool isPacked = packedLength < length;
+        if (isPacked)
+        {
+            _bytes.WriteByte(0xC3);
+            WriteLength((ulong)packedLength);
+        }
+
+        WriteLength((ulong)length);
+        for (int offset = 0; offset < length; offset += Limits.ValuePageBytes)
+        {
+            ReadOnlySpan<byte> page = PageAt(key, kind, offset, length);
+            WriteBytes(isPacked ? Lzf.PackPart(page, buffer) : page);
+        }
+    }
+
     /// <summary>Hands on what was written of a file.</summary>
     internal void Drain()
     {
         Sink!(_bytes.Written);
         _bytes.Clear();
+    }
+
+    /// <summary>Asks for the rest of the value, so that a miss reads ahead.</summary>
+    private static ReadOnlySpan<byte> PageAt(Key key, RecordKind kind, int offset, int length)
+    {
+        ReadOnlySpan<byte> rest = key.ReadPart(kind, offset, length);
+        return rest[..Math.Min(rest.Length, Limits.ValuePageBytes)];
     }
 
     private void DrainPart()

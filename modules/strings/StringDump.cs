@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
@@ -9,10 +10,16 @@ internal static class StringDump
 {
     internal static void Write(Key key, RdbWriter writer)
     {
-        Span<byte> scratch = stackalloc byte[CountedValue.ScratchBytes];
-        key.TryGet(StringRecord.Kind, default, out ElementValue value);
+        var text = StringView.Of(key, stackalloc byte[CountedValue.ScratchBytes], out _);
         writer.BeginValue(RdbValueType.String);
-        writer.WriteString(CountedValue.Read(value, scratch));
+        if (text.Length > Limits.DumpedWholeBytesMax)
+        {
+            writer.WriteLongString(key, StringRecord.Kind, text.Length);
+        }
+        else
+        {
+            writer.WriteString(text.Whole());
+        }
     }
 
     internal static void Read(byte valueType, ref RdbReader reader, Key key) =>

@@ -163,11 +163,11 @@ public sealed class PagedValueTests : IAsyncDisposable
             writer.End();
         }
 
-        foreach (string value in (string[])["!" + Large[1..], new string('\0', 200_000) + "end"])
+        foreach ((string name, string value) in ((string, string)[])[("k", "!" + Large[1..]), ("sparse", new string('\0', 200_000) + "end")])
         {
-            var expected = new RdbWriter();
-            expected.WriteString(Encoding.ASCII.GetBytes(value));
-            Assert.IsGreaterThan(0, file.ToArray().AsSpan().IndexOf(expected.Written));
+            byte[] start = [RdbValueType.String, (byte)name.Length, .. Encoding.ASCII.GetBytes(name)];
+            var reader = new RdbReader(file.ToArray().AsSpan(file.ToArray().AsSpan().IndexOf(start) + start.Length));
+            Assert.IsTrue(reader.ReadString().SequenceEqual(Encoding.ASCII.GetBytes(value)), name);
         }
 
         using ReplicationBacklog.Cursor cursor = backlog.Open(from: null)!;

@@ -72,7 +72,7 @@ public sealed class KeyspaceSnapshot : IDisposable
         {
             CountRow(file, cancellation);
             HeadRow head = ReadHead();
-            RecordState value = head.PagedValues.IsEmpty ? ValueOf(head) : _pagedValues!.Read(_heads.Key, head);
+            RecordState value = head.PagedValues.IsEmpty ? ValueOf(head) : _pagedValues!.Open(_heads.Key, head, openScratch);
             if (head.ObjectId == 0)
             {
                 Begin(call, StorageKeys.NameIn(_heads.Key).ToArray(), head, value);
@@ -83,7 +83,7 @@ public sealed class KeyspaceSnapshot : IDisposable
                 if (!head.PagedValues.IsEmpty)
                 {
                     var cell = new RecordWriter();
-                    value.Write(cell);
+                    value.Load().Write(cell);
                     head = head with { Value = cell.Written, PagedValues = default };
                 }
 

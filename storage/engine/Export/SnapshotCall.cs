@@ -69,10 +69,16 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
 
     public override bool TryGet(Key key, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)
     {
-        RecordState state = kind == types.Single?.Kind ? _value : Find(kind, element);
+        RecordState state = kind == types.Single?.Kind ? _value = _value.Load() : Find(kind, element);
         value = state.ToValue();
         return state.IsVisible;
     }
+
+    public override int PagedLength(Key key, RecordKind kind) =>
+        kind == types.Single?.Kind && _value is { Paged: { } paged, HasCounter: false } ? paged.Length : 0;
+
+    public override ReadOnlySpan<byte> ReadPart(Key key, RecordKind kind, int offset, int limit) =>
+        kind == types.Single?.Kind && _value.Paged is { } paged ? paged.Read(offset, limit) : base.ReadPart(key, kind, offset, limit);
 
     public override IReadOnlyList<CellDot> DotsOf(Key key, RecordKind kind, ReadOnlySpan<byte> element) =>
         Find(kind, element).ToCell().Dots;
