@@ -58,6 +58,12 @@ public static class Limits
     /// <summary>The same in a cluster.</summary>
     public const int LargeKeyBytesInCluster = 32 * 1024 * 1024;
 
+    /// <summary>A longer value, or one longer than <see cref="WorkingBytes"/>, <see cref="Records.Key.NeedsParts"/>.</summary>
+    public const int LargeValueBytes = 32 * 1024 * 1024;
+
+    /// <summary>A command that runs in slices reads and writes a long value in parts of this size.</summary>
+    public const int ValuePartBytes = 4 * ValuePageBytes;
+
     /// <summary>A longer value is written in the RDB format page by page, without being loaded.</summary>
     public const int DumpedWholeBytesMax = 256 * 1024;
 

@@ -116,6 +116,20 @@ public readonly ref struct Key
     public bool TryPatch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
         _call.TryPatch(this, kind, offset, bytes, meaning);
 
+    /// <summary>Whether a new value of this key is too long for one journal entry, and <see cref="PutPart"/> can write it in a command that
+    /// runs in slices: see <see cref="KeyspaceCall.TryRunInSlices"/>. So does <see cref="CopyTo"/>.</summary>
+    /// <param name="kind">The record kind of a single-record type.</param>
+    /// <param name="length">The length of the value.</param>
+    public bool NeedsParts(RecordKind kind, int length) => _call.NeedsParts(this, kind, length);
+
+    /// <summary>Writes the next part of a value that <see cref="NeedsParts"/>, in a command that runs in slices. The part at offset 0 replaces
+    /// the key's content and its time to live. The others must follow it in order, before the command writes another value.</summary>
+    /// <param name="kind">The record kind of a single-record type.</param>
+    /// <param name="offset">The position of the part.</param>
+    /// <param name="part">About <see cref="Limits.ValuePartBytes"/>; copied.</param>
+    /// <param name="length">The length of the whole value.</param>
+    public void PutPart(RecordKind kind, int offset, ReadOnlySpan<byte> part, int length) => _call.PutPart(this, kind, offset, part, length);
+
     /// <summary>Adds to an element's counter; creates it when absent.</summary>
     /// <param name="kind">Its record kind, a dotted cell.</param>
     /// <param name="element">Its name; empty for a single-record type.</param>

@@ -240,6 +240,21 @@ public abstract class KeyspaceCall
     public virtual bool TryPatch(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning) =>
         false;
 
+    /// <summary>See <see cref="Key.NeedsParts"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    /// <param name="length">The length of the value.</param>
+    public virtual bool NeedsParts(Key key, RecordKind kind, int length) => false;
+
+    /// <summary>See <see cref="Key.PutPart"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="kind">The record kind.</param>
+    /// <param name="offset">The position of the part.</param>
+    /// <param name="part">The part.</param>
+    /// <param name="length">The length of the whole value.</param>
+    public virtual void PutPart(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> part, int length) =>
+        throw new InvalidOperationException("Only a command that runs in slices writes a value in parts.");
+
     /// <summary>See <see cref="Key.Increment"/>.</summary>
     /// <param name="key">The key.</param>
     /// <param name="kind">The record kind.</param>

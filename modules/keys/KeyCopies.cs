@@ -32,7 +32,7 @@ internal static class KeyCopies
             return Reply.Boolean(false);
         }
 
-        if (source.IsLarge && call.Keyspace.TryRunInSlices())
+        if (NeedsSlices(source, destination) && call.Keyspace.TryRunInSlices())
         {
             return Reply.None;
         }
@@ -102,7 +102,7 @@ internal static class KeyCopies
             return Reply.Boolean(false);
         }
 
-        if (source.IsLarge && call.Keyspace.TryRunInSlices())
+        if (NeedsSlices(source, destination) && call.Keyspace.TryRunInSlices())
         {
             return Reply.None;
         }
@@ -113,6 +113,14 @@ internal static class KeyCopies
         NotifyIn(call, database, "copy_to", destination, before, source.Type);
         return Reply.Boolean(true);
     }
+
+    private static bool NeedsSlices(Key source, Key destination) =>
+        source.Type is { IsSingle: true, Kind: var kind } ? destination.NeedsParts(kind, LengthOf(source, kind)) : source.IsLarge;
+
+    private static int LengthOf(Key key, RecordKind kind) =>
+        key.PagedLength(kind) is > 0 and int paged ? paged
+        : key.TryGet(kind, default, out ElementValue value) && !value.HasCounter ? value.Payload.Length
+        : 0;
 
     private static Key OpenIn(in CommandCall call, int database, ReadOnlySpan<byte> name)
     {
@@ -150,7 +158,7 @@ internal static class KeyCopies
         (KeyType? before, KeyType? after) = (destination.Type, source.Type);
         if (!source.TryRename(destination))
         {
-            if (source.IsLarge && call.Keyspace.TryRunInSlices())
+            if (NeedsSlices(source, destination) && call.Keyspace.TryRunInSlices())
             {
                 return false;
             }

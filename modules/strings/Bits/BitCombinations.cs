@@ -36,84 +36,142 @@ internal static class BitCombinations
         int length = 0;
         for (int i = SourcesAt; i < call.Args.Count; i++)
         {
-            length = Math.Max(length, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[i]), scratch, out bool isOther).Length);
+            length = Math.Max(length, StringView.Of(call.Keyspace.OpenToRead(call.Args[i]), scratch, out bool isOther).Length);
             if (isOther)
             {
                 return Reply.WrongType;
             }
         }
 
-        byte[] result = length == 0 ? [] : Combine(call, name, length, scratch);
-        Replace(call, result);
+        Key destination = call.Open(call.Args[2]);
+        if (length == 0)
+        {
+            if (destination.Delete())
+            {
+                call.Keyspace.Notify(KeyspaceEvents.Generic, "del", destination.Name);
+            }
+
+            return Reply.Integer(0);
+        }
+
+        bool needsParts = destination.NeedsParts(StringRecord.Kind, length);
+        if (needsParts && call.Keyspace.TryRunInSlices())
+        {
+            return Reply.None;
+        }
+
+        if (needsParts && call.Keyspace.IsSliced)
+        {
+            StoreInParts(call, name, destination, length);
+        }
+        else
+        {
+            byte[] result = Allocate(length);
+            Combine(call, name, offset: 0, result);
+            StringRecord.Replace(call, destination, result, default);
+        }
+
+        call.Keyspace.Notify(KeyspaceEvents.String, "set", destination.Name);
         return Reply.Integer(length);
     }
 
-    private static byte[] Combine(in CommandCall call, string name, int length, Span<byte> scratch) => name switch
+    private static void StoreInParts(in CommandCall call, string name, Key destination, int length)
     {
-        "NOT" => Invert(call, length, scratch),
-        "AND" => Join<And>(call, SourcesAt, length, scratch),
-        "OR" => Join<Or>(call, SourcesAt, length, scratch),
-        "XOR" => Join<Xor>(call, SourcesAt, length, scratch),
-        "DIFF" => Join<AndNot>(call, SourcesAt, length, scratch),
-        "DIFF1" => JoinOthers<AndNot>(call, length, scratch),
-        "ANDOR" => JoinOthers<And>(call, length, scratch),
-        _ => CombineToOnes(call, length, scratch),
-    };
-
-    private static byte[] Invert(in CommandCall call, int length, Span<byte> scratch)
-    {
-        byte[] inverted = Take(call, SourcesAt, length, scratch);
-        Bitwise.Invert(inverted);
-        return inverted;
-    }
-
-    /// <summary>Joins all strings but the first, and then the first to them.</summary>
-    private static byte[] JoinOthers<T>(in CommandCall call, int length, Span<byte> scratch)
-        where T : IBitwiseOperator
-    {
-        byte[] others = Join<Or>(call, SourcesAt + 1, length, scratch);
-        Bitwise.Join<T>(others, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[SourcesAt]), scratch, out _));
-        return others;
-    }
-
-    /// <summary>The bits that exactly one string has: those that any has, less those of a second one.</summary>
-    private static byte[] CombineToOnes(in CommandCall call, int length, Span<byte> scratch)
-    {
-        byte[] any = Take(call, SourcesAt, length, scratch);
-        byte[] several = Room(length);
-        for (int i = SourcesAt + 1; i < call.Args.Count; i++)
+        call.Keyspace.NotifyReplaced(destination.Name, destination.Type, StringRecord.Type);
+        if (destination.Type is { IsSingle: false })
         {
-            byte[] both = Take(call, i, length, scratch);
-            Bitwise.Join<And>(both, any);
-            Bitwise.Join<Or>(several, both);
-            Bitwise.Join<Or>(any, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[i]), scratch, out _));
+            destination.Delete();
         }
 
-        Bitwise.Join<AndNot>(any, several);
-        return any;
+        byte[] buffer = new byte[Limits.ValuePartBytes];
+        for (int offset = 0; offset < length; offset += buffer.Length)
+        {
+            Span<byte> part = buffer.AsSpan(0, Math.Min(buffer.Length, length - offset));
+            Combine(call, name, offset, part);
+            destination.PutPart(StringRecord.Kind, offset, part, length);
+        }
+    }
+
+    /// <summary>Computes the part of the result that starts at an offset.</summary>
+    private static void Combine(in CommandCall call, string name, int offset, Span<byte> result)
+    {
+        switch (name)
+        {
+            case "NOT":
+                Take(call, SourcesAt, offset, result);
+                Bitwise.Invert(result);
+                break;
+            case "AND":
+                JoinAll<And>(call, SourcesAt, offset, result);
+                break;
+            case "OR":
+                JoinAll<Or>(call, SourcesAt, offset, result);
+                break;
+            case "XOR":
+                JoinAll<Xor>(call, SourcesAt, offset, result);
+                break;
+            case "DIFF":
+                JoinAll<AndNot>(call, SourcesAt, offset, result);
+                break;
+            case "DIFF1":
+                JoinAll<Or>(call, SourcesAt + 1, offset, result);
+                Join<AndNot>(call, SourcesAt, offset, result);
+                break;
+            case "ANDOR":
+                JoinAll<Or>(call, SourcesAt + 1, offset, result);
+                Join<And>(call, SourcesAt, offset, result);
+                break;
+            default:
+                CombineToOnes(call, offset, result);
+                break;
+        }
+    }
+
+    /// <summary>The bits that exactly one string has: those that an odd number has, less those of a second one.</summary>
+    private static void CombineToOnes(in CommandCall call, int offset, Span<byte> odd)
+    {
+        Take(call, SourcesAt, offset, odd);
+        (byte[] several, byte[] next) = (Allocate(odd.Length), Allocate(odd.Length));
+        for (int i = SourcesAt + 1; i < call.Args.Count; i++)
+        {
+            Take(call, i, offset, next);
+            Bitwise.Join<Xor>(odd, next);
+            Bitwise.Join<AndNot>(next, odd);
+            Bitwise.Join<Or>(several, next);
+        }
+
+        Bitwise.Join<AndNot>(odd, several);
     }
 
     /// <summary>Joins strings, from one on.</summary>
-    private static byte[] Join<T>(in CommandCall call, int first, int length, Span<byte> scratch)
+    private static void JoinAll<T>(in CommandCall call, int first, int offset, Span<byte> result)
         where T : IBitwiseOperator
     {
-        byte[] joined = Take(call, first, length, scratch);
+        Take(call, first, offset, result);
         for (int i = first + 1; i < call.Args.Count; i++)
         {
-            Bitwise.Join<T>(joined, StringRecord.Read(call.Keyspace.OpenToRead(call.Args[i]), scratch, out _));
+            Join<T>(call, i, offset, result);
+        }
+    }
+
+    private static void Join<T>(in CommandCall call, int source, int offset, Span<byte> result)
+        where T : IBitwiseOperator
+    {
+        var text = StringView.Of(call.Keyspace.OpenToRead(call.Args[source]), stackalloc byte[CountedValue.ScratchBytes], out _);
+        int end = Math.Min(text.Length, offset + result.Length);
+        for (scoped ReadOnlySpan<byte> part; !(part = text.PartAt(offset, end)).IsEmpty; offset += part.Length)
+        {
+            Bitwise.Join<T>(result[..part.Length], part);
+            result = result[part.Length..];
         }
 
-        return joined;
+        Bitwise.Join<T>(result, []);
     }
 
-    private static byte[] Take(in CommandCall call, int source, int length, Span<byte> scratch)
-    {
-        byte[] copy = Room(length);
-        StringRecord.Read(call.Keyspace.OpenToRead(call.Args[source]), scratch, out _).CopyTo(copy);
-        return copy;
-    }
+    private static void Take(in CommandCall call, int source, int offset, Span<byte> result) =>
+        StringView.Of(call.Keyspace.OpenToRead(call.Args[source]), stackalloc byte[CountedValue.ScratchBytes], out _).CopyTo(offset, result);
 
-    private static byte[] Room(int length)
+    private static byte[] Allocate(int length)
     {
         if (length >= HeapRoom.AskFrom)
         {
@@ -121,19 +179,5 @@ internal static class BitCombinations
         }
 
         return new byte[length];
-    }
-
-    private static void Replace(in CommandCall call, byte[] text)
-    {
-        Key destination = call.Open(call.Args[2]);
-        if (text.Length > 0)
-        {
-            StringRecord.Replace(call, destination, text, default);
-            call.Keyspace.Notify(KeyspaceEvents.String, "set", destination.Name);
-        }
-        else if (destination.Delete())
-        {
-            call.Keyspace.Notify(KeyspaceEvents.Generic, "del", destination.Name);
-        }
     }
 }

@@ -640,6 +640,17 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return IsSingle(kind) && Seen(key) is { } entry && _patches.TryPatch(entry, kind, offset, bytes, meaning);
     }
 
+    public override bool NeedsParts(Key key, RecordKind kind, int length) => ValuePatches.NeedsParts(_data, _presence, key, kind, length);
+
+    /// <summary>Patches the value that a write has put, unless that has been replaced or removed since.</summary>
+    public void PatchWrite(Key key, RecordKind kind, Dot write, int offset, ReadOnlySpan<byte> bytes)
+    {
+        if (Find(key) is { } entry && entry.Value.TryGetLive(write, out CellDot value))
+        {
+            _patches.Write(entry, kind, value, offset, bytes, PatchKind.Text);
+        }
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount)
     {

@@ -15,6 +15,11 @@ internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, Cal
     /// <summary>So it is when more than this part of the value changes.</summary>
     private const int PatchedPartMax = 4;
 
+    /// <summary>See <see cref="Key.NeedsParts"/>. A node that only caches the key would hold all parts anyway.</summary>
+    public static bool NeedsParts(KeyspaceData data, Presence presence, Key key, RecordKind kind, int length) =>
+        data.LargeKeys.IsLarge(length, data.Memory.BytesMax) && kind == data.Types.Single?.Kind && kind is { Merge: null, Test: null, Copy: null } &&
+        data.Kinds.RefusalOf(KindsInUse.PatchTag) is null && presence.IsHere(KeyspaceData.PartitionOf(key.Name));
+
     /// <returns>False when the whole has to be written.</returns>
     public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
@@ -26,16 +31,22 @@ internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, Cal
             return false;
         }
 
+        Write(entry, kind, value, offset, bytes, meaning);
+        return true;
+    }
+
+    /// <summary>Patches a live dot, visible or not.</summary>
+    public void Write(KeyEntry entry, RecordKind kind, in CellDot value, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
+    {
         if (value.Paged is { } paged && !reads.Has(entry, paged, offset, offset + bytes.Length, readAhead: offset + bytes.Length))
         {
             // The call runs again.
-            return true;
+            return;
         }
 
         var patch = Patch.Of(value, offset, bytes, meaning == PatchKind.Bits ? null : deltas.Dot);
         deltas.Patch(entry, kind, value.Dot, patch);
         effects.PatchValue(entry, kind.Tag, value, patch);
-        return true;
     }
 
     /// <summary>A short value takes a patch only from the call that wrote it, for a gap that is too long to be written.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Execution;
 
@@ -12,6 +13,9 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
     private long _position = file.FirstFrame;
     private (int Key, long End)? _sweep;
     private bool _needsSweep;
+
+    // The write that later parts of a long value belong to.
+    private Dot _lastPut;
 
     public bool IsDone => _position == file.Length;
 
@@ -41,7 +45,7 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
 
         if (frame.Kind != RedoFrameKind.Delete)
         {
-            RedoOperations.Apply(frame.Content.Span, call, key);
+            RedoOperations.Apply(frame.Content.Span, call, key, ref _lastPut);
         }
         else if (frame.Content.IsEmpty || !key.Exists ||
             (call.DigestOf(key) == BinaryPrimitives.ReadUInt64LittleEndian(frame.Content.Span) && !call.IsCostlyToDiscard(key)))

@@ -48,6 +48,12 @@ internal sealed class RedoOperations
 
         /// <summary>stamp u64. Removes an element, or the one with an index entry, unless it was written later.</summary>
         RemoveIfOlder = 10,
+
+        /// <summary>offset u32 | length varint | bytes. Patches the value of the last Put, unless a peer has replaced or removed it.</summary>
+        Patch = 11,
+
+        /// <summary>stamp u64 | origin u32. Removes the key's value if it is that write, with whatever patches it has by now.</summary>
+        RemoveWrite = 12,
     }
 
     private enum PutDeadline : byte
@@ -62,7 +68,7 @@ internal sealed class RedoOperations
     /// <summary>About the memory that applying them takes.</summary>
     public long Cost => _bytes.Length + _recordCost;
 
-    public static void Apply(ReadOnlySpan<byte> operations, EngineCall call, Key key)
+    public static void Apply(ReadOnlySpan<byte> operations, EngineCall call, Key key, ref Dot lastPut)
     {
         var scratch = new RecordWriter();
         long lifetime = Cell.NoDeadline;
@@ -94,6 +100,18 @@ internal sealed class RedoOperations
             {
                 case Code.Put:
                     ApplyPut(ref reader, call, key, kind, element);
+                    lastPut = call.Dot;
+                    break;
+                case Code.Patch:
+                    call.PatchWrite(key, kind, lastPut, offset: (int)reader.ReadUInt32(), reader.ReadBytes(reader.ReadLength()));
+                    break;
+                case Code.RemoveWrite:
+                    var write = new Dot(new Stamp(reader.ReadUInt64()), new Origin(reader.ReadUInt32()));
+                    if (EngineCall.Find(key)?.Value.Dot == write)
+                    {
+                        key.Remove(kind, element);
+                    }
+
                     break;
                 case Code.Increment:
                     key.Increment(kind, element, CounterSum.Read(ref reader));
@@ -148,6 +166,19 @@ internal sealed class RedoOperations
 
         _bytes.WriteLength(payload.Length);
         _bytes.WriteBytes(payload);
+    }
+
+    public void Patch(RecordKind kind, int offset, ReadOnlySpan<byte> bytes)
+    {
+        Begin(Code.Patch, kind, element: default).WriteUInt32((uint)offset);
+        _bytes.WriteLength(bytes.Length);
+        _bytes.WriteBytes(bytes);
+    }
+
+    public void RemoveWrite(RecordKind kind, Dot write)
+    {
+        Begin(Code.RemoveWrite, kind, element: default).WriteUInt64(write.Stamp.Value);
+        _bytes.WriteUInt32(write.Origin.Value);
     }
 
     public void Increment(RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount) => amount.Write(Begin(Code.Increment, kind, element));

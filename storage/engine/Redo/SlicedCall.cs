@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Redo;
 
 /// <summary>The keyspace as the handler of a sliced command sees it: writes go to the redo file and change nothing yet.</summary>
 internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spaces, Random random, RedoWriter redo, CallNotices notices)
-    : SlicedReads(services, slices, spaces, random)
+    : SlicedValueReads(services, slices, spaces, random)
 {
     private readonly HashSet<byte[]> _discarded = new(SuffixComparer.Instance);
     private readonly HashSet<byte[]> _deleted = new(SuffixComparer.Instance);
@@ -23,6 +23,26 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
     {
         Writes(key, kind).Put(kind, element, payload, options);
         return true;
+    }
+
+    public override bool NeedsParts(Key key, RecordKind kind, int length) =>
+        ValuePatches.NeedsParts(Services.Data, Services.Context.Presence, key, kind, length);
+
+    public override void PutPart(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> part, int length)
+    {
+        if (offset == 0)
+        {
+            // In a frame of its own, or Redis replicas would be sent the value at its full length.
+            Put(key, kind, default, part, default);
+            redo.Flush();
+
+            // A patch this far beyond the end makes each node keep the value in pages.
+            Writes(key, kind).Patch(kind, length - 1, [part.Length == length ? part[^1] : (byte)0]);
+        }
+        else if (part.ContainsAnyExcept((byte)0))
+        {
+            Writes(key, kind).Patch(kind, offset, part);
+        }
     }
 
     public override void Increment(Key key, RecordKind kind, ReadOnlySpan<byte> element, CounterSum amount) =>
@@ -150,9 +170,16 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
 
     private void TransferRecords(Key source, Key destination, bool copies, byte[]? observed)
     {
-        if (source.Type is { IsSingle: true } single && source.TryGet(single.Kind, default, out ElementValue value))
+        if (source.Type is { IsSingle: true } single)
         {
-            Transfer(source, destination, single.Kind, default, value);
+            if (LongValueOf(source) is { } large && (!copies || NeedsParts(destination, single.Kind, large.Length)))
+            {
+                TransferInParts(source, destination, single.Kind, large, copies, observed);
+            }
+            else if (source.TryGet(single.Kind, default, out ElementValue value))
+            {
+                Transfer(source, destination, single.Kind, default, value);
+            }
 
             // A collection that the value masks is deleted with it, but not copied.
             copies = false;
@@ -177,6 +204,19 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
             {
                 redo.Observed(observed).RemoveIfSame(kind, element, record);
             }
+        }
+    }
+
+    private void TransferInParts(Key source, Key destination, RecordKind kind, LongValue value, bool copies, byte[]? observed)
+    {
+        for (int offset = 0; copies && offset < value.Length; offset += Limits.ValuePartBytes)
+        {
+            PutPart(destination, kind, offset, ReadPart(source, kind, offset, value.Length), value.Length);
+        }
+
+        if (observed is not null)
+        {
+            redo.Observed(observed).RemoveWrite(kind, value.Dot);
         }
     }
 

@@ -2,7 +2,7 @@ using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>Decides which collections are rewritten in slices, and how large a slice is.</summary>
+/// <summary>Decides which keys are rewritten in slices, and how large a slice is.</summary>
 /// <param name="records">A fixed limit, for tests.</param>
 internal readonly struct LargeKeyLimits(int? records)
 {
@@ -18,6 +18,9 @@ internal readonly struct LargeKeyLimits(int? records)
     /// <summary>The number of elements from which a trim without a range tombstone runs in slices.</summary>
     public long TrimElements(Collection elements, long memoryMax) =>
         (records + 1) ?? Math.Min(Limits.SlicedTrimElementsMin, 2 + (Limits.WorkingBytes(memoryMax) / ((2 * elements.AverageBytes) + RecordCost)));
+
+    public bool IsLarge(int valueBytes, long memoryMax) =>
+        valueBytes > (records is null ? Math.Min(Limits.WorkingBytes(memoryMax), Limits.LargeValueBytes) : 2 * Limits.ValuePartBytes);
 
     /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
     public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit

@@ -1,3 +1,7 @@
+using System.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
@@ -74,6 +78,34 @@ public sealed class PagedValueReplicationTests : IAsyncDisposable
         _sites.B.Run("DEL k");
         await ConvergeAsync(isRepaired);
         _sites.AssertAll(Resp.Bulk(Large), "GET k");
+    }
+
+    [TestMethod]
+    public async Task SlicedCommand_WhoseSourceIsReplaced_StartsAgain()
+    {
+        _sites.A.Run($"SET k {Large}");
+        await ConvergeAsync(isRepaired: false);
+        _sites.B.Run($"SET k {Large.ToUpperInvariant()}");
+        var command = new CommandSpec("ENDS", 2, CommandFlags.Write, KeySpec.One, (in CommandCall call) =>
+        {
+            Key key = call.Open(call.Args[1]);
+            if (call.Keyspace.TryRunInSlices())
+            {
+                return Reply.None;
+            }
+
+            byte first = key.ReadPart(key.Type!.Kind, 0, 1)[0];
+            Sites.Pull(_sites.A, _sites.B);
+            return Reply.Bulk(new[] { first, key.ReadPart(key.Type.Kind, Large.Length - 1, Large.Length)[0] });
+        });
+        (KeyspaceConnection client, RespWriter reply) = (_sites.A.Connect(), new RespWriter());
+        while (_sites.A.Keyspace.Execute(command, CommandLine.ToArgs(CommandLine.ToBytes(["ENDS", "k"])), client, reply, client.Ticket) ==
+            ExecuteOutcome.Parked)
+        {
+            await client.Ticket.WhenReady();
+        }
+
+        Assert.AreEqual(Resp.Bulk($"{Large[0]}{Large[^1]}".ToUpperInvariant()), Encoding.ASCII.GetString(reply.Written));
     }
 
     private async Task ConvergeAsync(bool isRepaired)

@@ -28,9 +28,6 @@ public sealed class CommandMemoryTests
     /// <summary>The cases that exceed the bound, each with its datasets. docs/sizing.md lists them for users.</summary>
     private static readonly Dictionary<string, string> KnownOffenders = new()
     {
-        // These commands load a string whole.
-        ["COPY huge copy"] = "large",
-
         // A script or transaction holds all that it changes.
         ["EVAL \"return redis.call('SUNIONSTORE', 'new', 'set')\" 0"] = "large",
     };
