@@ -81,7 +81,7 @@ public static class Limits
     /// bound; beyond, its commands wait until it reads.</summary>
     public const int ReplyBytesAheadMax = 32 * 1024 * 1024;
 
-    /// <summary>Reply bytes that may wait for all clients while commands of those who do not read go on
+    /// <summary>Bytes of replies and commands that may wait for all clients while commands of those who do not read go on
     /// running.</summary>
     public const int ReplyBytesAheadOfAllMax = 256 * 1024 * 1024;
 
@@ -102,6 +102,9 @@ public static class Limits
 
     /// <summary>The estimated overhead of a queued command, a subscription or a watched or tracked key.</summary>
     public const int ClientEntryBytes = 256;
+
+    /// <summary>The estimated memory of a connection with its smallest buffers.</summary>
+    public const int ConnectionBytes = 16 * 1024;
 
     /// <summary>Keys that a keyspace scan holds in memory at once.</summary>
     public const int ScanBatchKeys = 10_000;

@@ -4,9 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Connections;
 
-/// <summary>Bounds the memory of all clients together (<c>maxmemory-clients</c>) by evicting the largest.</summary>
-/// <remarks>There is no running total, which every command would have to update. Clients report growth only, and their sizes
-/// are added up when that growth could have used the headroom that was left the last time.</remarks>
+/// <summary>Bounds the memory of all clients together: by backpressure on those that do not read, and by evicting the largest
+/// (<c>maxmemory-clients</c>).</summary>
+/// <remarks>Only the backlog, the replies and commands of clients whose sockets are full, has a running total. For eviction, clients
+/// report growth only, and their sizes are added up when that growth could have used the headroom that was left the last time.</remarks>
 /// <param name="clients">The registry.</param>
 /// <param name="sessions">A live view of its sessions.</param>
 /// <param name="logger">Where evictions are reported.</param>
@@ -21,7 +22,10 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
     // The fraction of the heap that idle reply buffers may take.
     private const int IdleBufferDivisor = 16;
 
+    private const int PartBytesMin = 2048;
+
     private readonly Lock _lock = new();
+    private long _backlog;
     private long _grown;
     private long _enforceAt;
     private long _reserved;
@@ -29,13 +33,20 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
     /// <summary>The heap.</summary>
     public HeapRoom Room { get; set; } = HeapRoom.OfProcess;
 
-    /// <summary>Reply bytes that may wait for all clients before commands of those who do not read are held back.</summary>
-    public long ReplyBytesAheadMax => Math.Min(Limits.ReplyBytesAheadOfAllMax, DefaultLimit);
+    /// <summary>Whether a client's commands have to wait as soon as its socket is full.</summary>
+    public bool IsBacklogFull => Volatile.Read(ref _backlog) > BacklogBytesMax;
+
+    /// <summary>How much a connection receives at once, and gathers before it sends. Each client may stall with that much, so it
+    /// shrinks as their number grows.</summary>
+    public int PartBytes => (int)Math.Clamp(IdleBufferBytesMax / 2, PartBytesMin, ClientOutput.PartBytes);
 
     /// <summary>The largest reply buffer that a connection keeps for reuse.</summary>
     public long IdleBufferBytesMax => Room.Capacity / IdleBufferDivisor / Math.Max(1, clients.Count);
 
     private long DefaultLimit => Room.Capacity / 100 * Limits.UnreadOutputPercent;
+
+    /// <summary>The other half of the limit is left for commands.</summary>
+    private long BacklogBytesMax => Math.Min(Limits.ReplyBytesAheadOfAllMax, DefaultLimit / 2);
 
     /// <summary>The bytes of a command's arguments, with an overhead for each.</summary>
     public static long SizeOf(CommandArgs args, int overhead)
@@ -67,6 +78,22 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
         return true;
     }
 
+    /// <summary>Counts bytes that begin to wait for a client to read, or cease to.</summary>
+    public void CountBacklog(long bytes) => Interlocked.Add(ref _backlog, bytes);
+
+    /// <summary>Sets what a client's input adds to the backlog. Only its own loop does.</summary>
+    public void CountStalledInput(Session session, long bytes)
+    {
+        Room.Pace(bytes - session.StalledInputBytes);
+        CountBacklog(bytes - session.StalledInputBytes);
+        session.StalledInputBytes = bytes;
+    }
+
+    /// <summary>Whether more commands may be received from a client that does not read. Its own part of the backlog is left out, so
+    /// that a single long pipeline may use all the room that the heap has.</summary>
+    public bool MayReadAhead(Session session) =>
+        Volatile.Read(ref _backlog) - session.Output.WaitingBytes - session.StalledInputBytes <= DefaultLimit;
+
     /// <summary>Reports that a buffer of a client has grown. No lock of any client's output may be held.</summary>
     public void NoteGrowth(long from, long to)
     {
@@ -76,6 +103,7 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
             return;
         }
 
+        Room.Pace(bytes);
         long grown = Interlocked.Add(ref _grown, bytes);
         if (grown >= Volatile.Read(ref _enforceAt))
         {
@@ -125,10 +153,11 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
         }
     }
 
-    /// <summary>Output that backpressure does not bound: pushes, and the replies of a client that has stopped reading.</summary>
+    /// <summary>Pushes, and the replies of a client that has stopped reading. Its commands count too if others have filled the backlog.
+    /// </summary>
     private long UnreadBytes(Session session) =>
         session.Output.WaitingBytes > 0 && clients.Time.GetElapsedTime(session.Output.TakenAt).TotalSeconds >= Limits.UnreadReplySeconds
-            ? session.OutputBytes
+            ? session.OutputBytes + (MayReadAhead(session) ? 0 : session.StalledInputBytes)
             : session.Pushes.Bytes + session.Output.WaitingPushBytes;
 
     /// <summary>The heap is nearly full, whatever the limit says: frees half of the unread output, NO-EVICT or not.</summary>

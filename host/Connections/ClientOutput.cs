@@ -15,7 +15,7 @@ namespace Marekvs.Host.Connections;
 /// <param name="pipe">The way to it.</param>
 internal sealed class ClientOutput(Session session, PipeWriter pipe)
 {
-    /// <summary>What is handed to the connection at once: so much may wait for any client.</summary>
+    /// <summary>The most that is handed to the connection at once.</summary>
     public const int PartBytes = 64 * 1024;
 
     // So many parts are sent in a row before others get the thread.
@@ -53,7 +53,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         get
         {
             long waiting = _isSending ? WaitingBytes : 0;
-            return waiting > PartBytes && waiting > session.Clients.ReplyBytesAheadMax(session);
+            return waiting > 0 && waiting > session.Clients.ReplyBytesAheadMax(session);
         }
     }
 
@@ -106,12 +106,12 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         }
     }
 
-    /// <summary>Completes when the client has taken nearly all that waited, or is gone.</summary>
+    /// <summary>Completes when the client has taken all that waited, or is gone.</summary>
     public Task WhenTaken()
     {
         lock (_lock)
         {
-            if (!_isSending || _waitingBytes <= PartBytes)
+            if (!_isSending)
             {
                 return Task.CompletedTask;
             }
@@ -171,7 +171,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
             {
                 if (_last is not { Room: > 0 })
                 {
-                    _last = new Part(PartBytes);
+                    _last = new Part((int)Math.Min(PartBytes, _waitingBytes));
                     _parts.Enqueue(_last);
                 }
 
@@ -238,14 +238,10 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
             bytes = default;
             TakenAt = session.Clients.Time.GetTimestamp();
             Count(-_partBytes);
-            if (_waitingBytes <= PartBytes)
-            {
-                TellTaken();
-            }
-
             if (!_parts.TryPeek(out Part? first))
             {
                 _isSending = false;
+                TellTaken();
                 return false;
             }
 
@@ -291,7 +287,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     {
         Volatile.Write(ref _waitingBytes, _waitingBytes + bytes);
         Volatile.Write(ref _pushBytes, Math.Min(_pushBytes, _waitingBytes));
-        session.Clients.CountWaitingReplies(bytes);
+        session.Clients.Memory.CountBacklog(bytes);
     }
 
     /// <summary>Bytes that wait together: a rented buffer that is filled up, or one taken over as it is.</summary>

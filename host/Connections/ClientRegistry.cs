@@ -28,7 +28,6 @@ internal sealed class ClientRegistry : IDisposable
     private readonly ILogger _logger;
     private readonly ITimer _sweep;
     private long _lastId;
-    private long _waitingReplies;
     private int _count;
     private volatile bool _needsAttention;
     private volatile byte[]? _refusal;
@@ -214,7 +213,7 @@ internal sealed class ClientRegistry : IDisposable
     {
         ArgumentNullException.ThrowIfNull(session);
         bool isStranger = !session.IsAuthenticated && Users.NeedsPassword;
-        if (isStranger || Volatile.Read(ref _waitingReplies) > Memory.ReplyBytesAheadMax)
+        if (isStranger || Memory.IsBacklogFull)
         {
             return 0;
         }
@@ -222,10 +221,6 @@ internal sealed class ClientRegistry : IDisposable
         OutputLimit limit = LimitOf(session);
         return Math.Max(Limits.ReplyBytesAheadMax, Math.Max(limit.HardBytes, limit.SoftBytes));
     }
-
-    /// <summary>Counts reply bytes that begin to wait, or cease to.</summary>
-    /// <param name="bytes">How many more.</param>
-    public void CountWaitingReplies(long bytes) => Interlocked.Add(ref _waitingReplies, bytes);
 
     /// <summary>Closes a connection when more is to be sent, or waits for it, than the hard limit of its class allows.
     /// </summary>

@@ -20,6 +20,9 @@ namespace Marekvs.Host.Connections;
 /// </summary>
 internal sealed class ConnectionLoop
 {
+    /// <summary>How often a client that is kept from sending looks whether there is room again.</summary>
+    private static readonly TimeSpan ReadAheadRetry = TimeSpan.FromSeconds(1);
+
     private readonly Session _session;
     private readonly Dispatcher _dispatcher;
     private readonly ServerStatistics _statistics;
@@ -53,6 +56,8 @@ internal sealed class ConnectionLoop
         _pipe = connection.Transport.Input;
         _output = session.Output;
         _turn = new Turn(session.Clients.Time);
+        (_pipe as SocketReader)?.LimitSegments(() => session.Clients.Memory.PartBytes);
+        session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
     }
 
     private static ReadOnlySpan<byte> Evicted =>
@@ -119,6 +124,7 @@ internal sealed class ConnectionLoop
             _session.EndWait();
             _session.Ticket.EndStream();
             _session.Transaction.End();
+            _session.Clients.Memory.CountStalledInput(_session, 0);
             _reader.Close();
         }
 
@@ -263,6 +269,7 @@ internal sealed class ConnectionLoop
     private Step RunSegment(ReadOnlySpan<byte> span)
     {
         int offset = _input.Offset;
+        int partBytes = _session.Clients.Memory.PartBytes;
         Step step = Step.Next;
         while (step == Step.Next && offset < span.Length)
         {
@@ -286,7 +293,7 @@ internal sealed class ConnectionLoop
                 if (step == Step.Next)
                 {
                     step = _turn.Spend(1, _session.Tally.LastAt) ? Step.Rest
-                        : _session.Writer.Length >= ClientOutput.PartBytes ? Step.Send
+                        : _session.Writer.Length >= partBytes ? Step.Send
                         : Step.Next;
                 }
             }
@@ -526,6 +533,7 @@ internal sealed class ConnectionLoop
         if (length > ClientMemory.StepBytes && Math.Min(length, Limits.ScratchBytesKept) > _session.Clients.Memory.IdleBufferBytesMax)
         {
             writer.Reset(ClientMemory.StepBytes);
+            _session.Clients.Memory.Room.Pace(length);
         }
 
         return isTaken && KeepsHardLimit();
@@ -539,7 +547,7 @@ internal sealed class ConnectionLoop
     {
         try
         {
-            if (!await _session.Ticket.WritePartAsync(_session.Writer))
+            if (!await _session.Ticket.WritePartAsync(_session.Writer, _session.Clients.Memory.PartBytes))
             {
                 return false;
             }
@@ -568,27 +576,27 @@ internal sealed class ConnectionLoop
     /// </summary>
     private async ValueTask<bool> WaitForClientAsync()
     {
+        ClientMemory memory = _session.Clients.Memory;
         Task taken = _output.WhenTaken();
         taken.GetAwaiter().UnsafeOnCompleted(_session.Wake);
         while (!taken.IsCompleted)
         {
-            if (!_input.HasEnded && _isTrusted &&
-                _input.Length < Limits.CommandBytesAheadMax && HasRoomFor(_input.Length))
+            memory.CountStalledInput(_session, _input.Length + Limits.ConnectionBytes);
+            _session.IsHeldBack = !_input.HasEnded &&
+                !(_isTrusted && _input.Length < Limits.CommandBytesAheadMax && memory.MayReadAhead(_session) && HasRoomFor(_input.Length));
+            if (_session.IsHeldBack || _input.HasEnded)
             {
-                if (await ReadOnAsync())
-                {
-                    await Task.Yield();
-                    _turn.Renew();
-                }
-
-                continue;
+                await Task.WhenAny(taken, Task.Delay(ReadAheadRetry, _session.Clients.Time));
             }
-
-            _session.IsHeldBack = !_input.HasEnded;
-            await taken;
-            _session.IsHeldBack = false;
+            else if (await ReadOnAsync())
+            {
+                await Task.Yield();
+                _turn.Renew();
+            }
         }
 
+        _session.IsHeldBack = false;
+        memory.CountStalledInput(_session, 0);
         return !_session.IsKilled;
     }
 

@@ -196,6 +196,9 @@ internal sealed class Session : IRoutedSession, IThreadPoolWorkItem
     /// <summary>Bytes received that have not been run.</summary>
     public int QueryBytes { get; set; }
 
+    /// <summary>The memory of its input while its commands wait for it to read; else 0.</summary>
+    public long StalledInputBytes { get; set; }
+
     /// <summary>Sends replies and pushes; only its own loop does.</summary>
     public ClientOutput Output { get; }
 

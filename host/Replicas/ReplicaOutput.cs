@@ -39,7 +39,7 @@ internal sealed class ReplicaOutput(Session session, CancellationToken closed) :
     /// <summary>Sends one part; completes when there is room for the next.</summary>
     public Task SendAsync(ReadOnlySpan<byte> part) => session.Push(part) ? WhenTakenAsync() : throw new OperationCanceledException();
 
-    /// <summary>Completes when the connection has all that was sent, and the replica most of it.</summary>
+    /// <summary>Completes when the connection has all that was sent.</summary>
     public async Task WhenTakenAsync()
     {
         await session.Pushes.WhenTaken().WaitAsync(closed);

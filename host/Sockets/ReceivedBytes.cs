@@ -6,7 +6,7 @@ namespace Marekvs.Host.Sockets;
 /// so those of one thread take turns with one array, which stays in the processor's cache.</summary>
 internal sealed class ReceivedBytes
 {
-    private const int SegmentBytes = 16 * 1024;
+    private const int SegmentBytesMax = 16 * 1024;
 
     private Segment _first = new(0);
     private Segment _last;
@@ -14,13 +14,16 @@ internal sealed class ReceivedBytes
 
     public ReceivedBytes() => _last = _first;
 
+    /// <summary>Limits the size of the next array.</summary>
+    public Func<int>? SegmentLimit { get; set; }
+
     public ReadOnlySequence<byte> All => new(_first, _consumed, _last, _last.Filled);
 
     /// <summary>Where more may be put; never empty.</summary>
     public Span<byte> GetRoom()
     {
         _last = _last.IsFull ? _last.Append() : _last;
-        return _last.GetRoom();
+        return _last.GetRoom(Math.Min(SegmentBytesMax, SegmentLimit?.Invoke() ?? SegmentBytesMax));
     }
 
     /// <summary>So much was put there.</summary>
@@ -61,9 +64,9 @@ internal sealed class ReceivedBytes
 
         public bool IsFull => Filled == _array?.Length;
 
-        public Span<byte> GetRoom()
+        public Span<byte> GetRoom(int capacity)
         {
-            Memory = _array ??= ArrayPool<byte>.Shared.Rent(SegmentBytes);
+            Memory = _array ??= ArrayPool<byte>.Shared.Rent(capacity);
             return _array.AsSpan(Filled);
         }
 

@@ -16,6 +16,9 @@ internal sealed class SocketReader : PipeReader
 
     public SocketReader(Socket socket) => (_socket, _read) = (socket, new(Attempt));
 
+    /// <inheritdoc cref="ReceivedBytes.SegmentLimit"/>
+    public void LimitSegments(Func<int> bytes) => _received.SegmentLimit = bytes;
+
     public void Tell(SocketNews news) => _read.Tell(news);
 
     /// <remarks>A read that waits is ended by <see cref="CancelPendingRead"/>, not by the token.</remarks>

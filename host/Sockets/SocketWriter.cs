@@ -47,6 +47,19 @@ internal sealed class SocketWriter : PipeWriter
         return _buffer;
     }
 
+    /// <summary>Moves what is left to a smaller buffer, since the other side may never take it.</summary>
+    private void Shrink()
+    {
+        int left = _filled - _sent;
+        if (left < _buffer.Length / 2)
+        {
+            byte[] smaller = ArrayPool<byte>.Shared.Rent(left);
+            _buffer.AsSpan(_sent, left).CopyTo(smaller);
+            Replace(smaller);
+            (_sent, _filled) = (0, left);
+        }
+    }
+
     private void Replace(byte[] buffer)
     {
         if (_buffer.Length > 0)
@@ -69,6 +82,7 @@ internal sealed class SocketWriter : PipeWriter
         result = new FlushResult(news.HasFlag(SocketNews.Cancelled), _hasEnded);
         if (_sent < _filled && !_hasEnded)
         {
+            Shrink();
             return result.IsCanceled;
         }
 

@@ -177,16 +177,18 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     /// <summary>Writes the next part of a reply that comes in parts.</summary>
     /// <param name="writer">Receives it; what came before has been sent.</param>
+    /// <param name="partBytes">The length at which the part ends.</param>
     /// <returns>False when no part is left.</returns>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed; the reply cannot be completed.
     /// </exception>
-    public async ValueTask<bool> WritePartAsync(RespWriter writer)
+    public async ValueTask<bool> WritePartAsync(RespWriter writer, int partBytes = ElementStream.UsualPartBytes)
     {
         if (_stream is not var (reader, stream))
         {
             return false;
         }
 
+        stream.PartBytes = partBytes;
         if (!await reader.ReadPart(stream, writer).ConfigureAwait(false))
         {
             EndStream();

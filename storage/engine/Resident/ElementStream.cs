@@ -24,7 +24,7 @@ internal sealed class ElementStream(
     ElementRange range,
     ElementAnswer answer) : IDisposable
 {
-    private const int PartBytes = 64 * 1024;
+    public const int UsualPartBytes = 64 * 1024;
 
     private readonly Lock _lock = new();
     private long _left = range.Count;
@@ -32,6 +32,9 @@ internal sealed class ElementStream(
     private bool _hasRow;
     private bool _isStarted;
     private bool _isDisposed;
+
+    /// <summary>The length at which the next part is full.</summary>
+    public int PartBytes { get; set; } = UsualPartBytes;
 
     /// <summary>Writes elements until a part is full.</summary>
     /// <returns>False when that was the last part.</returns>

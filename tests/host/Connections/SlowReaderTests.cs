@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Host.Connections;
 using Marekvs.Host.Settings;
 using Marekvs.Testing;
 
@@ -48,6 +49,55 @@ public sealed class SlowReaderTests
     }
 
     [TestMethod]
+    public async Task ManyStalledClients_HoldLittleEach_AndGetEverythingInTheEnd()
+    {
+        const int Clients = 100;
+        const int Commands = 300;
+        await using NodeRunner node = SmallNode();
+        MemoryConnection[] clients = [.. Enumerable.Range(0, Clients).Select(_ => node.Connect(new MemoryConnection(StalledBytes)))];
+        foreach (MemoryConnection client in clients)
+        {
+            await client.SendAsync(string.Concat(Enumerable.Repeat("PROBE.FILL 1000\r\n", Commands)) + "PING\r\n");
+        }
+
+        await Eventually.HoldsAsync("all are stalled", () => node.Clients.Sessions.All(static session => session.OutputBytes > 0));
+        Assert.IsLessThan(2 * Megabyte, node.Clients.Sessions.Sum(static session => session.OutputBytes));
+        Assert.AreEqual("+PONG\r\n", await node.Connect().AskAsync("PING", "+PONG\r\n"));
+        foreach (MemoryConnection client in clients)
+        {
+            client.FinishSending();
+            string replies = await client.ReceiveToEndAsync();
+            Assert.IsGreaterThan(Commands * 1000, replies.Length);
+            Assert.EndsWith("+PONG\r\n", replies);
+        }
+
+        Assert.AreEqual(0, node.Statistics.EvictedClients);
+        Assert.IsFalse(node.Clients.Memory.IsBacklogFull);
+    }
+
+    [TestMethod]
+    public async Task Commands_OfAStalledClient_AreNotReceivedWhileOthersFillTheBacklog()
+    {
+        await using NodeRunner node = SmallNode();
+        MemoryConnection first = node.Connect(new MemoryConnection(StalledBytes));
+        MemoryConnection second = node.Connect(new MemoryConnection(StalledBytes));
+        (Session large, Session small) = (node.Clients.Sessions[0], node.Clients.Sessions[1]);
+        await first.SendAsync($"PROBE.FILL {2 * Megabyte}\r\nPING\r\n");
+        await Eventually.HoldsAsync("the first is stalled", () => large.StalledInputBytes > 0);
+        await second.SendAsync("PROBE.FILL 100000\r\nPING\r\n");
+        await Eventually.HoldsAsync("the second is kept from sending", () => small.IsHeldBack);
+        Assert.IsFalse(large.IsHeldBack);
+
+        await first.ReceiveAsync(2 * Megabyte);
+        await Eventually.HoldsAsync("the second may send again", () =>
+        {
+            node.Time.Advance(TimeSpan.FromMilliseconds(100));
+            return !small.IsHeldBack;
+        });
+        Assert.IsFalse(small.IsKilled);
+    }
+
+    [TestMethod]
     [DataRow(1, DisplayName = "one reply beyond the limit")]
     [DataRow(4, DisplayName = "several replies that are not read")]
     public async Task Replies_BeyondTheHardLimit_CloseTheClient(int replies)
@@ -78,5 +128,13 @@ public sealed class SlowReaderTests
         node.Time.Advance(TimeSpan.FromSeconds(31));
         await node.EndOf(stranger);
         Assert.AreEqual(1, node.Statistics.OutputLimitDisconnections);
+    }
+
+    /// <summary>A node on which 1 MiB may wait for clients.</summary>
+    private static NodeRunner SmallNode()
+    {
+        NodeRunner node = new();
+        node.Clients.Memory.Room = new HeapRoom(4 * Megabyte, static () => 0, static () => { }, node.Time);
+        return node;
     }
 }
