@@ -24,6 +24,9 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
 
     private const int PartBytesMin = 2048;
 
+    // These fit into the heap's reserve, so that a full node can still be administered.
+    private const int ConnectionsAlwaysAccepted = 64;
+
     private readonly Lock _lock = new();
     private long _backlog;
     private long _grown;
@@ -32,6 +35,9 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
 
     /// <summary>The heap.</summary>
     public HeapRoom Room { get; set; } = HeapRoom.OfProcess;
+
+    /// <summary>Whether the heap has room for another connection, whose small allocations are never refused.</summary>
+    public bool HasRoomForConnection => clients.Count < ConnectionsAlwaysAccepted || Room.HasSome;
 
     /// <summary>Whether a client's commands have to wait as soon as its socket is full.</summary>
     public bool IsBacklogFull => Volatile.Read(ref _backlog) > BacklogBytesMax;

@@ -29,6 +29,8 @@ internal sealed class RespConnectionHandler : ConnectionHandler
 
     private static ReadOnlySpan<byte> TooManyClients => "-ERR max number of clients reached\r\n"u8;
 
+    private static ReadOnlySpan<byte> NoMemory => "-OOM no memory is left for another connection\r\n"u8;
+
     private static ReadOnlySpan<byte> Protected =>
         "-DENIED Marekvs runs in protected mode: no password is set, so only clients on the same machine are served. Set MAREKVS_REQUIREPASS or requirepass, or from the machine itself turn it off with CONFIG SET protected-mode no.\r\n"u8;
 
@@ -39,6 +41,12 @@ internal sealed class RespConnectionHandler : ConnectionHandler
         if (IsProtectedFrom(connection.RemoteEndPoint))
         {
             await TurnAwayAsync(connection, Protected.ToArray());
+            return;
+        }
+
+        if (!_clients.Memory.HasRoomForConnection)
+        {
+            await TurnAwayAsync(connection, NoMemory.ToArray());
             return;
         }
 

@@ -75,6 +75,23 @@ public sealed class SlowReaderTests
         Assert.IsFalse(node.Clients.Memory.IsBacklogFull);
     }
 
+    /// <summary>Unread replies may fill the heap before their clients can be evicted, and connections would then exhaust its reserve.</summary>
+    [TestMethod]
+    public async Task Connections_OnAFullHeap_AreRefusedBeyondAFew()
+    {
+        await using NodeRunner node = new();
+        long used = 64 * Megabyte;
+        node.Clients.Memory.Room = new HeapRoom(64 * Megabyte, () => used, static () => { }, node.Time);
+        MemoryConnection[] clients = [.. Enumerable.Range(0, 100).Select(_ => node.Connect())];
+
+        Assert.AreEqual("+PONG\r\n", await clients[0].AskAsync("PING", "+PONG\r\n"));
+        Assert.IsLessThan(clients.Length, node.Clients.Count);
+        Assert.StartsWith("-OOM ", await clients[^1].ReceiveToEndAsync());
+        Assert.AreEqual(clients.Length - node.Clients.Count, node.Statistics.ConnectionsRejected);
+        used = 0;
+        Assert.AreEqual("+PONG\r\n", await node.Connect().AskAsync("PING", "+PONG\r\n"));
+    }
+
     [TestMethod]
     public async Task Commands_OfAStalledClient_AreNotReceivedWhileOthersFillTheBacklog()
     {
