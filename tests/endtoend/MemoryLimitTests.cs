@@ -38,7 +38,10 @@ public sealed class MemoryLimitTests
         bool hasLimit = ServerFigures.InfoNumber(client, "memory_limit") > 0;
         Assert.AreEqual(megabytes == peakMax, hasLimit);
         Assert.IsFalse(client.Call("SETRANGE", "huge", $"{120 * Megabyte}", "x").IsError);
-        RespReply reply = client.Call("COPY", "huge", "copy");
+        Assert.AreEqual(1, client.Call("COPY", "huge", "copy").Integer);
+
+        // A script cannot copy in slices.
+        RespReply reply = client.Call("EVAL", "return redis.call('COPY', KEYS[1], KEYS[2])", "2", "huge", "second copy");
         Assert.AreEqual(hasLimit, reply.IsError, reply.ToString());
     }
 
