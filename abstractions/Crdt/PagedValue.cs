@@ -20,6 +20,9 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
     /// <summary>Identifies its rows.</summary>
     public ulong Id => id;
 
+    /// <summary>The hash of the key under which its rows are stored. A rename does not change it.</summary>
+    public ulong Home { get; set; }
+
     /// <summary>Its length in bytes.</summary>
     public int Length { get; private set; } = length;
 

@@ -484,7 +484,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     /// Call it once <see cref="KeyspaceOptions.Cluster"/> answers.</summary>
     public void ResumeCommands() => _sliced.Resume();
 
-    /// <summary>Whether collections were renamed in a way that peers cannot follow. See <see cref="RewriteMovedKeysAsync"/>.</summary>
+    /// <summary>Whether keys were renamed in a way that peers cannot follow. See <see cref="RewriteMovedKeysAsync"/>.</summary>
     public bool HasMovedKeys => _data.Moves.HasMovedKeys;
 
     /// <summary>Prepares the data of a standalone node for a cluster. No client may run meanwhile; reopen the keyspace afterwards.</summary>
@@ -829,6 +829,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var recovery = new Recovery(_data, _context, _reader, _tombstones, _changes, _holdings, _remembered.Starts);
         _data.Objects.Load(_store);
         (_data.ValuePages.Store, _data.ValuePages.AreInUse) = (_store, state is { HasPagedValues: true });
+        _data.ValuePages.HaveMoved = state is { HasMovedValues: true };
         if (state is not null)
         {
             new StoreMigration(_data, _store, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);

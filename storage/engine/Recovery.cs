@@ -85,6 +85,9 @@ internal sealed class Recovery(
             case JournalEntry.MoveTag:
                 Move(record.Name, record.Element);
                 return;
+            case JournalEntry.ValueMoveTag:
+                Move(record.Name, record.Element, RecordState.Read(record.Delta).Dot);
+                return;
             case JournalEntry.AdoptedTag:
                 Adopt(record.Delta);
                 return;
@@ -130,7 +133,7 @@ internal sealed class Recovery(
     }
 
     /// <summary>The store has nothing of a move that is replayed: see <see cref="HeadMoves"/>.</summary>
-    private void Move(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    private void Move(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, Dot? valueDot = null)
     {
         data.RangeSweeps.FinishAll();
         var supplies = new CallSupplies();
@@ -140,8 +143,16 @@ internal sealed class Recovery(
         try
         {
             Invariant.That(data.Moves.TryAdd(source.Partition, destination.Partition), "no checkpoint runs beside a replay");
-            HeadMove.Apply(data, _joins.Effects, source, destination);
-            context.Clears.Drop(destination.Partition, HeadMove.IsDeleteOf(destination));
+            if (valueDot is { } dot)
+            {
+                ValueMove.Apply(data, _joins.Effects, source, destination, dot);
+            }
+            else
+            {
+                HeadMove.Apply(data, _joins.Effects, source, destination);
+                context.Clears.Drop(destination.Partition, HeadMove.IsDeleteOf(destination));
+            }
+
             changes.Conclude(_joins.Effects, ChangeCause.Replay);
         }
         finally

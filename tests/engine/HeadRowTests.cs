@@ -111,7 +111,7 @@ public sealed class HeadRowTests : IAsyncDisposable
         using var heads = new DeferredHeads(() => File.Create(Path.Combine(directory.Path, "heads")), batchMax: 7);
         foreach (int i in Enumerable.Range(0, 100).Select(i => i * 37 % 100))
         {
-            heads.Add(StoredName.Of(space: i / 50, [(byte)i]), objectId: (ulong)(1 + (i % 50)), new byte[i]);
+            heads.Add(StoredName.Of(space: i / 50, [(byte)i]), order: (ulong)(1 + (i % 50)), new byte[i]);
         }
 
         CollectionAssert.AreEqual(

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 6 or 7 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 6 to 8 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -22,6 +22,9 @@ internal sealed record CheckpointState(
     /// <summary>Format 3 with paged values. It differs only in that older programs refuse it.</summary>
     private const uint PagedVersion = 7;
 
+    /// <summary>The same with paged values that were renamed.</summary>
+    private const uint MovedVersion = 8;
+
     /// <summary>Versions 4, 5 and 6 are data formats 1, 2 and 3.</summary>
     private const uint FirstVersion = 4;
 
@@ -31,10 +34,13 @@ internal sealed record CheckpointState(
     /// <summary>See <see cref="Resident.ValuePageRows.AreInUse"/>.</summary>
     public bool HasPagedValues { get; init; }
 
+    /// <summary>See <see cref="Resident.ValuePageRows.HaveMoved"/>.</summary>
+    public bool HasMovedValues { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.Clear();
-        writer.WriteUInt32(HasPagedValues ? PagedVersion : Version);
+        writer.WriteUInt32(HasMovedValues ? MovedVersion : HasPagedValues ? PagedVersion : Version);
         Identity.TryWriteBytes(writer.Reserve(16));
         writer.WriteUInt32(Origin.Value);
         writer.WriteUInt64(HashSeed);
@@ -49,10 +55,10 @@ internal sealed record CheckpointState(
         {
             var reader = new RecordReader(bytes);
             uint version = reader.ReadUInt32();
-            if (version is < FirstVersion or > PagedVersion)
+            if (version is < FirstVersion or > MovedVersion)
             {
                 throw new JournalException(
-                    $"The store was written by format version {version}; this program reads version {PagedVersion}. Use the program that wrote it.");
+                    $"The store was written by format version {version}; this program reads version {MovedVersion}. Use the program that wrote it.");
             }
 
             var identity = new Guid(reader.ReadBytes(16));
@@ -62,7 +68,8 @@ internal sealed record CheckpointState(
             return new CheckpointState(identity, origin, seed, isClean, bytes[reader.Position..].ToArray())
             {
                 IsLegacy = version < Version,
-                HasPagedValues = version == PagedVersion,
+                HasPagedValues = version >= PagedVersion,
+                HasMovedValues = version == MovedVersion,
             };
         }
         catch (RecordFormatException e)

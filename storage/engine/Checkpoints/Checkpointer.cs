@@ -75,7 +75,7 @@ internal sealed class Checkpointer
             }
 
             WriteTombstones(_data.Tombstones.Unwritten);
-            (state with { HasPagedValues = _data.ValuePages.AreInUse }).Write(_value);
+            (state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved }).Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
             _data.Moves.Write(_batch);
             _batch.Watermark = (ulong)watermark;

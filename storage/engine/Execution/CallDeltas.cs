@@ -310,6 +310,18 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     public void Move(KeyEntry source, KeyEntry destination) =>
         EndRecord(JournalEntry.BeginRecord(effects.Body, source.Partition, source.Name, JournalEntry.MoveTag, destination.Name));
 
+    /// <summary>Writes a <see cref="ValueMove"/>.</summary>
+    /// <returns>The new dot of the value.</returns>
+    public Dot MoveValue(KeyEntry source, KeyEntry destination)
+    {
+        Renew();
+        int token = JournalEntry.BeginRecord(effects.Body, source.Partition, source.Name, JournalEntry.ValueMoveTag, destination.Name);
+        CellCodec.WriteSimple(effects.Body, Dot, Cell.NoDeadline, payload: default);
+        EndRecord(token);
+        _hasRemoved = true;
+        return Dot;
+    }
+
     /// <summary>Writes an <see cref="OverwriteRecord"/>.</summary>
     public void Overwrite(KeyEntry entry, ReadOnlySpan<byte> element)
     {

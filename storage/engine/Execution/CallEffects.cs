@@ -33,6 +33,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     private readonly RecordWriter _savedElements = new();
     private readonly List<PatchedValue.Undo> _savedPatches = [];
     private readonly List<(CounterSlot Slot, Stamp Version)> _savedSlots = [];
+    private readonly List<(StoredValue[]? Source, StoredValue[]? Destination)> _savedValues = [];
     private readonly RecordWriter _indexWas = new(64);
     private readonly RecordWriter _indexIs = new(64);
     private readonly List<KeyEntry> _trimmed = [];
@@ -67,7 +68,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>The newest timestamp of the peer's stream entry that is being joined; zero for any other change.</summary>
     public Stamp Streamed { get; set; }
 
-    /// <summary>The keys that have exchanged their collections, with the source's former digest seed.</summary>
+    /// <summary>The keys that have exchanged their collections or page rows, with the source's former digest seed.</summary>
     public List<(KeyEntry Source, KeyEntry Destination, long Seed)> Swaps { get; } = [];
 
     public bool IsEmpty => Records == 0 && Touched.Count == 0;
@@ -361,6 +362,19 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Swap(source, destination, moved.DigestSeed == 0 ? source.DigestSeed : moved.DigestSeed);
     }
 
+    /// <summary>Exchanges the page rows of two keys. Those of a moved value get its new dot; the next checkpoint deletes the others.</summary>
+    public void SwapStoredValues(KeyEntry source, KeyEntry destination, Dot moved, Dot dot)
+    {
+        StoredValue[]? taken = source.StoredValues?.Select(value => value with { Dot = value.Dot == moved ? dot : default }).ToArray();
+        StoredValue[]? replaced = destination.StoredValues?.Select(static value => value with { Dot = default }).ToArray();
+        Swaps.EnsureCapacity(Swaps.Count + 1);
+        _savedValues.EnsureCapacity(_savedValues.Count + 1);
+        Remember(source, UndoKind.SwappedPages).SavedAt = _savedValues.Count;
+        Swaps.Add((source, destination, 0));
+        _savedValues.Add((source.StoredValues, destination.StoredValues));
+        (source.StoredValues, destination.StoredValues) = (replaced, taken);
+    }
+
     /// <summary>Removes an element whose time is up; the key with the last.</summary>
     /// <returns>False when that was the last.</returns>
     public bool VanishElement(KeyEntry entry, ReadOnlySpan<byte> suffix)
@@ -456,6 +470,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
                     Swap(Swaps[^1].Destination, entry, Swaps[^1].Seed);
                     Swaps.RemoveAt(Swaps.Count - 1);
                     break;
+                case UndoKind.SwappedPages:
+                    (entry.StoredValues, Swaps[^1].Destination.StoredValues) = _savedValues[step.SavedAt];
+                    Swaps.RemoveAt(Swaps.Count - 1);
+                    break;
                 case UndoKind.Register:
                     entry.Elements!.Register = step.State;
                     ToggleElement(entry, step.Change);
@@ -543,9 +561,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             _savedPatches.Clear();
         }
 
-        if (Swaps.Count > 0)
+        if (Swaps.Count + _savedValues.Count > 0)
         {
             Swaps.Clear();
+            _savedValues.Clear();
         }
 
         _saved.Clear();

@@ -92,6 +92,15 @@ internal sealed class ColdNeeds
         }
     }
 
+    /// <summary>The same for a value.</summary>
+    public void RetargetValues(KeyEntry destination, KeyEntry source)
+    {
+        foreach (ref ColdValue value in CollectionsMarshal.AsSpan(_values))
+        {
+            value = value.Entry == destination ? value with { Entry = source } : value;
+        }
+    }
+
     public void Clear()
     {
         if (!IsEmpty)

@@ -772,8 +772,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool TryRename(Key source, Key destination)
     {
+        bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
+
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
-        if (!IsAlone || !IsLarge(source) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
+        if (!IsAlone || !(isValue || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
             StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
         {
             return false;
@@ -793,7 +795,13 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             Needs.Obstacle = _data.Moves;
         }
 
-        if (Needs.IsEmpty)
+        if (Needs.IsEmpty && isValue)
+        {
+            KeyEntry to = Keys.ForWrite(destination);
+            OnTakeBack(() => Needs.RetargetValues(to, from));
+            ValueMove.Apply(_data, _effects, from, to, _deltas.MoveValue(from, to));
+        }
+        else if (Needs.IsEmpty)
         {
             (KeyEntry to, Collection moved) = (Keys.ForWrite(destination), from.Elements!);
             OnTakeBack(() => Needs.Retarget(moved, from));

@@ -21,8 +21,16 @@ internal static class HeadMove
         effects.SetRegister(destination, default);
         effects.SwapElements(source, destination);
         effects.SetRegister(destination, register);
+        ShareRows(data, source, destination);
 
-        // Each entry now answers for rows of the other, so the next checkpoint must not skip it.
+        (KeyEntry Entry, byte[] Suffix)[] tombstones =
+            [.. effects.Tombstones, .. data.Tombstones.In(source.Partition).Select(static record => (record.Entry, record.Suffix))];
+        effects.Tombstones.AddRange(tombstones.Where(record => record.Entry == source).Select(record => (destination, record.Suffix)));
+    }
+
+    /// <summary>Each entry now answers for rows of the other, so neither the next checkpoint nor a flush may treat it alone.</summary>
+    public static void ShareRows(KeyspaceData data, KeyEntry source, KeyEntry destination)
+    {
         source.IsUnwritten = destination.IsUnwritten = false;
         if (source.Partition != destination.Partition)
         {
@@ -30,9 +38,5 @@ internal static class HeadMove
             data.Partitions.SliceOf(space, source.Partition).SharesObjects = true;
             data.Partitions.SliceOf(space, destination.Partition).SharesObjects = true;
         }
-
-        (KeyEntry Entry, byte[] Suffix)[] tombstones =
-            [.. effects.Tombstones, .. data.Tombstones.In(source.Partition).Select(static record => (record.Entry, record.Suffix))];
-        effects.Tombstones.AddRange(tombstones.Where(record => record.Entry == source).Select(record => (destination, record.Suffix)));
     }
 }

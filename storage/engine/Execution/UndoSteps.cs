@@ -19,6 +19,9 @@ internal enum UndoKind : byte
 
     /// <summary>The key has exchanged its collection with another.</summary>
     Swapped,
+
+    /// <summary>The key has exchanged its page rows with another.</summary>
+    SwappedPages,
 }
 
 /// <summary>What was there before a step of a call.</summary>

@@ -3,7 +3,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Export;
 
-/// <summary>Sorts the head rows of large collections by object ID, the order in which a snapshot can read their elements.</summary>
+/// <summary>Sorts head rows into the order in which a snapshot can read their element or page rows.</summary>
 /// <remarks>They wait in a file. Each pass over it selects the next batch, so memory does not grow with their number.</remarks>
 /// <param name="openScratch">Creates the file.</param>
 /// <param name="batchMax">Rows that a pass selects.</param>
@@ -12,11 +12,12 @@ internal sealed class DeferredHeads(Func<FileStream> openScratch, int batchMax =
     private BinaryWriter? _file;
     private long _count;
 
-    public void Add(ReadOnlySpan<byte> name, ulong objectId, ReadOnlySpan<byte> head)
+    public void Add(ReadOnlySpan<byte> name, UInt128 order, ReadOnlySpan<byte> head)
     {
         _file ??= new BinaryWriter(new BufferedStream(openScratch()));
         _file.Write(StoredName.SpaceOf(name));
-        _file.Write(objectId);
+        _file.Write((ulong)(order >> 64));
+        _file.Write((ulong)order);
         _file.Write(name.Length);
         _file.Write(head.Length);
         _file.Write(name);
@@ -24,14 +25,14 @@ internal sealed class DeferredHeads(Func<FileStream> openScratch, int batchMax =
         _count++;
     }
 
-    /// <summary>The names and <see cref="HeadRow"/>s, by space and object ID.</summary>
+    /// <summary>The names and <see cref="HeadRow"/>s, by space and order.</summary>
     public IEnumerable<(byte[] Name, byte[] Head)> Sorted()
     {
         using var file = new BinaryReader(_file?.BaseStream ?? Stream.Null, System.Text.Encoding.UTF8, leaveOpen: true);
-        (int Space, ulong Id) last = default;
+        (int Space, UInt128 Order) last = default;
         for (long left = _count; left > 0; left -= batchMax)
         {
-            foreach ((long position, (int, ulong) order) in SelectAfter(file, last))
+            foreach ((long position, (int, UInt128) order) in SelectAfter(file, last))
             {
                 (file.BaseStream.Position, last) = (position, order);
                 (int name, int head) = (file.ReadInt32(), file.ReadInt32());
@@ -42,13 +43,13 @@ internal sealed class DeferredHeads(Func<FileStream> openScratch, int batchMax =
 
     public void Dispose() => _file?.Dispose();
 
-    private IEnumerable<(long Position, (int, ulong) Order)> SelectAfter(BinaryReader file, (int, ulong) last)
+    private IEnumerable<(long Position, (int, UInt128) Order)> SelectAfter(BinaryReader file, (int, UInt128) last)
     {
-        var lowest = new PriorityQueue<long, (int, ulong)>(Comparer<(int, ulong)>.Create(static (left, right) => right.CompareTo(left)));
+        var lowest = new PriorityQueue<long, (int, UInt128)>(Comparer<(int, UInt128)>.Create(static (left, right) => right.CompareTo(left)));
         file.BaseStream.Position = 0;
         for (long i = 0; i < _count; i++)
         {
-            (int, ulong) order = (file.ReadInt32(), file.ReadUInt64());
+            (int, UInt128) order = (file.ReadInt32(), new UInt128(file.ReadUInt64(), file.ReadUInt64()));
             if (order.CompareTo(last) > 0)
             {
                 lowest.Enqueue(file.BaseStream.Position, order);

@@ -17,6 +17,7 @@ public sealed class KeyspaceSnapshot : IDisposable
 
     private readonly KeyTypeCatalog _types;
     private readonly TimeProvider _time;
+    private readonly Func<byte[], ulong> _hashOf;
     private readonly int[] _spaces;
     private readonly (long Keys, long KeysWithDeadline)[] _sizes;
     private readonly Dictionary<byte[], CellEnding> _doubts = new(BytesComparer.Instance);
@@ -25,12 +26,16 @@ public sealed class KeyspaceSnapshot : IDisposable
     private SnapshotTable? _elements;
     private SnapshotTable? _largeValues;
     private SnapshotValues? _pagedValues;
+
+    // A second scan of the page rows, for values whose rows are not in the order of their heads, as after a rename.
+    private SnapshotValues? _movedValues;
     private long _rows;
 
     /// <summary>Takes what the store does not know of the moment; all shards are entered.</summary>
     internal KeyspaceSnapshot(KeyspaceData data, CausalContext context, TimeProvider time)
     {
         (_types, _time, _spaces, Passed) = (data.Types, time, data.Databases.Spaces, context.Times.Read().Passed);
+        _hashOf = name => data.HashOf(name);
         _sizes = Array.ConvertAll(_spaces, space => context.Presence.Count(data, space));
         foreach ((KeyEntry entry, _) in data.Tombstones.All())
         {
@@ -67,29 +72,18 @@ public sealed class KeyspaceSnapshot : IDisposable
         using var records = new SnapshotRecords(openScratch);
         var call = new SnapshotCall(_types, records, _time);
         using var deferred = new DeferredHeads(openScratch);
+        using var moved = new DeferredHeads(openScratch);
         var row = new RecordWriter();
         while (_heads!.MoveNext([]))
         {
             CountRow(file, cancellation);
-            HeadRow head = ReadHead();
-            RecordState value = head.PagedValues.IsEmpty ? ValueOf(head) : _pagedValues!.Open(_heads.Key, head, openScratch);
-            if (head.ObjectId == 0)
-            {
-                Begin(call, StorageKeys.NameIn(_heads.Key).ToArray(), head, value);
-                Write(call, file);
-            }
-            else
-            {
-                if (!head.PagedValues.IsEmpty)
-                {
-                    var cell = new RecordWriter();
-                    value.Load().Write(cell);
-                    head = head with { Value = cell.Written, PagedValues = default };
-                }
+            Take(StorageKeys.NameIn(_heads.Key).ToArray(), ReadHead(), StorageKeys.HashIn(_heads.Key), _pagedValues!);
+        }
 
-                head.Write(row);
-                deferred.Add(StorageKeys.NameIn(_heads.Key), head.ObjectId, row.Written);
-            }
+        foreach ((byte[] name, byte[] bytes) in moved.Sorted())
+        {
+            CountRow(file, cancellation);
+            Take(name, HeadRow.Read(bytes), _hashOf(name), _movedValues!);
         }
 
         foreach ((byte[] name, byte[] bytes) in deferred.Sorted())
@@ -104,6 +98,37 @@ public sealed class KeyspaceSnapshot : IDisposable
 
             Write(call, file);
         }
+
+        void Take(byte[] name, scoped HeadRow head, ulong hash, SnapshotValues pages)
+        {
+            StoredValue[] stored = head.PagedValues.IsEmpty ? [] : StoredValue.ReadAll(head.PagedValues, hash);
+            StoredValue shown = stored.Length == 0 ? default : FindShown(name, head, stored);
+            if (shown != default && !((shown.Home == hash || pages == _movedValues) && pages.TryMoveTo(StoredName.SpaceOf(name), shown, openScratch)))
+            {
+                Invariant.That(pages != _movedValues, "deferred values come in the order of their rows");
+                head.Write(row);
+                moved.Add(name, new UInt128(shown.Home, shown.Id), row.Written);
+                return;
+            }
+
+            RecordState value = stored.Length == 0 ? ValueOf(head) : Attach(head, stored, shown, pages);
+            if (head.ObjectId == 0)
+            {
+                Begin(call, name, head, value);
+                Write(call, file);
+                return;
+            }
+
+            if (stored.Length > 0)
+            {
+                var cell = new RecordWriter();
+                value.Load().Write(cell);
+                head = head with { Value = cell.Written, PagedValues = default };
+            }
+
+            head.Write(row);
+            deferred.Add(name, head.ObjectId, row.Written);
+        }
     }
 
     /// <summary>Lets the store forget the moment.</summary>
@@ -113,6 +138,7 @@ public sealed class KeyspaceSnapshot : IDisposable
         _elements?.Dispose();
         _largeValues?.Dispose();
         _pagedValues?.Dispose();
+        _movedValues?.Dispose();
     }
 
     /// <summary>Opens the scans. The store has all of the moment, and nothing is committed meanwhile.</summary>
@@ -124,6 +150,7 @@ public sealed class KeyspaceSnapshot : IDisposable
             _elements = new SnapshotTable(store, StorageKeys.Elements);
             _largeValues = new SnapshotTable(store, StorageKeys.LargeValues);
             _pagedValues = new SnapshotValues(store);
+            _movedValues = new SnapshotValues(store);
         }
         catch
         {
@@ -133,6 +160,17 @@ public sealed class KeyspaceSnapshot : IDisposable
     }
 
     private static RecordState ValueOf(in HeadRow head) => head.Value.IsEmpty ? default : RecordState.Read(head.Value);
+
+    /// <summary>The record of a head row. Values that are not shown read as zeros.</summary>
+    private static RecordState Attach(in HeadRow head, StoredValue[] stored, StoredValue shown, SnapshotValues pages) =>
+        StoredValue.Attach(head.Value, stored, (value, index) => value == shown ? pages.Read(index) : null);
+
+    /// <summary>The paged value that readers of a key see, or the default.</summary>
+    private StoredValue FindShown(byte[] name, in HeadRow head, StoredValue[] stored)
+    {
+        Dot shown = ValueOf(head).Hiding(_doubts.GetValueOrDefault(name)).Dot;
+        return Array.Find(stored, value => value.Dot == shown);
+    }
 
     /// <summary>The current head row, with its value even if that is large.</summary>
     private HeadRow ReadHead()

@@ -4,7 +4,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Export;
 
-/// <summary>Reads the paged values of a snapshot, in the order of their head rows.</summary>
+/// <summary>Reads the paged values of a snapshot, in the order of their page rows.</summary>
 /// <remarks>The table can be scanned only once, but a long value is read twice. Its rows therefore wait in a scratch file.</remarks>
 internal sealed class SnapshotValues(IStore store) : IDisposable
 {
@@ -12,23 +12,38 @@ internal sealed class SnapshotValues(IStore store) : IDisposable
 
     private readonly SnapshotTable _table = new(store, StorageKeys.ValuePages);
 
-    // The rows of one hash. Keys that share a hash are ordered by name, but their pages by object ID.
-    private readonly Dictionary<(ulong Id, int Index), Row> _rows = [];
+    // The rows of one value, by index.
+    private readonly Dictionary<int, Row> _rows = [];
     private byte[] _prefix = [];
     private FileStream? _scratch;
 
-    /// <summary>The value of a head row. Its pages can be read until the next call.</summary>
+    /// <summary>Moves to the rows of a value, which can then be read until the next call.</summary>
+    /// <returns>False if the scan has passed them.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
     /// <exception cref="IOException">The scratch file failed.</exception>
-    public RecordState Open(ReadOnlySpan<byte> headKey, in HeadRow head, Func<FileStream> openScratch)
+    public bool TryMoveTo(int space, in StoredValue value, Func<FileStream> openScratch)
     {
-        byte[] prefix = [StorageKeys.ValuePages, .. headKey[1..StorageKeys.PrefixBytes]];
-        if (!prefix.AsSpan().SequenceEqual(_prefix))
+        byte[] prefix = StorageKeys.ValuePage(space, value.Home, value.Id, 0)[..^sizeof(int)];
+        if (prefix.AsSpan().SequenceCompareTo(_prefix) <= 0)
         {
-            CollectRows(_prefix = prefix, openScratch);
+            return false;
         }
 
-        return StoredValue.Attach(head.Value, StoredValue.ReadAll(head.PagedValues), id => index => Read(id, index));
+        CollectRows(_prefix = prefix, openScratch);
+        return true;
+    }
+
+    /// <summary>A row of the current value; null if there is none.</summary>
+    /// <exception cref="IOException">The scratch file failed.</exception>
+    public byte[]? Read(int index)
+    {
+        if (!_rows.TryGetValue(index, out Row row) || row.Bytes is not null)
+        {
+            return row.Bytes;
+        }
+
+        byte[] bytes = new byte[row.Length];
+        return RandomAccess.Read(_scratch!.SafeFileHandle, bytes, row.Position) == row.Length ? bytes : throw new EndOfStreamException();
     }
 
     public void Dispose()
@@ -48,19 +63,8 @@ internal sealed class SnapshotValues(IStore store) : IDisposable
                 RandomAccess.Write((_scratch ??= openScratch()).SafeFileHandle, _table.Value, position);
             }
 
-            _rows[StorageKeys.ReadValuePage(_table.Key)] = new Row(isBuffered ? _table.Value.ToArray() : null, position, _table.Value.Length);
+            _rows[StorageKeys.ReadValuePage(_table.Key).Index] = new Row(isBuffered ? _table.Value.ToArray() : null, position, _table.Value.Length);
         }
-    }
-
-    private byte[]? Read(ulong id, int index)
-    {
-        if (!_rows.TryGetValue((id, index), out Row row) || row.Bytes is not null)
-        {
-            return row.Bytes;
-        }
-
-        byte[] bytes = new byte[row.Length];
-        return RandomAccess.Read(_scratch!.SafeFileHandle, bytes, row.Position) == row.Length ? bytes : throw new EndOfStreamException();
     }
 
     /// <summary>A row in memory, or else its place in the scratch file.</summary>

@@ -45,6 +45,9 @@ internal static class JournalEntry
     /// <summary>The key's collection replaces the content of the key that the element names. Never sent to peers.</summary>
     public const byte MoveTag = 6;
 
+    /// <summary>The same for the key's value. The delta is a cell with the value's new dot and no payload.</summary>
+    public const byte ValueMoveTag = 16;
+
     public static long Padded(long length) => (length + 7) & ~7L;
 
     /// <summary>Fills in a header in front of a body that is already in place.</summary>

@@ -149,7 +149,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
         else
         {
-            entry.StoredValues = StoredValue.ReadAll(head.PagedValues);
+            entry.StoredValues = StoredValue.ReadAll(head.PagedValues, entry.Hash);
             RecordState paged = data.ValuePages.Open(entry, value, entry.StoredValues);
             entry.Value = skipsValue || paged.PagedBytes > Limits.LoadedValueBytesMax ? paged : paged.Load();
         }

@@ -32,7 +32,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
         if (saved is not null)
         {
             _paged.Clear();
-            Array.ForEach(saved.Values, value => value.Write(_paged));
+            Array.ForEach(saved.Values, value => value.Write(_paged, entry.Hash));
             head.PagedValues = _paged.Written;
         }
 

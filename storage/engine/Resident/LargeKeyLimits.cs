@@ -22,6 +22,9 @@ internal readonly struct LargeKeyLimits(int? records)
     public bool IsLarge(int valueBytes, long memoryMax) =>
         valueBytes > (records is null ? Math.Min(Limits.WorkingBytes(memoryMax), Limits.LargeValueBytes) : 2 * Limits.ValuePartBytes);
 
+    /// <summary>Whether RENAME moves a value. A shorter one is copied, because a move waits for a running checkpoint.</summary>
+    public bool IsMoved(int valueBytes, long memoryMax) => valueBytes > Limits.LargeKeyBytes || IsLarge(valueBytes, memoryMax);
+
     /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
     public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit
         ? elements.Counts.Total > limit

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -46,8 +47,9 @@ internal static class ValueLoader
             if (entry is { IsDropped: false, Value.HasPages: true })
             {
                 // A value that was patched meanwhile might outdate every snapshot, so it is read again under the lock.
-                Cell whole = entry.Value.WithDots(
-                    dot => dot.Paged is { } value && loaded.TryGetValue((value, value.Version), out CellDot current) ? current : dot.Load());
+                Cell whole = entry.Value.WithDots(dot => dot.Paged is { } value && loaded.TryGetValue((value, value.Version), out CellDot current)
+                    ? dot with { Paged = null, Patched = current.Patched, Payload = current.Patched is null ? current.Payload : default }
+                    : dot.Load());
                 entry.Value = RecordState.From(whole, sharesPayload: true);
                 data.Resident.AdmitElements(shard, entry, mayEvict);
             }
@@ -64,17 +66,22 @@ internal static class ValueLoader
         long saved;
         lock (shard.Lock)
         {
+            if (!Holds(entry, value))
+            {
+                return 0;
+            }
+
             indexes = [.. Enumerable.Range(missed.First, missed.Count).Where(value.IsMissing).Take(pagesMax)];
             saved = value.SavedVersion;
         }
 
         long bytes = (long)indexes.Length * Limits.ValuePageBytes;
         new HeapMeter(data.Room).Add(2 * bytes);
-        byte[]?[] rows = Array.ConvertAll(indexes, index => data.ValuePages.Read(entry, value.Id, index));
+        byte[]?[] rows = Array.ConvertAll(indexes, index => data.ValuePages.Read(StoredName.SpaceOf(entry.Name), value.Home, value.Id, index));
         lock (shard.Lock)
         {
             // After a checkpoint, a page may have been changed, saved and unloaded since its row was read.
-            if (!entry.IsDropped && value.SavedVersion == saved)
+            if (Holds(entry, value) && value.SavedVersion == saved)
             {
                 // Room is made first, or it could be made by unloading these pages.
                 data.Resident.AdmitElements(shard, entry, mayEvict);
@@ -89,6 +96,9 @@ internal static class ValueLoader
 
         return bytes;
     }
+
+    /// <summary>A value that was renamed is guarded by the lock of its new key.</summary>
+    private static bool Holds(KeyEntry entry, PagedValue value) => entry is { IsDropped: false, Value.Cell: { } cell } && cell.Dots.Any(dot => dot.Paged == value);
 }
 
 /// <summary>Consecutive pages of a key's value that are needed; without <paramref name="Value"/>, all of it in one piece.</summary>

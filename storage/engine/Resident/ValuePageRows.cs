@@ -15,22 +15,29 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
     /// <summary>Whether this store has ever had a paged value, which older programs cannot read.</summary>
     public bool AreInUse { get; set; }
 
+    /// <summary>The same for a value that has kept its rows under another name.</summary>
+    public bool HaveMoved { get; set; }
+
     /// <summary>Whether a dot can be paged: joins of other dots compare or merge their payloads.</summary>
     public bool CanPage(in CellDot dot) =>
         dot.State is DotState.Live or DotState.LiveIfFirst && types.Single?.Kind is { Merge: null, Test: null };
 
     /// <exception cref="StorageException">The store failed.</exception>
-    public byte[]? Read(KeyEntry entry, ulong id, int index) => Store!.Get(RowKey(entry, id, index));
+    public byte[]? Read(int space, ulong home, ulong id, int index) => Store!.Get(StorageKeys.ValuePage(space, home, id, index));
 
     /// <summary>The value of a head row, with none of its pages in memory.</summary>
-    public RecordState Open(KeyEntry entry, ReadOnlySpan<byte> cell, StoredValue[] values) =>
-        StoredValue.Attach(cell, values, id => index => Read(entry, id, index));
+    public RecordState Open(KeyEntry entry, ReadOnlySpan<byte> cell, StoredValue[] values)
+    {
+        int space = StoredName.SpaceOf(entry.Name);
+        return StoredValue.Attach(cell, values, (value, index) => Read(space, value.Home, value.Id, index));
+    }
 
     /// <summary>The key's value with one of its dots copied into pages.</summary>
     public RecordState Split(KeyEntry entry, in CellDot value)
     {
-        (ulong id, Dot split) = (ids.Next(entry.Partition), value.Dot);
-        var paged = PagedValue.Of(value, id, index => Read(entry, id, index));
+        (int space, ulong home, ulong id, Dot split) = (StoredName.SpaceOf(entry.Name), entry.Hash, ids.Next(entry.Partition), value.Dot);
+        var paged = PagedValue.Of(value, id, index => Read(space, home, id, index));
+        paged.Home = home;
         return RecordState.From(entry.Value.WithDots(dot => dot.Dot == split ? Stub(dot) with { Paged = paged } : dot));
     }
 
@@ -45,20 +52,20 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
 
     private static CellDot Stub(in CellDot dot) => dot with { Payload = default, Patched = null, Paged = null };
 
-    private static byte[] RowKey(KeyEntry entry, ulong id, int index) =>
-        StorageKeys.ValuePage(StoredName.SpaceOf(entry.Name), entry.Hash, id, index);
+    private static byte[] RowKey(KeyEntry entry, in StoredValue value, int index) =>
+        StorageKeys.ValuePage(StoredName.SpaceOf(entry.Name), value.Home, value.Id, index);
 
     private static void Delete(KeyEntry entry, in StoredValue value, WriteBatch batch)
     {
         if (value.Pages > PointDeletesMax)
         {
-            batch.DeleteRange(RowKey(entry, value.Id, 0), RowKey(entry, value.Id, value.Pages));
+            batch.DeleteRange(RowKey(entry, value, 0), RowKey(entry, value, value.Pages));
             return;
         }
 
         for (int index = 0; index < value.Pages; index++)
         {
-            batch.Delete(RowKey(entry, value.Id, index));
+            batch.Delete(RowKey(entry, value, index));
         }
     }
 
@@ -87,21 +94,22 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
             Delete(entry, old, batch);
         }
 
+        HaveMoved |= values.Exists(value => value.Home != entry.Hash);
         return values.Count + before.Length == 0 ? null : new SavedValues(RecordState.From(stubs), [.. values], paged);
     }
 
     private StoredValue WritePages(KeyEntry entry, in CellDot dot, StoredValue[] before, WriteBatch batch, RecordWriter row)
     {
         AreInUse = true;
-        var value = new StoredValue(dot.Dot, Id: 0, dot.Length, dot.PatchDigest);
-        if (dot.Paged is null && Array.FindIndex(before, old => old with { Id = 0 } == value) is >= 0 and int unchanged)
+        var value = new StoredValue(dot.Dot, Home: 0, Id: 0, dot.Length, dot.PatchDigest);
+        if (dot.Paged is null && Array.FindIndex(before, old => old with { Home = 0, Id = 0 } == value) is >= 0 and int unchanged)
         {
             return before[unchanged];
         }
 
-        ulong id = dot.Paged?.Id ?? ids.Next(entry.Partition);
-        PagedValue.WriteUnsaved(dot, row, index => batch.Put(RowKey(entry, id, index), row.Written));
-        return value with { Id = id };
+        value = value with { Home = dot.Paged?.Home ?? entry.Hash, Id = dot.Paged?.Id ?? ids.Next(entry.Partition) };
+        PagedValue.WriteUnsaved(dot, row, index => batch.Put(RowKey(entry, value, index), row.Written));
+        return value;
     }
 }
 

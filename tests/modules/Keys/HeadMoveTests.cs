@@ -174,7 +174,7 @@ public sealed class HeadMoveTests
             _ => word.Replace("#", $"{random.Next(40)}", StringComparison.Ordinal),
         })).Split(' ');
 
-    private static async Task AssertDigestsAsync(KeyspaceRunner node, KeyspaceRunner? twin = null)
+    internal static async Task AssertDigestsAsync(KeyspaceRunner node, KeyspaceRunner? twin = null)
     {
         for (long rounds = node.Keyspace.Statistics.ScrubRounds; node.Keyspace.Statistics.ScrubRounds == rounds;)
         {

@@ -21,7 +21,7 @@ public sealed class SlicedStringTests
 
     [TestMethod]
     [DataRow("COPY a b REPLACE; COPY sparse b REPLACE; COPY a c DB 1")]
-    [DataRow("RENAME a b; RENAMENX sparse a; MOVE b 1")]
+    [DataRow("MOVE a 1; MOVE sparse 1")]
     [DataRow("BITOP AND b a sparse; BITOP OR c medium sparse counter none; BITOP NOT a a")]
     [DataRow("BITOP XOR a sparse a medium; BITOP ONE b a medium sparse counter; BITOP AND c a none")]
     [DataRow("BITOP DIFF b a medium sparse; BITOP DIFF1 c medium a sparse; BITOP ANDOR d a medium sparse")]
@@ -63,13 +63,14 @@ public sealed class SlicedStringTests
         for (int slices = 1; ; slices++)
         {
             await using KeyspaceRunner node = Open(Stepped);
-            bool hasEnded = Start(node, "RENAME a b", slices).Reply is not null;
+            bool hasEnded = Start(node, "MOVE a 1", slices).Reply is not null;
             await (slices % 2 == 0 ? node.Keyspace.CheckpointAsync() : Task.CompletedTask);
             await node.CrashAsync();
 
             Assert.AreEqual(":0\r\n", await FinishAsync(node, Start(node, "EXISTS a")));
-            Assert.IsTrue(Resp.Bulk(Text) == node.Run("GET b"), $"after {slices} slices");
-            Assert.AreEqual(":5000\r\n", node.Run("TTL b"));
+            node.Connection.Database = 1;
+            Assert.IsTrue(Resp.Bulk(Text) == node.Run("GET a"), $"after {slices} slices");
+            Assert.AreEqual(":5000\r\n", node.Run("TTL a"));
             if (hasEnded)
             {
                 Assert.IsGreaterThan(5, slices);
@@ -86,7 +87,7 @@ public sealed class SlicedStringTests
         var backlog = new ReplicationBacklog(0, default, static () => (1 << 20, 1 << 20));
         node.Keyspace.Export.TakeSnapshot(() => backlog, CancellationToken.None)!.Dispose();
         using ReplicationBacklog.Cursor cursor = backlog.Open(from: null)!;
-        node.Run("RENAME a b");
+        node.Run("COPY a b REPLACE");
         byte[] sent = new byte[backlog.Offset];
         for (int read = 0; read < sent.Length;)
         {
