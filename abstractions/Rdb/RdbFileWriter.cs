@@ -85,6 +85,13 @@ public sealed class RdbFileWriter
         _writer.Drain();
     }
 
+    internal RdbModuleWriter BeginModuleData(RdbModuleType type)
+    {
+        _writer.WriteBytes([RdbOpcode.ModuleData]);
+        _writer.WriteLength(type.Id);
+        return new RdbModuleWriter(_writer);
+    }
+
     private void Select(int database)
     {
         _database = database;

@@ -17,6 +17,16 @@ public delegate void RdbValueWriter(Key key, RdbWriter writer);
 /// <param name="key">Receives the value; a value without elements is a mistake.</param>
 public delegate void RdbValueReader(byte valueType, ref RdbReader reader, Key key);
 
+/// <summary>Writes the fields of an existing key of a module's type.</summary>
+/// <param name="key">The key.</param>
+/// <param name="writer">Receives them.</param>
+public delegate void RdbFieldsWriter(Key key, RdbModuleWriter writer);
+
+/// <summary>Reads all fields into a key without content, under the rules of <see cref="RdbValueReader"/>.</summary>
+/// <param name="reader">The fields.</param>
+/// <param name="key">Receives the value.</param>
+public delegate void RdbFieldsReader(ref RdbModuleReader reader, Key key);
+
 /// <summary>How a type's values look in Redis's RDB format, in which DUMP writes and RESTORE reads them.</summary>
 /// <param name="write">Writes a value, in the encoding that Redis would choose.</param>
 /// <param name="read">Reads a value.</param>
@@ -31,4 +41,38 @@ public sealed class RdbForm(RdbValueWriter write, RdbValueReader read, params by
 
     /// <summary>The encodings that can be read.</summary>
     public IReadOnlyList<byte> ValueTypes { get; } = valueTypes;
+
+    /// <summary>The Redis module type, for a form made by <see cref="OfModule"/>.</summary>
+    public RdbModuleType? ModuleType { get; private init; }
+
+    /// <summary>The form of a Redis module's values. All share one value type, and differ in their ID.</summary>
+    /// <param name="type">Unique on a node.</param>
+    /// <param name="write">Writes the fields.</param>
+    /// <param name="read">Reads them.</param>
+    public static RdbForm OfModule(RdbModuleType type, RdbFieldsWriter write, RdbFieldsReader read) => new(
+        (key, writer) =>
+        {
+            writer.BeginValue(RdbValueType.Module);
+            writer.WriteLength(type.Id);
+            var fields = new RdbModuleWriter(writer);
+            write(key, fields);
+            fields.End();
+        },
+        (byte _, ref RdbReader reader, Key key) =>
+        {
+            var fields = new RdbModuleReader(reader.ReadBytes(reader.Remaining));
+            read(ref fields, key);
+            fields.End();
+        },
+        RdbValueType.Module)
+    {
+        ModuleType = type,
+    };
+
+    /// <summary>Whether this form reads a value.</summary>
+    /// <param name="valueType">Its encoding.</param>
+    /// <param name="value">The bytes after that.</param>
+    /// <exception cref="RecordFormatException">A module's value has no ID.</exception>
+    public bool Reads(byte valueType, ReadOnlySpan<byte> value) =>
+        ValueTypes.Contains(valueType) && ModuleType?.Reads(new RdbModuleReader(value).Id) != false;
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
@@ -56,6 +57,8 @@ internal sealed class ServerContext
 
     /// <summary>The Redis servers and tools that copy the data.</summary>
     public required ReplicaRegistry Replicas { get; init; }
+
+    public required RdbModuleCatalog RdbModules { get; init; }
 
     /// <summary>Writes the RDB file; null where no setting asks for one.</summary>
     public RdbSaves? Saves { get; init; }

@@ -126,7 +126,7 @@ internal sealed class FollowRound(
     private RdbSurvey Receive(int index, FileStream file)
     {
         _links[index].ReceiveFile(file);
-        var survey = new RdbSurvey(file, now: 0, _end.Token, masters[index].SlotFilter());
+        var survey = new RdbSurvey(file, now: 0, _end.Token, masters[index].SlotFilter(), server.RdbModules.Reads);
         int databases = Math.Max(survey.Databases, survey.StreamDatabase + 1);
         return onlyDatabase is not null || databases <= server.Keyspace.Databases
             ? survey
@@ -152,7 +152,7 @@ internal sealed class FollowRound(
         OnEachLink(i =>
         {
             using MasterCalls calls = NewCalls();
-            RdbCommands load = loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply, surveys[i].OwnsSlot)
+            RdbCommands load = loads[i] = new RdbCommands(files[i], CommandsOf(i, calls).Apply, surveys[i].OwnsSlot, surveys[i].ReadsModule)
             {
                 SortedBytes = Limits.SortedImportBytes / files.Length,
             };

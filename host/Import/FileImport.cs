@@ -24,7 +24,7 @@ internal sealed class FileImport
     {
         (_source, _node, _progress, _terminal) = (source, node, progress, terminal);
         _pipeline = new CommandPipeline(node, NoteRefused);
-        _commands = new RdbCommands(source.File, Send, source.Survey.OwnsSlot);
+        _commands = new RdbCommands(source.File, Send, source.Survey.OwnsSlot, source.Survey.ReadsModule);
         _began = _savedAt = terminal.Time.GetTimestamp();
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Marekvs.Host.Following;
+using Marekvs.Host.RdbReading;
 using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Import;
@@ -52,17 +53,17 @@ internal sealed class ImportTools(IReadOnlyDictionary<string, string> environmen
         };
         var check = new Command("check", "Report the contents of RDB files, and what would differ after an import.") { _sources };
         import.SetAction(parsed => Run(parsed, (urls, sources) => Import(parsed, urls, sources)));
-        check.SetAction(parsed => Run(parsed, (_, sources) => Check(sources)));
+        check.SetAction(parsed => Run(parsed, (_, sources) => Check(Open(parsed, sources))));
         return [import, check];
     }
 
-    private int Run(ParseResult parsed, Func<ServerUrls, IEnumerable<RdbSource>, bool> tool)
+    private int Run(ParseResult parsed, Func<ServerUrls, RdbSources, bool> tool)
     {
         try
         {
             using var urls = new ServerUrls(environment, terminal.Time);
             using var sources = new RdbSources(terminal, urls);
-            return tool(urls, parsed.GetRequiredValue(_sources).SelectMany(sources.Open)) ? Fine : LeftOut;
+            return tool(urls, sources) ? Fine : LeftOut;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ArgumentException or OutOfMemoryException)
         {
@@ -71,10 +72,12 @@ internal sealed class ImportTools(IReadOnlyDictionary<string, string> environmen
         }
     }
 
+    private IEnumerable<RdbSource> Open(ParseResult parsed, RdbSources sources) => parsed.GetRequiredValue(_sources).SelectMany(sources.Open);
+
     private bool Check(IEnumerable<RdbSource> sources) =>
         sources.Aggregate(true, (isWhole, source) => FileCheck.Run(source, terminal) && isWhole);
 
-    private bool Import(ParseResult parsed, ServerUrls urls, IEnumerable<RdbSource> opening)
+    private bool Import(ParseResult parsed, ServerUrls urls, RdbSources opening)
     {
         ServerUrl target = urls.Parse(parsed.GetRequiredValue(_target), SettingTable.Password);
         var progress = new ImportProgress(Path.GetFullPath(parsed.GetRequiredValue(_state)), target.Address, terminal);
@@ -86,11 +89,28 @@ internal sealed class ImportTools(IReadOnlyDictionary<string, string> environmen
 
         // All that can be known to fail does so before the first key is touched, and the cheapest first.
         Connect(target, databases: [0]).Dispose();
-        RdbSource[] sources = [.. opening];
+        opening.ReadsModule = AskAboutModules(target);
+        RdbSource[] sources = [.. Open(parsed, opening)];
         using ServerConnection node = Connect(target, sources.SelectMany(source => source.Survey.KeysByDatabase.Keys).Distinct());
         bool isWhole = sources.Aggregate(true, (isWhole, source) => new FileImport(source, node, progress, terminal).Run() && isWhole);
         progress.Complete();
         return isWhole;
+    }
+
+    /// <summary>A node that reads no data of modules lacks the command.</summary>
+    private static ModuleSupport AskAboutModules(ServerUrl target)
+    {
+        Dictionary<(ulong, bool), bool> known = [];
+        return (id, isAuxiliary) =>
+        {
+            if (!known.TryGetValue((id, isAuxiliary), out bool reads))
+            {
+                using ServerConnection node = Connect(target, databases: []);
+                known[(id, isAuxiliary)] = reads = node.Ask("RDB.READS", $"{id}", isAuxiliary ? "AUX" : "KEYS") == ":1";
+            }
+
+            return reads;
+        };
     }
 
     private static ServerConnection Connect(ServerUrl target, IEnumerable<int> databases)

@@ -18,6 +18,9 @@ internal sealed class RdbSources(Terminal terminal, ServerUrls urls) : IDisposab
 {
     private readonly List<Stream> _open = [];
 
+    /// <inheritdoc cref="RdbFileReader.ReadsModule"/>
+    public ModuleSupport? ReadsModule { get; set; }
+
     /// <returns>One file, or that of each master of a Redis Cluster.</returns>
     /// <exception cref="IOException">It cannot be had.</exception>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
@@ -91,7 +94,7 @@ internal sealed class RdbSources(Terminal terminal, ServerUrls urls) : IDisposab
         try
         {
             long now = terminal.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            return new RdbSource(name, file, new RdbSurvey(file, now, CancellationToken.None, ownsSlot));
+            return new RdbSource(name, file, new RdbSurvey(file, now, CancellationToken.None, ownsSlot, ReadsModule));
         }
         catch (InvalidDataException e)
         {

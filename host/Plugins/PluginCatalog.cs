@@ -21,7 +21,7 @@ internal sealed class PluginCatalog
     private static readonly Type[] Contracts =
     [
         typeof(IModule), typeof(IStorageProvider), typeof(IClusterProvider), typeof(INodeLifecycle), typeof(IBackgroundJob), typeof(IListener),
-        typeof(ICommandLineVerb), typeof(IInfoSection), typeof(IMetricSource),
+        typeof(ICommandLineVerb), typeof(IInfoSection), typeof(IMetricSource), typeof(IRdbAuxiliaryData),
     ];
 
     // Nothing loaded is ever given back: a node that starts again in its process would add all of it once more.

@@ -26,9 +26,10 @@ internal sealed class RdbCommands
     /// <param name="file">One that can seek.</param>
     /// <param name="receiver">Takes the commands.</param>
     /// <param name="ownsSlot">See <see cref="RdbFileReader.OwnsSlot"/>.</param>
-    public RdbCommands(Stream file, CommandReceiver receiver, Predicate<int>? ownsSlot = null)
+    /// <param name="readsModule">See <see cref="RdbFileReader.ReadsModule"/>.</param>
+    public RdbCommands(Stream file, CommandReceiver receiver, Predicate<int>? ownsSlot = null, ModuleSupport? readsModule = null)
     {
-        _file = new RdbFileReader(file) { OwnsSlot = ownsSlot };
+        _file = new RdbFileReader(file) { OwnsSlot = ownsSlot, ReadsModule = readsModule };
         _sorted = new SortedCommands(receiver);
         (_command, _whole) = (new CommandBuilder(receiver), new CommandBuilder(_sorted.Add));
         _elements = new ElementCommands(_file, _command);
@@ -82,6 +83,9 @@ internal sealed class RdbCommands
         {
             case RdbOpcode.Function:
                 _command.Add("FUNCTION"u8).Add("LOAD"u8).Add("REPLACE"u8).Add(input.ReadString()).Send();
+                break;
+            case RdbOpcode.ModuleData:
+                _command.Add("RDB.LOADAUX"u8).Add(input.ReadBytes((int)bytes)).Send();
                 break;
             case RdbValueType.String when _file.Deadline == Cell.NoDeadline:
                 _whole.Add("SET"u8).Add(_file.Name).Add(input.ReadString()).Send();

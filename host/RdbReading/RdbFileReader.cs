@@ -8,8 +8,11 @@ using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Host.RdbReading;
 
+/// <inheritdoc cref="RdbModuleCatalog.Reads"/>
+internal delegate bool ModuleSupport(ulong id, bool isAuxiliary);
+
 /// <summary>
-/// Walks over the items of an RDB file, which <see cref="RdbOpcode"/> draws: keys, and libraries of functions. It says
+/// Walks over the items of an RDB file, which <see cref="RdbOpcode"/> draws: keys, libraries of functions and data of modules. It says
 /// where the value of each lies and holds none, so files and values may be of any size.
 /// </summary>
 internal sealed class RdbFileReader
@@ -64,8 +67,11 @@ internal sealed class RdbFileReader
     /// <summary>Is told in words of everything that is passed over because it has no place here.</summary>
     public Action<string>? LeftOut { get; init; }
 
-    /// <summary>Receives a description of each auxiliary record of a module. Modules write these even when unused.</summary>
+    /// <summary>Receives a description of each auxiliary record that the target does not read. Modules write these even when unused.</summary>
     public Action<string>? ModuleAux { get; init; }
+
+    /// <summary>The data of modules that the target reads; null for none.</summary>
+    public ModuleSupport? ReadsModule { get; init; }
 
     /// <summary>The slots of the Redis Cluster master that wrote the file; keys of other slots are left out. Null for all.
     /// </summary>
@@ -74,8 +80,10 @@ internal sealed class RdbFileReader
     /// <summary>The base of a hash's field deadlines, which precedes <see cref="ValueStart"/>; null for other encodings.</summary>
     public long? EarliestFieldDeadline { get; private set; }
 
-    /// <summary>The <see cref="RdbValueType"/> of the item, or <see cref="RdbOpcode.Function"/>.</summary>
+    /// <summary>The <see cref="RdbValueType"/> of the item, <see cref="RdbOpcode.Function"/> or <see cref="RdbOpcode.ModuleData"/>.</summary>
     public byte ValueType { get; private set; }
+
+    public bool IsKey => ValueType is not (RdbOpcode.Function or RdbOpcode.ModuleData);
 
     public int Database { get; private set; }
 
@@ -101,7 +109,7 @@ internal sealed class RdbFileReader
         {
             while ((ValueType = Input.ReadByte()) != RdbOpcode.End)
             {
-                if (!TryReadOpcode() && TryReadItem())
+                if (ValueType == RdbOpcode.ModuleData ? TryReadModuleData() : !TryReadOpcode() && TryReadItem())
                 {
                     return true;
                 }
@@ -178,11 +186,6 @@ internal sealed class RdbFileReader
             case RdbOpcode.SlotSize:
                 Input.SkipLengths(3);
                 break;
-            case RdbOpcode.ModuleData:
-                string module = RdbValueLayout.NameOfModule(Input.ReadLength());
-                RdbValueLayout.SkipModuleParts(Input);
-                ModuleAux?.Invoke($"auxiliary data of the module {module}");
-                break;
             case RdbOpcode.ValkeySlotImport when IsValkey:
                 SkipSlotImport();
                 break;
@@ -196,6 +199,23 @@ internal sealed class RdbFileReader
         return true;
     }
 
+    /// <returns>False when it is skipped.</returns>
+    private bool TryReadModuleData()
+    {
+        _name.Clear();
+        ValueStart = Input.Position;
+        ulong id = Input.ReadLength();
+        RdbValueLayout.SkipModuleParts(Input);
+        ValueEnd = Input.Position;
+        bool isRead = ValueEnd - ValueStart <= Limits.RestoredBytesMax && ReadsModule?.Invoke(id, isAuxiliary: true) == true;
+        if (!isRead)
+        {
+            ModuleAux?.Invoke($"auxiliary data of the module {RdbModuleType.NameIn(id)}");
+        }
+
+        return isRead;
+    }
+
     /// <returns>False when it is left out.</returns>
     private bool TryReadItem()
     {
@@ -206,8 +226,7 @@ internal sealed class RdbFileReader
             ValueType = ValueType == PreviewHash ? RdbValueType.HashMetadata : RdbValueType.HashListpackMetadata;
         }
 
-        bool isKey = ValueType != RdbOpcode.Function;
-        if (isKey)
+        if (IsKey)
         {
             _name.WriteBytes(RdbValueLayout.TypeOf(ValueType, IsValkey) is not null
                 ? Input.ReadString()
@@ -218,7 +237,7 @@ internal sealed class RdbFileReader
             : ValueType is RdbValueType.HashMetadata or RdbValueType.HashListpackMetadata ? Input.ReadInt64()
             : null;
         ValueStart = Input.Position;
-        RdbValueLayout.Skip(Input, isKey ? ValueType : RdbValueType.String, Templates);
+        RdbValueLayout.Skip(Input, IsKey ? ValueType : RdbValueType.String, Templates);
         ValueEnd = Input.Position;
         if (FindObstacle() is not { } obstacle)
         {
@@ -232,7 +251,7 @@ internal sealed class RdbFileReader
 
     private string? FindObstacle()
     {
-        if (ValueType != RdbOpcode.Function && OwnsSlot?.Invoke(KeyAddress.SlotOf(Name)) == false)
+        if (IsKey && OwnsSlot?.Invoke(KeyAddress.SlotOf(Name)) == false)
         {
             return $"keys of slot {KeyAddress.SlotOf(Name)} on a master that does not own it; " +
                 "to keep them, set the slot to IMPORTING there and MIGRATE them to its owner";
@@ -241,7 +260,11 @@ internal sealed class RdbFileReader
         if (ValueType == RdbValueType.Module)
         {
             Input.Position = ValueStart;
-            return $"keys of the module type {RdbValueLayout.NameOfModule(Input.ReadLength())}";
+            ulong id = Input.ReadLength();
+            if (ReadsModule?.Invoke(id, isAuxiliary: false) != true)
+            {
+                return $"keys of the module type {RdbModuleType.NameIn(id)}";
+            }
         }
 
         bool isTooLarge = ValueEnd - ValueStart > Limits.RestoredBytesMax && ValueType != RdbValueType.String &&

@@ -17,20 +17,22 @@ internal sealed class RdbSurvey
     /// <param name="now">Unix milliseconds.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <param name="ownsSlot">See <see cref="RdbFileReader.OwnsSlot"/>.</param>
+    /// <param name="readsModule">See <see cref="RdbFileReader.ReadsModule"/>.</param>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
-    public RdbSurvey(Stream file, long now, CancellationToken cancellation, Predicate<int>? ownsSlot = null)
+    public RdbSurvey(Stream file, long now, CancellationToken cancellation, Predicate<int>? ownsSlot = null, ModuleSupport? readsModule = null)
     {
         _reader = new RdbFileReader(file)
         {
             LeftOut = what => Count(LeftOut, what),
             ModuleAux = what => Count(ModuleAux, what),
             OwnsSlot = ownsSlot,
+            ReadsModule = readsModule,
         };
         while (_reader.MoveNext())
         {
             cancellation.ThrowIfCancellationRequested();
             _byValueType[_reader.ValueType]++;
-            if (_reader.ValueType != RdbOpcode.Function)
+            if (_reader.IsKey)
             {
                 CountKey(now);
             }
@@ -76,11 +78,14 @@ internal sealed class RdbSurvey
     /// <summary>What has no place here, in words, and how often it came.</summary>
     public Dictionary<string, long> LeftOut { get; } = [];
 
-    /// <summary>Auxiliary records of modules, by description. They hold no keys, so they do not count as left out.</summary>
+    /// <summary>Skipped auxiliary records of modules, by description. They hold no keys, so they do not count as left out.</summary>
     public Dictionary<string, long> ModuleAux { get; } = [];
 
     /// <inheritdoc cref="RdbFileReader.OwnsSlot"/>
     public Predicate<int>? OwnsSlot => _reader.OwnsSlot;
+
+    /// <inheritdoc cref="RdbFileReader.ReadsModule"/>
+    public ModuleSupport? ReadsModule => _reader.ReadsModule;
 
     private void CountKey(long now)
     {

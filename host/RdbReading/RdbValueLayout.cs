@@ -12,7 +12,6 @@ internal static class RdbValueLayout
     private const byte ScoreWithoutText = 253;
 
     private const int StreamIdBytes = 16;
-    private const string ModuleLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
     /// <summary>What TYPE answers of a value; null for an encoding that is not known.</summary>
     public static string? TypeOf(byte valueType, bool isValkey) => valueType switch
@@ -29,10 +28,6 @@ internal static class RdbValueLayout
         Module => "module",
         _ => null,
     };
-
-    /// <summary>The name in the id of a module's type: nine letters of six bits, then ten bits of version.</summary>
-    public static string NameOfModule(ulong id) =>
-        string.Concat(Enumerable.Range(0, 9).Select(letter => ModuleLetters[(int)(id >> (58 - (6 * letter))) & 63]));
 
     /// <summary>Passes over a value of an encoding that is known, from <see cref="RdbFileReader.ValueStart"/> on.</summary>
     public static void Skip(RdbInput input, byte valueType, HashTemplates templates)

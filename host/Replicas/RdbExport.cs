@@ -20,6 +20,8 @@ internal sealed class RdbExport(string directory, ScriptStatus scripts, Backgrou
         "this node keeps only a part of the data, and hands out all or nothing: add a node with MAREKVS_PARTIAL=false " +
         "and an empty directory, and ask that one";
 
+    public required RdbModuleCatalog Modules { private get; init; }
+
     public KnownRdbFiles KnownFiles => new(directory);
 
     /// <summary>Runs work that waits for disks and for its reader, on a thread of its own.</summary>
@@ -45,6 +47,11 @@ internal sealed class RdbExport(string directory, ScriptStatus scripts, Backgrou
         foreach (byte[] library in wishes.WantsFunctions ? scripts.Libraries() : [])
         {
             file.WriteLibrary(library);
+        }
+
+        if (keys is not null)
+        {
+            Modules.SaveAuxiliaryData(file);
         }
 
         keys?.WriteTo(file, OpenScratch, cancellation);

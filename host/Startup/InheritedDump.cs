@@ -81,7 +81,7 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
         try
         {
             using FileStream file = File.OpenRead(path);
-            var survey = new RdbSurvey(file, now: 0, server.Lifetime.StopRequested);
+            var survey = new RdbSurvey(file, now: 0, server.Lifetime.StopRequested, readsModule: server.RdbModules.Reads);
             return survey.Databases <= server.Settings.Get(SettingTable.Databases)
                 ? survey
                 : throw new InvalidDataException($"it needs {survey.Databases} databases");
@@ -100,7 +100,7 @@ internal sealed class InheritedDump(string path, string mark, RdbSurvey survey)
         commands.DeleteEverything();
         try
         {
-            new RdbCommands(file, commands.Apply).Send();
+            new RdbCommands(file, commands.Apply, readsModule: survey.ReadsModule).Send();
         }
         catch (InvalidDataException e)
         {

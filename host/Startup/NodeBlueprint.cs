@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
@@ -115,6 +116,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         services.AddSingleton<IPeerLookups>(lookups);
         var commands = new NodeCommands();
         services.AddSingleton<INodeCommands>(commands);
+        var rdbModules = new RdbModuleCatalog();
+        services.AddSingleton(rdbModules);
         services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
         services.AddSingleton(new StorageMeters(Prometheus.Metrics.WithCustomRegistry(metrics), time));
         var selection = new PluginSelection(
@@ -149,7 +152,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         var role = new ReplicaRole(settings);
         var jobs = new BackgroundJobs(lifetime.StopRequested);
         ILogger replicas = logs.CreateLogger("replicas");
-        var export = new RdbExport(settings.DataDirectory, scripts, jobs, time, replicas);
+        var export = new RdbExport(settings.DataDirectory, scripts, jobs, time, replicas) { Modules = rdbModules };
         var history = new ReplicationHistory(ReplicationHistory.NewId(), live);
         scripts.Propagate = history.Append;
         var server = new ServerContext
@@ -169,6 +172,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
             Lifetime = lifetime,
             Jobs = jobs,
+            RdbModules = rdbModules,
             Replicas = new ReplicaRegistry(history, new MessageFeed(messages, history), export, live, role, time, replicas),
             Saves = settings.RdbFile is { } rdbFile ? new RdbSaves(rdbFile, export, time, logs.CreateLogger("backup")) : null,
             Drain = new NodeDrain(lifetime, logs.CreateLogger("Marekvs")),
@@ -244,6 +248,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 #pragma warning restore CA1031
         }
 
+        mistakes.AddRange(Server.RdbModules.Fill(Registry.Types.Types, Plugins.Extensions.OfType<IRdbAuxiliaryData>()));
+        Registry.Register(Server.RdbModules);
         mistakes.AddRange(moduleSettings.Unknown);
         mistakes.AddRange(Registry.Collisions);
         Server.Table = Registry.ToTable();

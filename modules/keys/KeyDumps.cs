@@ -96,13 +96,13 @@ internal static class KeyDumps
 
     private static bool TryRead(in CommandCall call, ReadOnlySpan<byte> payload, Key key)
     {
-        if (payload.IsEmpty || FormOf(call.Keyspace.Types, payload[0]) is not RdbForm form)
-        {
-            return false;
-        }
-
         try
         {
+            if (payload.IsEmpty || FormOf(call.Keyspace.Types, payload) is not RdbForm form)
+            {
+                return false;
+            }
+
             var reader = new RdbReader(payload[1..]);
             form.Read(payload[0], ref reader, key);
             return reader.Remaining == 0 && key.Exists;
@@ -113,11 +113,11 @@ internal static class KeyDumps
         }
     }
 
-    private static RdbForm? FormOf(IReadOnlyList<KeyType> types, byte valueType)
+    private static RdbForm? FormOf(IReadOnlyList<KeyType> types, ReadOnlySpan<byte> payload)
     {
         foreach (KeyType type in types)
         {
-            if (type.Rdb is RdbForm form && form.ValueTypes.Contains(valueType))
+            if (type.Rdb is RdbForm form && form.Reads(payload[0], payload[1..]))
             {
                 return form;
             }
