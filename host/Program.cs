@@ -1,5 +1,4 @@
 using System.Collections;
-using Marekvs.Host.Http;
 using Marekvs.Host.Import;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
@@ -40,7 +39,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
         : NodeLogging.Open(settings, time, mistakes);
     using ILoggerFactory logs = logging.Factory;
     await using NodeBlueprint blueprint = NodeBlueprint.Draw(settings, logs, time, mistakes);
-    NodeMetrics.AddRestarts(blueprint.Metrics, restarts);
+    blueprint.State.Restarts = restarts;
     logging.Follow(blueprint.Server.Live);
     if (mistakes.Count > 0)
     {

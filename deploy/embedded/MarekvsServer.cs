@@ -32,7 +32,8 @@ public sealed class MarekvsServer : IHostedService, IAsyncDisposable, IDisposabl
     public string ConnectionString => EndPoint.ToString();
 
     /// <summary>The address of the console, <c>/metrics</c> and <c>/status</c>.</summary>
-    public IPEndPoint HttpEndPoint => Server.HttpEndPoint!;
+    /// <exception cref="InvalidOperationException">The server has not started, or its feature <c>http</c> is disabled.</exception>
+    public IPEndPoint HttpEndPoint => Server.HttpEndPoint ?? throw new InvalidOperationException("The feature http is disabled.");
 
     /// <summary>Completes when the node has stopped, also after <c>SHUTDOWN</c> or a failure of its disk.</summary>
     public Task Stopped => _life ?? throw NotStarted();

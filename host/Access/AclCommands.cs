@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Host.Commands;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Connections;
 
 namespace Marekvs.Host.Access;

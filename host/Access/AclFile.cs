@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Access;

@@ -1,9 +1,11 @@
+using Marekvs.Abstractions.Services;
+
 namespace Marekvs.Host.Builtins;
 
 /// <summary>Work on the data that a command has begun and that may outlive its connection. The data is not closed before
 /// all of it has ended.</summary>
 /// <param name="stop">Tells the work to give up.</param>
-internal sealed class BackgroundJobs(CancellationToken stop)
+internal sealed class BackgroundJobs(CancellationToken stop) : IBackgroundTasks
 {
     private readonly List<Task> _jobs = [];
 

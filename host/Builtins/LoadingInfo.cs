@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Services;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Builtins;

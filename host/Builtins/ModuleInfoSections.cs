@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Builtins;
 

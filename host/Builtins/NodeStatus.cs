@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Services;
+
 namespace Marekvs.Host.Builtins;
 
 /// <summary>How this node and its cluster are at one moment: what INFO, CLUSTER, the metrics and <c>/status</c> show.

@@ -1,6 +1,5 @@
 using Marekvs.Abstractions;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Diagnostics;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Builtins;
@@ -24,9 +23,7 @@ internal sealed class RateSampler : IDisposable
     private long _checkpointFailures;
     private long _failuresInRow;
 
-    public RateSampler(ServerContext server) => (_server, History) = (server, new LoadHistory(server));
-
-    public LoadHistory History { get; }
+    public RateSampler(ServerContext server) => _server = server;
 
     /// <summary>Per second, over the last seconds.</summary>
     public Rates Rates => _rates;
@@ -69,7 +66,6 @@ internal sealed class RateSampler : IDisposable
 
         LookAtMemory();
         KeyspaceStatistics keyspace = _server.Keyspace.Statistics;
-        History.Tick(_rates, keyspace);
         if (keyspace.CheckpointFailures != _checkpointFailures || keyspace.Checkpoints != _checkpoints)
         {
             long before = keyspace.Checkpoints == _checkpoints ? _failuresInRow : 0;

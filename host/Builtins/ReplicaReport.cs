@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Builtins;
 

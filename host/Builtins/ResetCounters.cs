@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Services;
+
 namespace Marekvs.Host.Builtins;
 
 /// <summary>Counters of the engine and of modules, which only ever grow, as INFO shows them: since CONFIG RESETSTAT.

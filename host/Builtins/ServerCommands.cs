@@ -1,9 +1,9 @@
 using System.Text;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
-using Marekvs.Host.Cluster;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Replicas;
@@ -19,6 +19,9 @@ internal sealed class ServerCommands(ServerContext server)
     public static Reply FlushAll(in CommandCall call) => Flush(call, static keyspace => keyspace.FlushAll());
 
     public static Reply FlushDatabase(in CommandCall call) => Flush(call, static keyspace => keyspace.FlushDatabase());
+
+    private static bool CoordinatesPartitions(ClusterView view) =>
+        Enumerable.Range(0, Limits.Partitions).Any(partition => view.Owners.Of((ushort)partition) is [ushort first, ..] && first == view.Self.Origin.Node);
 
     /// <summary>ASYNC and SYNC are the same, since nothing is freed before the reply.</summary>
     private static Reply Flush(in CommandCall call, Action<KeyspaceCall> flush)
@@ -147,7 +150,7 @@ internal sealed class ServerCommands(ServerContext server)
             return Reply.Error("ERR SHUTDOWN FAILOVER is only supported in cluster mode."u8);
         }
 
-        if (isSafe && !isForced && server.Cluster.IsDistributed && SlotRanges.OfSelf(server.Cluster.View).Any())
+        if (isSafe && !isForced && server.Cluster.IsDistributed && CoordinatesPartitions(server.Cluster.View))
         {
             return Reply.Error("ERR Errors trying to SHUTDOWN. This node owns slots: drain it first, or leave out SAFE."u8);
         }

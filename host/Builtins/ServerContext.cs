@@ -1,6 +1,5 @@
 using System.Net;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
@@ -14,7 +13,7 @@ using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Builtins;
 
-/// <summary>What the server commands, the metrics and the HTTP endpoint tell of.</summary>
+/// <summary>The state of a node that the server commands share. Plugins see parts of it through the services.</summary>
 internal sealed class ServerContext
 {
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(20);
@@ -42,7 +41,7 @@ internal sealed class ServerContext
 
     public required BackgroundJobs Jobs { get; init; }
 
-    public required IReadOnlyList<IModule> Modules { get; init; }
+    public IReadOnlyList<IModule> Modules { get; set; } = [];
 
     public required TimeProvider Time { get; init; }
 
@@ -65,9 +64,6 @@ internal sealed class ServerContext
 
     /// <summary>Hands over to the other nodes while the node runs.</summary>
     public required NodeDrain Drain { get; init; }
-
-    /// <summary>The newest warnings and errors.</summary>
-    public required RecentErrors Errors { get; init; }
 
     /// <summary>When the process started.</summary>
     public required DateTimeOffset StartedAt { get; init; }
@@ -144,15 +140,6 @@ internal sealed class ServerContext
     public ServerStatistics Statistics => Clients.Statistics;
 
     public TimeSpan Uptime => Time.GetUtcNow() - StartedAt;
-
-    /// <summary>The cluster with the ports that suit a client.</summary>
-    public ClusterView ViewFor(ISession client)
-    {
-        ClusterView view = Cluster.View;
-        return client is Session { IsEncrypted: true }
-            ? view with { Members = [.. view.Members.Select(m => m with { RespPort = Ports.For(m, isEncrypted: true) })] }
-            : view;
-    }
 
     /// <summary>Serves clients, lets them only read or refuses them, as the cluster says.</summary>
     public void FollowCluster()

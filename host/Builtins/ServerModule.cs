@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Services;
 using static Marekvs.Abstractions.Commands.CommandFlags;
 using static Marekvs.Abstractions.Commands.CommandRows;
 

@@ -1,11 +1,13 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
+using Marekvs.Host.Connections;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Commands;
 
 /// <summary>Runs commands for the node itself, one after the other. Where a connection would be parked it waits.</summary>
-internal sealed class InnerCalls(Keyspace keyspace)
+internal sealed class InnerCalls(Keyspace keyspace) : ICallSequence
 {
     private readonly CallTicket _ticket = new();
     private readonly RespWriter _writer = new();
@@ -19,11 +21,12 @@ internal sealed class InnerCalls(Keyspace keyspace)
     }
 
     /// <summary>Lets what they wrote count as a client's, whose reply and WAIT then wait for it.</summary>
-    public void CreditWritesTo(CallTicket client)
+    public void CreditWritesTo(IClientSession client)
     {
-        if (_ticket.JournalPosition > client.JournalPosition)
+        CallTicket ticket = ((Session)client).Ticket;
+        if (_ticket.JournalPosition > ticket.JournalPosition)
         {
-            (client.JournalPosition, client.LastPartition) = (_ticket.JournalPosition, _ticket.LastPartition);
+            (ticket.JournalPosition, ticket.LastPartition) = (_ticket.JournalPosition, _ticket.LastPartition);
         }
     }
 

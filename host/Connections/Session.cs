@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Access;
 using Marekvs.Host.Commands;
@@ -20,7 +21,7 @@ namespace Marekvs.Host.Connections;
 /// What the node knows of one connection. Its own loop writes it; other threads read figures from it, and reach it
 /// through <see cref="Push"/>, <see cref="Wake"/>, <see cref="Kill"/> and <see cref="TryUnblockWithError"/> only.
 /// </summary>
-internal sealed class Session : IRoutedSession, IThreadPoolWorkItem
+internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkItem
 {
     private const int SetByOthers = (int)(SessionFlags.Restricted | SessionFlags.Killed);
 

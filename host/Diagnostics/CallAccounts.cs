@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Diagnostics;
 

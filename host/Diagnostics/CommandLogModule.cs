@@ -1,7 +1,7 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
-using Marekvs.Host.Commands;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Connections;
 using static Marekvs.Abstractions.Commands.CommandFlags;
 using static Marekvs.Abstractions.Commands.CommandRows;

@@ -1,7 +1,7 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
-using Marekvs.Host.Cluster;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Diagnostics;
 

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Diagnostics;
 

@@ -1,9 +1,10 @@
 using System.Globalization;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Diagnostics;
 
 /// <summary>A snapshot of a <see cref="LatencyHistogram"/>.</summary>
-internal sealed class LatencyProfile
+internal sealed class LatencyProfile : ILatencyProfile
 {
     private readonly long[] _counts;
     private readonly double _nanosecondsPerTick;
@@ -71,6 +72,13 @@ internal sealed class LatencyProfile
         }
 
         return steps;
+    }
+
+    /// <summary>CONFIG RESETSTAT may have reset the counts in between.</summary>
+    public ILatencyProfile Since(ILatencyProfile earlier)
+    {
+        long[] before = ((LatencyProfile)earlier)._counts;
+        return new LatencyProfile([.. _counts.Select((now, bucket) => Math.Max(0, now - before.ElementAtOrDefault(bucket)))], _nanosecondsPerTick);
     }
 
     private double NanosecondsOf(int bucket) => LatencyHistogram.LongestOf(bucket) * _nanosecondsPerTick;

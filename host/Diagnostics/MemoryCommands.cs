@@ -4,6 +4,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Builtins;
 using Marekvs.Storage.Engine;
 

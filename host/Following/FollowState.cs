@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Marekvs.Host.Settings;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Following;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Resp;
 using Marekvs.Host.Settings;
 using static Marekvs.Abstractions.Commands.CommandFlags;
 using static Marekvs.Abstractions.Commands.CommandRows;

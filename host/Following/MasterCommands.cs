@@ -2,9 +2,9 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
-using Marekvs.Host.Cluster;
 using Marekvs.Host.RdbReading;
 using Marekvs.Storage.Engine;
 

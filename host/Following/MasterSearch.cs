@@ -1,6 +1,6 @@
 using System.Globalization;
 using Marekvs.Abstractions;
-using Marekvs.Host.Cluster;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Following;

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Following;
 using Marekvs.Host.Settings;
 

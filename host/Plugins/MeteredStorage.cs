@@ -1,10 +1,11 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Host.Plugins;
 
 /// <summary>Wraps whichever provider is chosen, so that its stores are measured without knowing it.</summary>
-internal sealed class MeteredStorageProvider(IStorageProvider inner, StorageMeters meters) : IStorageProvider
+internal sealed class MeteredStorageProvider(IStorageProvider inner, StoreObservers meters) : IStorageProvider
 {
     public string Name => inner.Name;
 
@@ -14,7 +15,7 @@ internal sealed class MeteredStorageProvider(IStorageProvider inner, StorageMete
 }
 
 /// <summary>Measures every operation of a store: how many, how long, how many failed.</summary>
-internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
+internal sealed class MeteredStore(IStore inner, StoreObservers meters) : IStore
 {
     public ulong Watermark => inner.Watermark;
 
@@ -37,12 +38,12 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         }
         catch (StorageException)
         {
-            meters.Get.Failures.Inc();
+            meters.Fail(StoreOperation.Get);
             throw;
         }
         finally
         {
-            meters.Finish(meters.Get, started);
+            meters.Finish(StoreOperation.Get, started);
         }
     }
 
@@ -55,12 +56,12 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         }
         catch (StorageException)
         {
-            meters.Get.Failures.Inc();
+            meters.Fail(StoreOperation.Get);
             throw;
         }
         finally
         {
-            meters.Finish(meters.Get, started);
+            meters.Finish(StoreOperation.Get, started);
         }
     }
 
@@ -83,12 +84,12 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         }
         catch (StorageException)
         {
-            meters.Flush.Failures.Inc();
+            meters.Fail(StoreOperation.Flush);
             throw;
         }
         finally
         {
-            meters.Finish(meters.Flush, started);
+            meters.Finish(StoreOperation.Flush, started);
         }
     }
 
@@ -108,16 +109,16 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         try
         {
             write(batch);
-            meters.CommittedBytes.Inc(batch.ByteCount);
+            meters.Commit(batch.ByteCount);
         }
         catch (StorageException)
         {
-            meters.Commit.Failures.Inc();
+            meters.Fail(StoreOperation.Commit);
             throw;
         }
         finally
         {
-            meters.Finish(meters.Commit, started);
+            meters.Finish(StoreOperation.Commit, started);
         }
     }
 
@@ -130,12 +131,12 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         }
         catch (StorageException)
         {
-            meters.Scan.Failures.Inc();
+            meters.Fail(StoreOperation.Scan);
             throw;
         }
     }
 
-    private sealed class MeteredScan(IStoreScan inner, StorageMeters meters, long started) : IStoreScan
+    private sealed class MeteredScan(IStoreScan inner, StoreObservers meters, long started) : IStoreScan
     {
         public ReadOnlySpan<byte> Key => inner.Key;
 
@@ -149,7 +150,7 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
             }
             catch (StorageException)
             {
-                meters.Scan.Failures.Inc();
+                meters.Fail(StoreOperation.Scan);
                 throw;
             }
         }
@@ -157,7 +158,7 @@ internal sealed class MeteredStore(IStore inner, StorageMeters meters) : IStore
         public void Dispose()
         {
             inner.Dispose();
-            meters.Finish(meters.Scan, started);
+            meters.Finish(StoreOperation.Scan, started);
         }
     }
 }

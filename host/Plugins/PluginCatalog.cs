@@ -22,6 +22,7 @@ internal sealed class PluginCatalog
     [
         typeof(IModule), typeof(IStorageProvider), typeof(IClusterProvider), typeof(INodeLifecycle), typeof(IBackgroundJob), typeof(IListener),
         typeof(ICommandLineVerb), typeof(IInfoSection), typeof(IMetricSource), typeof(IRdbAuxiliaryData),
+        typeof(INetworkService), typeof(IRespListener), typeof(IStoreObserver), typeof(IStatusSection),
     ];
 
     // Nothing loaded is ever given back: a node that starts again in its process would add all of it once more.
@@ -47,6 +48,12 @@ internal sealed class PluginCatalog
         IServiceCollection services, List<string> mistakes)
     {
         var catalog = new PluginCatalog(roots, compiledIn, mistakes);
+        foreach (string feature in selection.Features)
+        {
+            catalog.Add(FeaturePlugins.Kind, feature);
+        }
+
+        Type[] ofFeatures = [.. catalog._exported];
         foreach (string module in selection.Modules)
         {
             catalog.Add("modules", module);
@@ -54,7 +61,7 @@ internal sealed class PluginCatalog
 
         catalog.Add("storage", selection.Storage);
         catalog.Add("cluster", selection.Cluster);
-        return catalog.Select(selection, services);
+        return catalog.Select(selection, ofFeatures, services);
     }
 
     private void Add(string kind, string name)
@@ -97,7 +104,7 @@ internal sealed class PluginCatalog
         }
     }
 
-    private string RootOf(string kind, string name) => _roots.FirstOrDefault(
+    private string RootOf(string kind, string name) => kind == FeaturePlugins.Kind ? FeaturePlugins.Root : _roots.FirstOrDefault(
         root => PluginFolder.Names(root, kind).Contains(name, StringComparer.OrdinalIgnoreCase), _roots[0]);
 
     private static Assembly LoadAssembly(string file)
@@ -152,7 +159,7 @@ internal sealed class PluginCatalog
     }
 
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(MeteredStorageProvider))]
-    private LoadedPlugins Select(PluginSelection selection, IServiceCollection services)
+    private LoadedPlugins Select(PluginSelection selection, Type[] ofFeatures, IServiceCollection services)
     {
         services.Scan(scan => scan.FromTypes(_exported)
             .AddClasses(publicOnly: true)
@@ -174,7 +181,8 @@ internal sealed class PluginCatalog
             }
         }
 
-        List<IModule> modules = [.. made.OfType<IModule>()];
+        List<IModule> features = [.. made.OfType<IModule>().Where(module => ofFeatures.Contains(module.GetType()))];
+        List<IModule> modules = [.. made.OfType<IModule>().Except(features)];
         List<IStorageProvider> stores = [.. Resolve<IStorageProvider>(provider, made)];
         List<IClusterProvider> clusters = [.. made.OfType<IClusterProvider>()];
         List<IModule> chosen = [.. selection.Modules.Select(name => Choose("module", "modules", name, modules, m => m.Name)).OfType<IModule>()];
@@ -184,7 +192,8 @@ internal sealed class PluginCatalog
             Choose("storage provider", "storage", selection.Storage, stores, s => s.Name),
             Choose("cluster provider", "cluster", selection.Cluster, clusters, c => c.Name))
         {
-            Extensions = [.. made.Where(one => one is IModule ? chosen.Contains(one) : one is not (IStorageProvider or IClusterProvider))],
+            Features = features,
+            Extensions = [.. made.Where(one => one is IModule ? features.Concat(chosen).Contains(one) : one is not (IStorageProvider or IClusterProvider))],
         };
     }
 
@@ -225,7 +234,11 @@ internal sealed class PluginCatalog
 /// <param name="Modules">Command families.</param>
 /// <param name="Storage">The storage provider.</param>
 /// <param name="Cluster">The cluster provider.</param>
-internal sealed record PluginSelection(IReadOnlyList<string> Modules, string Storage, string Cluster);
+internal sealed record PluginSelection(IReadOnlyList<string> Modules, string Storage, string Cluster)
+{
+    /// <summary>See <see cref="FeaturePlugins"/>.</summary>
+    public IReadOnlyList<string> Features { get; init; } = [];
+}
 
 /// <summary>The plugins of a node.</summary>
 /// <param name="Container">Owns them; disposing it disposes them.</param>
@@ -238,6 +251,9 @@ internal sealed record LoadedPlugins(
     IStorageProvider? Storage,
     IClusterProvider? Cluster) : IAsyncDisposable
 {
+    /// <summary>The modules that features export. Like the host's own, they are not among the configured <see cref="Modules"/>.</summary>
+    public IReadOnlyList<IModule> Features { get; init; } = [];
+
     /// <summary>The selected modules and the other classes that their assemblies export, which may implement extension points.</summary>
     public IReadOnlyList<object> Extensions { get; init; } = [];
 

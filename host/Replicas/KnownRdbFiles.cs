@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Marekvs.Host.Settings;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Replicas;
 

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Builtins;
 using Marekvs.Storage.Engine;
 

@@ -1,5 +1,5 @@
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 

@@ -62,6 +62,8 @@ internal sealed class NodeSettings
     public T Get<T>(Setting<T> setting)
         where T : notnull => (T)_values[setting];
 
+    public object ValueOf(Setting setting) => _values[setting];
+
     /// <summary>Takes what a directive has made of a setting, before the node starts.</summary>
     public void Amend(Setting setting, string text, Directive directive)
     {

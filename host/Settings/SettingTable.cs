@@ -1,5 +1,6 @@
 using System.Net;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Services;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 using static Marekvs.Host.Settings.SettingShapes;
@@ -12,6 +13,10 @@ internal static class SettingTable
     public static readonly Setting<IReadOnlyList<string>> Modules = new(
         "modules", "MAREKVS_MODULES", "", Names,
         "Command families to load, each a folder under plugins/modules.");
+
+    public static readonly Setting<IReadOnlyList<string>> DisabledFeatures = new(
+        "features.disabled", "MAREKVS_DISABLED_FEATURES", "", Names,
+        "Built-in features not to load, each a folder under plugins/features. Their settings then have no effect.");
 
     public static readonly Setting<string> Storage = new(
         "storage.provider", "MAREKVS_STORAGE", "rocksdb", Text,
@@ -488,7 +493,7 @@ internal static class SettingTable
     /// <summary>All rows, in the order of <c>--help</c>.</summary>
     public static IReadOnlyList<Setting> All { get; } =
     [
-        Modules, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, RdbFile, PluginsDirectory, MorePlugins,
+        Modules, DisabledFeatures, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, RdbFile, PluginsDirectory, MorePlugins,
         Shards, Databases, LogFrom,
         RespAddress, HttpAddress, HttpNames, ConsoleAudience, Password, ProtectedMode, ShowsCluster, Backlog,
         KeepAliveSeconds, SocketThreads, FurtherAddresses, HasPlainPort, TlsPort, SentinelPort, UnixSocket, UnixSocketMode,

@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Host.Settings;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Sharing;

@@ -1,13 +1,9 @@
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Host.Access;
-using Marekvs.Host.Backup;
 using Marekvs.Host.Builtins;
-using Marekvs.Host.Cluster;
-using Marekvs.Host.Debugging;
 using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Following;
-using Marekvs.Host.Migration;
 using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Startup;
@@ -16,10 +12,9 @@ namespace Marekvs.Host.Startup;
 /// </summary>
 internal static class BuiltinModules
 {
-    public static IEnumerable<IModule> All(NodeBlueprint blueprint, IReadOnlyList<ConfigParameter> parameters)
+    public static IEnumerable<IModule> All(NodeBlueprint blueprint, IReadOnlyList<ConfigParameter> parameters, ConfigRewrite rewrite)
     {
         ServerContext server = blueprint.Server;
-        var rewrite = new ConfigRewrite(server, parameters, blueprint.Logs.CreateLogger("config"));
         return
         [
             new ConnectionModule(),
@@ -29,12 +24,8 @@ internal static class BuiltinModules
             new HotKeysModule(server.Clients.Accounts, server.Time, server.Cluster.IsDistributed),
             new LatencyModule(server),
             new MemoryModule(server, blueprint.Sampler),
-            new BackupModule(server, blueprint.OpenStore, blueprint.Logs.CreateLogger("backup")),
-            new MigrationModule(server),
             new FollowingModule(blueprint.Following),
             new MasterModule(server),
-            new DebugModule(server, rewrite, blueprint.Logs.CreateLogger("debug")),
-            new ClusterModule(server),
             new ServerModule(server, blueprint.Sampler, parameters, rewrite, blueprint.Plugins.Extensions.OfType<IInfoSection>()),
         ];
     }

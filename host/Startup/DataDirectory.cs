@@ -1,7 +1,7 @@
 using System.Globalization;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
-using Marekvs.Host.Backup;
-using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Startup;
 
@@ -44,7 +44,7 @@ internal sealed class DataDirectory : IDisposable
         try
         {
             DataLayout.Create(path);
-            BackupFolder.MarkIfRestored(path);
+            MarkIfRestored(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -134,6 +134,16 @@ internal sealed class DataDirectory : IDisposable
     }
 
     public void Dispose() => _lock.Dispose();
+
+    /// <summary>Notifies the cluster providers if a data directory is a backup on which no node has started yet.</summary>
+    private static void MarkIfRestored(string directory)
+    {
+        foreach (string provider in DataLayout.IsUnusedBackup(directory) ? Directory.GetDirectories(directory, DataLayout.ClusterPrefix + "*") : [])
+        {
+            File.WriteAllBytes(System.IO.Path.Combine(provider, ClusterContext.RestoredFileName), []);
+            DiskSync.SyncDirectory(provider);
+        }
+    }
 
     private static string ReadOwner(string path)
     {

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Following;

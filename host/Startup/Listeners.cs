@@ -1,10 +1,8 @@
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Http;
-using Marekvs.Host.Sentinel;
 using Marekvs.Host.Settings;
-using Marekvs.Host.WebConsole;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -15,8 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Host.Startup;
 
 /// <summary>
-/// The sockets of a node, all served by Kestrel. Its limits are about HTTP; connections that speak Redis's protocol are
-/// bounded by the node's own.
+/// The RESP ports of a node, whose connections Kestrel accepts and closes, and the network services of its modules.
 /// </summary>
 internal sealed class Listeners : IAsyncDisposable
 {
@@ -24,14 +21,14 @@ internal sealed class Listeners : IAsyncDisposable
 
     private readonly WebApplication _application;
     private readonly Dispatcher _dispatcher;
+    private readonly ModulePort[] _ofModules;
+    private readonly INetworkService[] _services;
+    private readonly List<INetworkService> _started = [];
 
-    private Listeners(WebApplication application, Dispatcher dispatcher, NodePorts ports, SentinelService? sentinel) =>
-        (_application, _dispatcher, Ports, Sentinel) = (application, dispatcher, ports, sentinel);
+    private Listeners(WebApplication application, Dispatcher dispatcher, NodePorts ports, ModulePort[] ofModules, INetworkService[] services) =>
+        (_application, _dispatcher, Ports, _ofModules, _services) = (application, dispatcher, ports, ofModules, services);
 
     public NodePorts Ports { get; }
-
-    /// <summary>Null where the node does not answer as one.</summary>
-    public SentinelService? Sentinel { get; }
 
     public static Listeners Build(NodeBlueprint blueprint)
     {
@@ -48,30 +45,35 @@ internal sealed class Listeners : IAsyncDisposable
         };
         ConnectionDelegate serve = new RespConnectionHandler(
             server.Clients, dispatcher, blueprint.Logs.CreateLogger<RespConnectionHandler>()).OnConnectedAsync;
-        SentinelService? sentinel = settings.Get(SettingTable.SentinelPort).IsOpen ? new(server, blueprint.Logs) : null;
+        blueprint.Gateway.Handler = serve;
+        ModulePort[] ofModules =
+        [
+            .. from listener in blueprint.Plugins.Extensions.OfType<IRespListener>()
+               let options = listener.Options
+               where options is not null
+               select new ModulePort(listener, options, server, blueprint.Logs),
+        ];
         var ports = new NodePorts(server, blueprint.Logs.CreateLogger("tls"));
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            ports.AddTo(
-                kestrel, connection => DrainGate.AdmitAsync(server.Lifetime, connection, serve),
-                sentinel is null ? null : sentinel.ServeAsync);
-        });
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(
+            kestrel => ports.AddTo(kestrel, connection => DrainGate.AdmitAsync(server.Lifetime, connection, serve), ofModules));
 
         // The factory that was added last is asked first.
-        builder.Services.AddSingleton<IConnectionListenerFactory>(_ => new ClientListenerFactory(
-            server.Live, settings, server.Time, blueprint.Logs));
-        WebApplication application = builder.Build();
-        var endpoints = new NodeEndpoints(
-            server, blueprint.Metrics, new ConsoleEndpoints(blueprint.Sampler.History, serve), blueprint.Logs);
-        application.UseWebSockets();
-        application.Run(endpoints.HandleAsync);
-        return new Listeners(application, dispatcher, ports, sentinel);
+        builder.Services.AddSingleton<IConnectionListenerFactory>(_ => new ClientListenerFactory(blueprint.Ports, settings.SocketThreads, blueprint.Logs));
+        return new Listeners(builder.Build(), dispatcher, ports, ofModules, [.. blueprint.Plugins.Extensions.OfType<INetworkService>()]);
     }
 
     /// <summary>Binds and listens.</summary>
     /// <exception cref="IOException">An address cannot be bound.</exception>
-    public Task StartAsync() => _application.StartAsync();
+    public async Task StartAsync()
+    {
+        await _application.StartAsync();
+        Ports.Publish();
+        foreach (INetworkService service in _services)
+        {
+            await service.StartAsync();
+            _started.Add(service);
+        }
+    }
 
     /// <summary>The data is open: commands run on it once the refusal ends.</summary>
     public void Open(NodeBlueprint blueprint, CallRouter? router)
@@ -83,9 +85,22 @@ internal sealed class Listeners : IAsyncDisposable
     /// <summary>Stops listening, lets commands in flight end, closes every connection.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _application.StopAsync();
+        await Task.WhenAll([_application.StopAsync(), .. _started.Select(StopAsync)]);
         await _application.DisposeAsync();
-        Sentinel?.Dispose();
+        Array.ForEach(_ofModules, static port => port.Dispose());
+    }
+
+    private async Task StopAsync(INetworkService service)
+    {
+        try
+        {
+            await service.StopAsync();
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The data must still be closed.
+            _application.Logger.LogError(e, "{Extension} failed to stop", service.GetType().FullName);
+        }
     }
 
     /// <summary>Signals are the node's own business.</summary>

@@ -94,7 +94,7 @@ internal sealed class Node : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _listeners.Sentinel?.View.Follow();
+        _blueprint.State.RaiseChanged();
         bool arePeersInStep = await Server.LeaveClusterAsync();
         await new ReplicaHandover(Server, _logger).RunAsync();
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
@@ -225,9 +225,6 @@ internal sealed class Node : IAsyncDisposable
         server.FollowCluster();
         ClientRoom.Fit(server.Live, blueprint.Logs.CreateLogger("Marekvs"));
         await listeners.StartAsync();
-        server.RespEndPoint = listeners.Ports.Plain;
-        server.Ports.Own = new FurtherPorts(listeners.Ports.Tls?.Port ?? 0, listeners.Ports.Sentinel?.Port ?? 0);
-        server.HttpEndPoint = listeners.Ports.Http;
         blueprint.Logs.CreateLogger("Marekvs").LogInformation(
             "Opening the data in {Directory}; clients get LOADING meanwhile", blueprint.Settings.DataDirectory);
     }
@@ -319,13 +316,13 @@ internal sealed class Node : IAsyncDisposable
         _cluster.OnChange(() =>
         {
             Server.FollowCluster();
-            _listeners.Sentinel?.View.Follow();
+            _blueprint.State.RaiseChanged();
         });
         Server.FollowCluster();
         _blueprint.Sampler.Start();
-        _cluster.Announce(Server.AnnouncedPort, _listeners.Ports.Http.Port);
+        _cluster.Announce(Server.AnnouncedPort, Server.HttpEndPoint?.Port ?? 0);
         Server.Lifetime.BeginServing();
-        _listeners.Sentinel?.View.Follow();
+        _blueprint.State.RaiseChanged();
         StartBanner.Show(_logger, _blueprint, _listeners.Ports);
     }
 }

@@ -6,22 +6,21 @@ using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Scripts;
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
-using Marekvs.Host.Cluster;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Following;
-using Marekvs.Host.Http;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Replicas;
+using Marekvs.Host.Services;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
 using Marekvs.Host.Tls;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Prometheus;
 
 namespace Marekvs.Host.Startup;
 
@@ -31,17 +30,17 @@ namespace Marekvs.Host.Startup;
 /// </summary>
 internal sealed class NodeBlueprint : IAsyncDisposable
 {
-    private NodeBlueprint(
-        NodeSettings settings, ILoggerFactory logs, ServerContext server, LoadedPlugins plugins,
-        CollectorRegistry metrics)
+    private ConfigRewrite? _rewrite;
+
+    private NodeBlueprint(NodeSettings settings, ILoggerFactory logs, ServerContext server)
     {
         Settings = settings;
         Logs = logs;
         Server = server;
-        Plugins = plugins;
-        Metrics = metrics;
         Sampler = new RateSampler(server);
         Directives = new ConfigDirectives(settings);
+        State = new StateService(server);
+        Ports = new PortService(server, logs);
     }
 
     public NodeSettings Settings { get; }
@@ -52,11 +51,15 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
     public ServerContext Server { get; }
 
-    public LoadedPlugins Plugins { get; }
+    public LoadedPlugins Plugins { get; private set; } = null!;
 
     public ModuleRegistry Registry { get; } = new();
 
-    public CollectorRegistry Metrics { get; }
+    public StateService State { get; }
+
+    public PortService Ports { get; }
+
+    public ClientGateway Gateway { get; } = new();
 
     /// <summary>Brings messages to the connections that listen.</summary>
     public MessageHub Messages => Server.Clients.Messages;
@@ -90,7 +93,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     public static NodeBlueprint Draw(
         NodeSettings settings, ILoggerFactory logs, TimeProvider time, List<string> mistakes, IReadOnlyList<CompiledInAttribute>? compiledIn = null)
     {
-        CollectorRegistry metrics = Prometheus.Metrics.NewCustomRegistry();
         var services = new ServiceCollection();
         services.AddSingleton(time);
         services.AddSingleton(logs);
@@ -119,12 +121,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         var rdbModules = new RdbModuleCatalog();
         services.AddSingleton(rdbModules);
         services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
-        services.AddSingleton(new StorageMeters(Prometheus.Metrics.WithCustomRegistry(metrics), time));
-        var selection = new PluginSelection(
-            settings.Get(SettingTable.Modules), settings.Storage.Name, settings.Cluster.Name);
-        LoadedPlugins plugins = PluginCatalog.Load(settings.PluginRoots, compiledIn ?? CompiledInAttribute.OfProgram, selection, services, mistakes);
-        metrics.AddBeforeCollectCallback(new ModuleMetrics(
-            [.. plugins.Extensions.OfType<IMetricSource>()], Prometheus.Metrics.WithCustomRegistry(metrics), logs.CreateLogger("modules")).Refresh);
 
         var live = new LiveSettings
         {
@@ -147,8 +143,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             LogFrom = settings.Get(SettingTable.LogFrom),
         };
         var lifetime = new NodeLifetime();
-        var errors = new RecentErrors(time);
-        logs.AddProvider(errors);
         var role = new ReplicaRole(settings);
         var jobs = new BackgroundJobs(lifetime.StopRequested);
         ILogger replicas = logs.CreateLogger("replicas");
@@ -176,8 +170,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Replicas = new ReplicaRegistry(history, new MessageFeed(messages, history), export, live, role, time, replicas),
             Saves = settings.RdbFile is { } rdbFile ? new RdbSaves(rdbFile, export, time, logs.CreateLogger("backup")) : null,
             Drain = new NodeDrain(lifetime, logs.CreateLogger("Marekvs")),
-            Errors = errors,
-            Modules = plugins.Modules,
             Time = time,
             RunId = history.Id,
             StartedAt = time.GetUtcNow(),
@@ -186,20 +178,19 @@ internal sealed class NodeBlueprint : IAsyncDisposable
                 Databases = settings.Get(SettingTable.Databases),
             },
         };
-        server.Cluster = new AwaitedCluster(
-            (ushort)settings.Get(SettingTable.NodeId), plugins.Cluster is { IsDistributed: true });
         server.Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
         history.ReadName = () => ReplicationHistory.NameOf(server.Cluster.View.Self);
         scripts.RefusalChanged = server.FollowScripts;
         lifetime.StopRequested.Register(() => scripts.Stop());
         DiagnosticParameters.Begin(settings, server.Clients.CallTimes, server.Clients.Accounts);
-        var blueprint = new NodeBlueprint(settings, logs, server, plugins, metrics)
+        var blueprint = new NodeBlueprint(settings, logs, server)
         {
             Following = new FollowControl(server, shared, logs.CreateLogger("replica")),
             Shared = shared,
             Lookups = lookups,
             Commands = commands,
         };
+        blueprint.Load(services, compiledIn ?? CompiledInAttribute.OfProgram, mistakes);
         blueprint.Register(mistakes);
         return blueprint;
     }
@@ -222,13 +213,53 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         await Plugins.DisposeAsync();
     }
 
+    private void Load(ServiceCollection services, IReadOnlyList<CompiledInAttribute> compiledIn, List<string> mistakes)
+    {
+        var observers = new StoreObservers(Server.Time);
+        var extensions = new LoadedExtensions();
+        services.AddSingleton(observers).AddSingleton<ILoadedExtensions>(extensions);
+        AddNodeServices(services);
+        var selection = new PluginSelection(Settings.Get(SettingTable.Modules), Settings.Storage.Name, Settings.Cluster.Name)
+        {
+            Features = FeaturePlugins.Select(compiledIn, Settings.Get(SettingTable.DisabledFeatures), mistakes),
+        };
+        Plugins = PluginCatalog.Load(Settings.PluginRoots, compiledIn, selection, services, mistakes);
+        observers.All = [.. Plugins.Extensions.OfType<IStoreObserver>()];
+        extensions.All = [new ReplicaStatusSection(Server.Replica), .. Plugins.Extensions];
+        Server.Modules = Plugins.Modules;
+        Server.Cluster = new AwaitedCluster((ushort)Settings.Get(SettingTable.NodeId), Plugins.Cluster is { IsDistributed: true });
+    }
+
+    private void AddNodeServices(ServiceCollection services)
+    {
+        var commands = new CommandService(Server);
+        var keyspace = new KeyspaceService(Server, OpenStore);
+        services
+            .AddSingleton<INodeSettings>(new SettingsService(Settings))
+            .AddSingleton<INodeState>(State)
+            .AddSingleton<INodeDrain>(State)
+            .AddSingleton<INodePorts>(Ports)
+            .AddSingleton<INodeTls>(Server.Tls)
+            .AddSingleton<INodeStatistics>(new StatisticsService(Server, Sampler))
+            .AddSingleton<IClusterTopology>(new TopologyService(Server))
+            .AddSingleton<IAccessControl>(new AccessService(Server.Clients))
+            .AddSingleton<IClientGateway>(Gateway)
+            .AddSingleton<ICommandCatalog>(commands)
+            .AddSingleton<ICommandStatistics>(commands)
+            .AddSingleton<IKeyspaceCalls>(keyspace)
+            .AddSingleton<IBackupSource>(keyspace)
+            .AddSingleton<IBackgroundTasks>(Server.Jobs)
+            .AddSingleton<IDebugHooks>(new DebugHooks(Server, (in call) => _rewrite!.WriteAll(call)));
+    }
+
     private void Register(List<string> mistakes)
     {
         IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(Server);
         Directives.Apply(parameters, mistakes);
+        _rewrite = new ConfigRewrite(Server, parameters, Logs.CreateLogger("config"));
         var providers = new ProviderVariables(Settings, mistakes);
         var moduleSettings = new ModuleSettings(Settings, providers);
-        foreach (IModule module in BuiltinModules.All(this, parameters).Concat(Plugins.Modules))
+        foreach (IModule module in BuiltinModules.All(this, parameters, _rewrite).Concat(Plugins.Features).Concat(Plugins.Modules))
         {
             try
             {

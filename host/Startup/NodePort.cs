@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Startup;
 
@@ -10,9 +11,6 @@ internal sealed class NodePort(IPAddress? address, Func<int> number) : EndPoint
 {
     /// <summary>Whether its clients speak TLS.</summary>
     public bool IsEncrypted { get; init; }
-
-    /// <summary>Whether they speak HTTP, not Redis's protocol.</summary>
-    public bool SpeaksHttp { get; init; }
 
     /// <summary>Whether there are others with its number, so that <c>::</c> must leave IPv4 to them.</summary>
     public bool HasSiblings { get; init; }
@@ -40,7 +38,7 @@ internal sealed class NodePort(IPAddress? address, Func<int> number) : EndPoint
         }
     }
 
-    public override string ToString() => new Settings.ListenAddress(address, number()).ToString();
+    public override string ToString() => new ListenAddress(address, number()).ToString();
 
     private Socket Bind(IPAddress local, int port)
     {

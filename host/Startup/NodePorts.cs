@@ -1,13 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Host.Builtins;
-using Marekvs.Host.Http;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Tls;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Startup;
@@ -18,21 +16,16 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
     private readonly NodeSettings _settings = server.Settings;
     private NodePort? _plain;
     private NodePort? _tls;
-    private NodePort? _sentinel;
-    private NodePort? _http;
+    private readonly List<(IRespListener Listener, NodePort Port)> _ofModules = [];
 
     public IPEndPoint? Plain => _plain?.Bound;
 
     public IPEndPoint? Tls => _tls?.Bound;
 
-    public IPEndPoint? Sentinel => _sentinel?.Bound;
-
-    public IPEndPoint Http => _http!.Bound!;
-
     /// <param name="kestrel">Is to listen on them.</param>
     /// <param name="clients">Serves a client.</param>
-    /// <param name="sentinel">Serves one that asks a Sentinel; null for none.</param>
-    public void AddTo(KestrelServerOptions kestrel, ConnectionDelegate clients, ConnectionDelegate? sentinel)
+    /// <param name="ofModules">The RESP ports of modules.</param>
+    public void AddTo(KestrelServerOptions kestrel, ConnectionDelegate clients, IEnumerable<ModulePort> ofModules)
     {
         if (_settings.Get(SettingTable.HasPlainPort))
         {
@@ -44,18 +37,23 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
             _tls = Add(kestrel, port, isEncrypted: true, clients);
         }
 
-        if (sentinel is not null)
+        foreach (ModulePort other in ofModules)
         {
-            _sentinel = Add(
-                kestrel, _settings.Get(SettingTable.SentinelPort).Number!.Value, _settings.Get(SettingTable.TlsForSentinel), sentinel);
+            _ofModules.Add((other.Listener, Add(kestrel, other.Options.Port, other.Options.IsEncrypted, other.ServeAsync)));
         }
 
         if (_settings.UnixSocket is { Length: > 0 } path)
         {
             kestrel.Listen(new UnixDomainSocketEndPoint(path), listen => listen.Use(_ => clients));
         }
+        }
 
-        AddHttp(kestrel);
+    /// <summary>Records the addresses, once they are bound.</summary>
+    public void Publish()
+    {
+        server.RespEndPoint = Plain;
+        server.Ports.Own = server.Ports.Own with { Tls = Tls?.Port ?? 0 };
+        _ofModules.ForEach(static one => one.Listener.OnListening(one.Port.Bound!));
     }
 
     /// <summary>Opens a port on every address for clients.</summary>
@@ -77,31 +75,5 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
         }
 
         return first!;
-    }
-
-    private void AddHttp(KestrelServerOptions kestrel)
-    {
-        ListenAddress address = _settings.Get(SettingTable.HttpAddress);
-
-        // Who starts a node as redis-server has not thought of this port, which another node or an exporter may have.
-        _http = new NodePort(address.Address, () => address.Port)
-        {
-            SpeaksHttp = true,
-            Yields = _settings.AllDirectives.Count > 0 && $"{address}" == SettingTable.HttpAddress.Default,
-        };
-        kestrel.Listen(_http, listen =>
-        {
-            var connections = new HttpConnections();
-            listen.Use(next => connection => connections.ServeAsync(connection, next));
-            listen.Protocols = HttpProtocols.Http1;
-            if (_settings.Get(SettingTable.TlsForHttp))
-            {
-                listen.UseHttps(new TlsHandshakeCallbackOptions
-                {
-                    OnConnection = _ => new(server.Tls.ForHttp()),
-                    HandshakeTimeout = TimeSpan.FromSeconds(Abstractions.Limits.HandshakeSecondsMax),
-                });
-            }
-        });
     }
 }

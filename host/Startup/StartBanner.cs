@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
 using Microsoft.Extensions.Logging;
@@ -51,7 +52,7 @@ internal static class StartBanner
 
         (string Protocol, string Address)[] ways =
         [
-            (settings.Get(SettingTable.TlsForHttp) ? "HTTPS" : "HTTP", $"{ports.Http}"), ("Sentinel", $"{ports.Sentinel}"),
+            (settings.Get(SettingTable.TlsForHttp) ? "HTTPS" : "HTTP", $"{blueprint.Server.HttpEndPoint}"), ("Sentinel", $"{blueprint.Ports.Sentinel}"),
             ("Unix socket", settings.UnixSocket), ("TLS", $"{ports.Tls}"), ("RESP", $"{ports.Plain}"),
         ];
         foreach ((string protocol, string address) in ways.Where(way => way.Address.Length > 0))

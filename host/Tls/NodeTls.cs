@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Settings;
 using Microsoft.Extensions.Logging;
 
@@ -10,7 +11,7 @@ namespace Marekvs.Host.Tls;
 /// The credentials that hold now. Other options and changed files take their place once they are found to work, and count
 /// from the next handshake on. While nothing uses TLS, no file is read and no library loaded.
 /// </summary>
-internal sealed class NodeTls : IDisposable
+internal sealed class NodeTls : INodeTls, IDisposable
 {
     private readonly Lock _lock = new();
     private readonly NodeSettings _settings;

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Tls;

@@ -87,6 +87,31 @@ public sealed class PluginTests
         }
     }
 
+    [TestMethod]
+    public async Task Features_ThatNeitherModulesNorThePluginsDirectoryName_AreLoadedUnlessDisabled()
+    {
+        using var plugins = new TemporaryDirectory();
+        using var data = new TemporaryDirectory();
+        AddPlugins(plugins);
+        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings
+        {
+            DataDirectory = data.Path,
+            Environment = new Dictionary<string, string>
+            {
+                ["MAREKVS_PLUGINS"] = plugins.Path,
+                ["MAREKVS_MODULES"] = "tally",
+                ["MAREKVS_DISABLED_FEATURES"] = "redis-cluster",
+            },
+        });
+        using RespClient client = node.Connect();
+        using var http = new HttpClient();
+
+        Assert.AreEqual("idle", client.Call("BACKUP", "STATUS").Items[1].Text);
+        Assert.AreEqual("alive\n", await http.GetStringAsync(new Uri($"http://{node.Http}/alive")));
+        Assert.StartsWith("ERR unknown command", client.Call("CLUSTER", "INFO").Text);
+        Assert.HasCount(1, client.Call("MODULE", "LIST").Items);
+    }
+
     private static void AddPlugins(TemporaryDirectory plugins)
     {
         Directory.CreateDirectory(plugins.Combine("modules"));

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.Http;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging;
 

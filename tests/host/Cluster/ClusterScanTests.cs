@@ -1,8 +1,9 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
-using Marekvs.Host.Cluster;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisCluster;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Cluster;
@@ -50,7 +51,7 @@ public sealed class ClusterScanTests
     {
         int[] own = [.. SlotRanges.OfSelf(node.Server.Cluster.View)];
         return own.Length is > 0 and < Limits.Slots &&
-            own.SequenceEqual(Enumerable.Range(0, Limits.Slots).Where(node.Server.Cluster.Holds));
+            own.SequenceEqual(Enumerable.Range(0, Limits.Slots).Where(node.Get<IClusterTopology>().Holds));
     }
 
     /// <summary>Sends each cursor to the owner of its slot, as clients of a cluster do.</summary>

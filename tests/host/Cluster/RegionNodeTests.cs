@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Host.Sentinel;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.Sentinel;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Cluster;
@@ -24,7 +25,8 @@ public sealed class RegionNodeTests
             Assert.DoesNotContain(us.Server.Cluster.View.Self.Id, client.Run(command));
         }
 
-        Assert.IsTrue(new SentinelView(eu.Server, messages: null!).Members.Single().IsSelf);
+        var sentinel = new SentinelView(eu.Get<INodeSettings>(), eu.Get<INodeState>(), eu.Get<IClusterTopology>(), eu.Get<INodePorts>(), messages: null!);
+        Assert.IsTrue(sentinel.Members.Single().IsSelf);
 
         client.Run($"SET k {new string('v', ValueBytes)}");
         Assert.AreEqual(":1\r\n", client.Run("WAIT 1 0"));

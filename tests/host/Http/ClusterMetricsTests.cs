@@ -1,6 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Host.Http;
+using Marekvs.Modules.Http;
 using Prometheus;
 
 namespace Marekvs.Host.Tests.Http;

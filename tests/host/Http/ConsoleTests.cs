@@ -1,9 +1,10 @@
 using System.Net.WebSockets;
 using System.Text;
-using Marekvs.Host.Builtins;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.Http.WebConsole;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Http;
@@ -57,7 +58,7 @@ public sealed class ConsoleTests
     public async Task History_SlowCall_ShowsOnceAndIsForgotten()
     {
         await using TestNode node = TestNode.Draw(AclNode.Modules);
-        var history = new LoadHistory(node.Server);
+        var history = new LoadHistory(node.Get<INodeStatistics>(), node.Get<ICommandStatistics>(), node.Server.Time);
         node.Server.Table.Find("GET"u8)!.Durations.Add([LatencyHistogram.BucketOf(node.Server.Time.TimestampFrequency)]);
 
         Pass(seconds: 10);
@@ -71,7 +72,7 @@ public sealed class ConsoleTests
         {
             for (int i = 0; i < seconds; i++)
             {
-                history.Tick(new Rates(0, 0, 0), node.Server.Figures);
+                history.Tick();
             }
         }
     }

@@ -1,4 +1,4 @@
-using Marekvs.Host.Http;
+using Marekvs.Modules.Http;
 
 namespace Marekvs.Host.Tests.Http;
 

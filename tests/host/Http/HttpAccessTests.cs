@@ -1,8 +1,9 @@
 using System.Net;
 using System.Text;
-using Marekvs.Host.Http;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -112,11 +113,11 @@ public sealed class HttpAccessTests
         await using TestNode node = TestNode.Draw(AclNode.Modules, [.. settings
             .Split([' ', '='], StringSplitOptions.RemoveEmptyEntries).Chunk(2).Select(pair => ("MAREKVS_" + pair[0], pair[1]))]);
 
-        Assert.AreEqual(isOpen, Access(node).CheckConsole(Request(from, header), node.Server.Settings) is null);
+        Assert.AreEqual(isOpen, Access(node).CheckConsole(Request(from, header)) is null);
     }
 
     private static HttpAccess Access(TestNode node) => new(
-        node.Server.Clients, new HostNames(["listed.example"], () => []), NullLogger.Instance);
+        node.Get<IAccessControl>(), node.Get<INodeSettings>(), new HostNames(["listed.example"], () => []), NullLogger.Instance);
 
     private static DefaultHttpContext Request(string from, string header = "", string? credentials = null)
     {

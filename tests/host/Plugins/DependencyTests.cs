@@ -1,6 +1,9 @@
+using System.Reflection;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Host.Plugins;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Tests.Plugins;
@@ -67,6 +70,19 @@ public sealed class DependencyTests
             Assert.IsEmpty(used, $"{module} uses {string.Join(", ", used)}");
         }
     }
+
+    [TestMethod]
+    public void HostAndEngine_ShowTheirInternalsToNoModule()
+    {
+        string[] friends = [.. new[] { typeof(IModule), typeof(Keyspace), typeof(PluginCatalog) }
+            .SelectMany(type => type.Assembly.GetCustomAttributes<InternalsVisibleToAttribute>()).Select(friend => friend.AssemblyName)];
+        Assert.Contains("Marekvs.Host.Tests", friends);
+        Assert.IsEmpty(friends.Intersect(PluginFiles().Select(Path.GetFileNameWithoutExtension)));
+    }
+
+    [TestMethod]
+    public void Host_References_NoMetricsLibrary() =>
+        Assert.IsEmpty(References(typeof(PluginCatalog).Assembly.Location).Where(name => name.StartsWith("Prometheus", StringComparison.Ordinal)));
 
     [TestMethod]
     public void Plugins_Folders_DoNotHoldWhatTheHostShares()

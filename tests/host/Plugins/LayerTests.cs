@@ -25,9 +25,8 @@ public sealed class LayerTests
     private static readonly string[][] Host =
     [
         ["Extensions", "RdbReading", "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
-        ["Access", "Builtins", "Cluster", "Commands", "Connections", "Debugging", "Diagnostics", "Replicas",
-            "Sharing", "Tracking"],
-        ["Backup", "Following", "Http", "Migration", "Sentinel", "WebConsole"], ["Import"], ["Startup"], [""],
+        ["Access", "Builtins", "Commands", "Connections", "Diagnostics", "Replicas", "Sharing", "Tracking"],
+        ["Following", "Services"], ["Import"], ["Startup"], [""],
     ];
 
     private static Assembly GossipAssembly =>

@@ -187,8 +187,7 @@ public sealed class PluginCatalogTests
         var services = new ServiceCollection();
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
-        services.AddSingleton(new StorageMeters(
-            Prometheus.Metrics.WithCustomRegistry(Prometheus.Metrics.NewCustomRegistry()), TimeProvider.System));
+        services.AddSingleton(new StoreObservers(TimeProvider.System));
         return PluginCatalog.Load(
             [root.Path, .. _furtherRoots], _compiledIn, new PluginSelection(modules, storage, cluster), services, _mistakes);
     }

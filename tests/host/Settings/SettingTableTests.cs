@@ -1,4 +1,5 @@
 using System.Net;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Tests.Settings;

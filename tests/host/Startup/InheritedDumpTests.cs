@@ -1,4 +1,4 @@
-using Marekvs.Host.Settings;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Startup;
 using Marekvs.Testing;
 using Replies = Marekvs.Testing.Resp;

@@ -1,12 +1,15 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Reflection;
 using System.Text.Json;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Settings.RedisConf;
 using Marekvs.Host.Startup;
 using Marekvs.Host.Tests.Plugins;
 using Marekvs.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Marekvs.Host.Tests.Startup;
@@ -42,8 +45,11 @@ internal sealed class TestNode : IAsyncDisposable
         }
 
         NodeSettings settings = SettingsReader.Read(ConfigFile, variables, Mistakes, redis);
-        _blueprint = NodeBlueprint.Draw(settings, NullLoggerFactory.Instance, TimeProvider.System, Mistakes);
+        _blueprint = NodeBlueprint.Draw(settings, NullLoggerFactory.Instance, TimeProvider.System, Mistakes, Features);
     }
+
+    /// <summary>The test program has no plugins folder, so it has the features compiled in.</summary>
+    public static IReadOnlyList<CompiledInAttribute> Features { get; } = [.. typeof(TestNode).Assembly.GetCustomAttributes<CompiledInAttribute>()];
 
     public List<string> Mistakes { get; } = [];
 
@@ -103,6 +109,10 @@ internal sealed class TestNode : IAsyncDisposable
             _node = null;
         }
     }
+
+    /// <summary>A service that plugins can ask for.</summary>
+    public T Get<T>()
+        where T : notnull => _blueprint.Plugins.Container.GetRequiredService<T>();
 
     public RedisConnection Connect()
     {

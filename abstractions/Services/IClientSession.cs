@@ -1,0 +1,25 @@
+using Marekvs.Abstractions.Commands;
+
+namespace Marekvs.Abstractions.Services;
+
+/// <summary>A session that has a client connection. Commands that run for other nodes or for the node itself have none.</summary>
+public interface IClientSession : ISession
+{
+    /// <summary>The client's address and port.</summary>
+    string RemoteAddress { get; }
+
+    /// <summary>The address and port that it connected to.</summary>
+    string LocalAddress { get; }
+
+    /// <summary>Whether it runs on this machine.</summary>
+    bool IsOnThisMachine { get; }
+
+    /// <summary>Hides arguments of the running command from <c>MONITOR</c> and the logs.</summary>
+    /// <param name="arguments">Bit i stands for argument i, and the last bit for all later ones too.</param>
+    void Redact(ulong arguments);
+
+    /// <summary>Takes the running command's reply from a task; the handler then returns <see cref="Reply.None"/>. Only this client's
+    /// later commands wait. Not for use in a transaction or script.</summary>
+    /// <param name="reply">Yields the complete reply in RESP, and does not fail.</param>
+    void ReplyLater(Task<byte[]> reply);
+}

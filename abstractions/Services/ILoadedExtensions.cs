@@ -1,0 +1,8 @@
+namespace Marekvs.Abstractions.Services;
+
+/// <summary>Finds the implementations of an extension point. It is empty until all plugins are constructed.</summary>
+public interface ILoadedExtensions
+{
+    /// <summary>The instances that implement <typeparamref name="T"/>, in the order of loading.</summary>
+    IEnumerable<T> OfType<T>();
+}

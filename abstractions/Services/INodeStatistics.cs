@@ -1,0 +1,22 @@
+namespace Marekvs.Abstractions.Services;
+
+/// <summary>The node's counters and gauges.</summary>
+public interface INodeStatistics
+{
+    /// <summary>The rate of commands over the last few seconds.</summary>
+    double CommandsPerSecond { get; }
+
+    /// <summary>All statistics, always the same ones in the same order.</summary>
+    IReadOnlyList<NodeStatistic> ReadAll();
+
+    /// <summary>One statistic, by its <see cref="NodeStatistic.Name"/>, as a whole number.</summary>
+    long Read(string name);
+}
+
+/// <summary>One counter or gauge.</summary>
+/// <param name="Name">The metric's name, without <c>marekvs_</c> and <c>_total</c>.</param>
+/// <param name="Path">Its group and name in <c>/status</c>, separated by a dot.</param>
+/// <param name="Meaning">One sentence.</param>
+/// <param name="IsCounter">Whether it only grows, until <c>CONFIG RESETSTAT</c>.</param>
+/// <param name="Value">The current value.</param>
+public sealed record NodeStatistic(string Name, string Path, string Meaning, bool IsCounter, double Value);

@@ -1,0 +1,34 @@
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Services;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Diagnostics;
+
+namespace Marekvs.Host.Services;
+
+internal sealed class CommandService(ServerContext server) : ICommandCatalog, ICommandStatistics
+{
+    public IReadOnlyList<double> Percentiles => server.Clients.CallTimes.Percentiles;
+
+    private long TicksPerSecond => server.Time.TimestampFrequency;
+
+    public CommandSpec? Find(string name) => server.Table.FindByName(name)?.Spec;
+
+    public IEnumerable<CommandCounters> ReadCommands() =>
+        from entry in server.Table.All
+        let counted = entry.Figures
+        select new CommandCounters(entry.DisplayName, counted.Calls, (double)counted.Ticks / TicksPerSecond, counted.Failed, counted.Rejected);
+
+    public IEnumerable<(string Code, long Count)> ReadErrors()
+    {
+        foreach ((string code, long count) in server.Statistics.Errors.Snapshot())
+        {
+            yield return (code, count);
+        }
+    }
+
+    public ILatencyProfile ReadLatency(string? command) => command is null
+        ? new LatencyProfile(LatencyHistogram.Sum(server.Table.All.Select(static entry => entry.Durations)), 1e9 / TicksPerSecond)
+        : (server.Table.FindByName(command)?.Durations ?? new LatencyHistogram()).Read(TicksPerSecond);
+
+    public CallCost? ReadSlotCost(int slot) => server.Clients.Accounts.Slots?[slot];
+}

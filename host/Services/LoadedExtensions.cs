@@ -1,0 +1,10 @@
+using Marekvs.Abstractions.Services;
+
+namespace Marekvs.Host.Services;
+
+internal sealed class LoadedExtensions : ILoadedExtensions
+{
+    public IReadOnlyList<object> All { get; set; } = [];
+
+    public IEnumerable<T> OfType<T>() => All.OfType<T>();
+}

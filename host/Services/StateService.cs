@@ -1,0 +1,39 @@
+using Marekvs.Abstractions.Services;
+using Marekvs.Host.Builtins;
+
+namespace Marekvs.Host.Services;
+
+internal sealed class StateService(ServerContext server) : INodeState, INodeDrain
+{
+    public event Action? Changed;
+
+    public string Version => NodeVersion.Marekvs;
+
+    public string RedisVersion => ConnectionAccess.RedisVersion;
+
+    public string RunId => server.RunId;
+
+    public TimeSpan Uptime => server.Uptime;
+
+    public int Restarts { get; set; }
+
+    public bool IsOpen => server.IsOpen;
+
+    public bool IsLoading => LoadingInfo.IsLoading(server);
+
+    public bool IsReady => server.Lifetime.IsReady;
+
+    public bool IsDraining => server.Lifetime.IsDraining;
+
+    public bool IsStopping => server.Lifetime.IsStopping;
+
+    public string Handover => server.Drain.Handover;
+
+    public bool IsConfirmed => server.Drain.IsConfirmed;
+
+    public string Checkpoint => server.Drain.Checkpoint;
+
+    public void Begin() => server.Drain.Begin(server.LeaveClusterAsync, () => server.Keyspace.CheckpointAsync());
+
+    public void RaiseChanged() => Changed?.Invoke();
+}

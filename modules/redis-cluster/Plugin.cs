@@ -1,0 +1,4 @@
+using Marekvs.Abstractions.Modules;
+using Marekvs.Modules.RedisCluster;
+
+[assembly: MarekvsPlugin(typeof(ClusterModule))]

@@ -1,0 +1,4 @@
+using Marekvs.Abstractions.Modules;
+using Marekvs.Modules.Sentinel;
+
+[assembly: MarekvsPlugin(typeof(SentinelService))]

@@ -1,0 +1,82 @@
+using System.Reflection;
+using Marekvs.Abstractions.Modules;
+using Marekvs.Host.Plugins;
+using Marekvs.Host.Tests.Cluster;
+using Marekvs.Host.Tests.Startup;
+using Marekvs.Testing;
+
+namespace Marekvs.Host.Tests.Plugins;
+
+/// <summary>The features are loaded without being named, and each can be disabled.</summary>
+[TestClass]
+public sealed class FeatureTests
+{
+    private const string Disabled = "MAREKVS_DISABLED_FEATURES";
+
+    private static readonly (string, string) NoFeatures = (Disabled, string.Join(',', TestNode.Features.Select(feature => feature.Name).Distinct()));
+
+    [TestMethod]
+    public async Task Host_WithoutModulesAndFeatures_AnswersPing()
+    {
+        await using TestNode node = await TestNode.StartAsync([], NoFeatures, ("MAREKVS_PORT_SENTINEL", "auto"));
+        using RedisConnection client = node.Connect();
+
+        Assert.IsEmpty(node.Blueprint.Plugins.Extensions);
+        Assert.AreEqual("+PONG\r\n", client.Run("PING"));
+        Assert.Contains("redis_version:", client.Run("INFO everything"));
+        Assert.IsNull(node.Server.HttpEndPoint);
+        Assert.AreEqual(0, node.Server.Ports.Own.Sentinel);
+    }
+
+    [TestMethod]
+    [DataRow("admin", "BACKUP STATUS")]
+    [DataRow("admin", "DEBUG HELP")]
+    [DataRow("admin", "MIGRATE")]
+    [DataRow("redis-cluster", "CLUSTER INFO")]
+    public async Task Command_OfAFeature_ExistsUnlessThatIsDisabled(string feature, string command)
+    {
+        await using TestNode with = await TestNode.StartAsync(["strings"]);
+        await using TestNode without = await TestNode.StartAsync(["strings"], (Disabled, feature));
+        using RedisConnection one = with.Connect();
+        using RedisConnection other = without.Connect();
+
+        Assert.DoesNotContain("unknown command", one.Run(command));
+        Assert.StartsWith("-ERR unknown command", other.Run(command));
+        Assert.AreEqual(other.Run("MODULE LIST"), one.Run("MODULE LIST"));
+        Assert.AreEqual(other.Run("INFO modules"), one.Run("INFO modules"));
+    }
+
+    [TestMethod]
+    public async Task UnknownFeature_IsAnError()
+    {
+        await using TestNode node = TestNode.Draw([], (Disabled, "sentinal"));
+
+        Assert.StartsWith("unknown feature \"sentinal\"; did you mean \"sentinel\"?; there are admin, ", node.Mistakes.Single());
+    }
+
+    [TestMethod]
+    public async Task Nodes_WithDifferentFeatures_FormACluster()
+    {
+        await using TestNode full = await GossipNode.ServeAsync(1);
+        await using TestNode bare = await GossipNode.ServeAsync(2, NoFeatures, GossipNode.SeedOf(full));
+        using RedisConnection writer = bare.Connect();
+        using RedisConnection reader = full.Connect();
+
+        Assert.AreEqual("+OK\r\n", writer.Run("SET k v"));
+
+        await Eventually.HoldsAsync("the write has arrived", () => reader.Run("GET k") == "$1\r\nv\r\n");
+    }
+
+    [TestMethod]
+    public void CompiledInFeatures_AreThoseOfThePluginsFolder()
+    {
+        IEnumerable<string> inFolders =
+            from name in PluginFolder.Names(PluginRoot.HostPlugins, FeaturePlugins.Kind)
+            let assembly = Assembly.Load(AssemblyName.GetAssemblyName(PluginFolder.FindAssembly(PluginRoot.HostPlugins, FeaturePlugins.Kind, name, [])!))
+            from type in assembly.GetCustomAttribute<MarekvsPluginAttribute>()!.Types
+            select $"{name} {type}";
+
+        Assert.IsNotEmpty(TestNode.Features);
+        Assert.AreEqual(string.Join('\n', inFolders), string.Join('\n', TestNode.Features.Select(feature => $"{feature.Name} {feature.Type}")));
+    }
+}
