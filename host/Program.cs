@@ -1,5 +1,5 @@
 using System.Collections;
-using Marekvs.Host.Import;
+using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
 using Microsoft.Extensions.Logging;
@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 Dictionary<string, string> environment = Environment.GetEnvironmentVariables()
     .Cast<DictionaryEntry>()
     .ToDictionary(v => (string)v.Key, v => (string?)v.Value ?? "", StringComparer.Ordinal);
-var tools = new ImportTools(environment, Terminal.OfProcess(TimeProvider.System));
-if (ImportTools.AreMeant(args))
+var tools = new FeatureTools(PluginCatalog.LoadTools(CompiledInAttribute.OfProgram, TimeProvider.System), environment, TimeProvider.System);
+if (tools.AreMeant(args))
 {
     return tools.Run(args);
 }

@@ -14,6 +14,24 @@ public interface IClientSession : ISession
     /// <summary>Whether it runs on this machine.</summary>
     bool IsOnThisMachine { get; }
 
+    /// <summary>The name that it gave itself, or empty.</summary>
+    string Name { get; }
+
+    /// <summary>Whether it has subscribed to any channel.</summary>
+    bool IsSubscribed { get; }
+
+    /// <summary>Whether it has sent <c>MONITOR</c>.</summary>
+    bool IsMonitor { get; }
+
+    /// <summary>Whether it is a Redis replica.</summary>
+    bool IsReplica { get; }
+
+    /// <summary>Its settings for client-side caching.</summary>
+    SessionTracking Tracking { get; }
+
+    /// <summary>Closes the connection once it has no command in progress.</summary>
+    void CloseWhenIdle();
+
     /// <summary>Hides arguments of the running command from <c>MONITOR</c> and the logs.</summary>
     /// <param name="arguments">Bit i stands for argument i, and the last bit for all later ones too.</param>
     void Redact(ulong arguments);

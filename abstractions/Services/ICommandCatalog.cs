@@ -7,4 +7,7 @@ public interface ICommandCatalog
 {
     /// <summary>Finds a command such as <c>get</c> or <c>config|get</c>, in any case.</summary>
     CommandSpec? Find(string name);
+
+    /// <summary>Finds the command or subcommand that arguments call.</summary>
+    CommandSpec? Find(CommandArgs args);
 }

@@ -6,7 +6,8 @@ public interface INodeSettings
     /// <summary>Whether the node was started with a redis.conf or with redis-server's arguments.</summary>
     bool HasRedisDirectives { get; }
 
-    /// <summary>The value at startup. <c>node.data</c> and <c>node.backup</c> are absolute, and <c>node.shards</c> is never automatic.</summary>
+    /// <summary>The value at startup. <c>node.data</c>, <c>node.backup</c> and <c>node.rdb</c> (null for none) are absolute, and
+    /// <c>node.shards</c> is never automatic.</summary>
     /// <typeparam name="T">The setting's type, such as <see cref="string"/>, <see cref="bool"/> or <see cref="ListenAddress"/>. An
     /// optional port is a nullable <see cref="int"/>.</typeparam>
     /// <exception cref="KeyNotFoundException">There is no such setting.</exception>

@@ -35,4 +35,7 @@ public interface INodeState
 
     /// <summary>Whether the node is shutting down.</summary>
     bool IsStopping { get; }
+
+    /// <summary>Cancelled when the node starts shutting down.</summary>
+    CancellationToken StopRequested { get; }
 }

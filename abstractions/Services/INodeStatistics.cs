@@ -6,6 +6,12 @@ public interface INodeStatistics
     /// <summary>The rate of commands over the last few seconds.</summary>
     double CommandsPerSecond { get; }
 
+    /// <summary>The highest heap usage that was sampled, in bytes.</summary>
+    long MemoryPeak { get; }
+
+    /// <summary>The memory that all clients use, and the part of it that is unsent output.</summary>
+    (long Bytes, long OutputBytes) ReadClientMemory();
+
     /// <summary>All statistics, always the same ones in the same order.</summary>
     IReadOnlyList<NodeStatistic> ReadAll();
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Unicode;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Diagnostics;
 
 namespace Marekvs.Host.Builtins;
 
@@ -93,6 +93,7 @@ internal sealed class ConfigCommands(
 
         byTls[false].ToList().ForEach(change => change());
         server.FollowEviction();
+        server.Config.RaiseChanged();
         rewrite.Note(set);
         return Reply.Ok;
     }
@@ -101,7 +102,7 @@ internal sealed class ConfigCommands(
     {
         server.Statistics.Reset();
         counters.Reset();
-        server.Replicas.ResetStatistics();
+        server.InfoFields.ToList().ForEach(static fields => fields.ResetStatistics());
         server.Clients.Accounts.Slots?.Reset();
         foreach (Commands.CommandEntry entry in server.Table.All)
         {

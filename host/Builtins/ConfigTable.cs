@@ -1,6 +1,5 @@
 using System.Globalization;
 using Marekvs.Abstractions.Scripts;
-using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
@@ -31,13 +30,7 @@ internal static class ConfigTable
                 with { Kept = SettingTable.BulkBytesMax },
             Bytes("client-query-buffer-limit", () => live.QueryBufferLimit, v => live.QueryBufferLimit = v, 1 << 20)
                 with { Kept = SettingTable.QueryBufferMax },
-            Number("tracking-table-max-keys", () => live.TrackedKeysMax,
-                v =>
-                {
-                    live.TrackedKeysMax = v;
-                    server.Clients.Tracking.ForgetSome();
-                },
-                0, long.MaxValue)
+            Number("tracking-table-max-keys", () => live.TrackedKeysMax, v => live.TrackedKeysMax = v, 0, long.MaxValue)
                 with { Kept = SettingTable.TrackedKeysMax },
             new("client-output-buffer-limit",
                 () => OutputLimitText.Format(live.OutputLimits),
@@ -53,7 +46,7 @@ internal static class ConfigTable
                     return null;
                 })
             { Kept = SettingTable.Password, IsSecret = true },
-            .. server.Replica.Parameters(),
+            .. ReplicaParameters.Of(server),
             UntilTheEnd("backupdirname", () => settings.Get(SettingTable.BackupDirectory)),
             new("aclfile", () => settings.AclFile),
             new("databases", () => $"{settings.Get(SettingTable.Databases)}"),
@@ -65,7 +58,7 @@ internal static class ConfigTable
                 v => server.Clients.Users.AllowsChannelsAtFirst = v == "allchannels")
                 with { Kept = SettingTable.AllowsChannelsAtFirst },
             .. EvictionParameters.Create(server),
-            .. MasterParameters.Of(settings, live),
+            .. ReplicaParameters.OfMaster(settings, live),
             new("notify-keyspace-events",
                 () => EventLetters.Format(server.EnabledEvents),
                 (string value, out Action change) => SetEvents(server, value, out change))
@@ -79,8 +72,8 @@ internal static class ConfigTable
             Number("busy-reply-threshold",
                 () => scripts.BusyMilliseconds, v => scripts.BusyMilliseconds = v, 0, long.MaxValue)
                 with { Kept = SettingTable.BusyMilliseconds, Alias = "lua-time-limit" },
-            .. DiagnosticParameters.Of(server.Clients.CallTimes),
-            .. DiagnosticParameters.Of(server.Clients.Accounts),
+            .. DiagnosticParameters.Of(live, server.Clients.CallTimes),
+            .. DiagnosticParameters.Of(live, server.Clients.Accounts),
             Choice("loglevel", ["debug", "verbose", "notice", "warning", "nothing"],
                 () => RedisWordOf(live.LogFrom), v => live.LogFrom = LevelOf(v))
                 with { Kept = SettingTable.LogFrom, Spelling = () => WordOf(live.LogFrom) },

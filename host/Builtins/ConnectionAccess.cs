@@ -1,8 +1,8 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Diagnostics;
 
 namespace Marekvs.Host.Builtins;
 

@@ -77,14 +77,6 @@ internal sealed class ConnectionModule : IModule
             "Exempts the connection from client eviction."),
         Row("CLIENT|NO-TOUCH", 3, Common, ConnectionControl.NoTouch, "7.2.0", "O(1)",
             "Lets the connection read without changing how recently keys were used."),
-        Row("CLIENT|TRACKING", -3, Common, ConnectionTracking.Tracking, "6.0.0", "O(1)",
-            "Turns invalidation messages for client-side caching on or off."),
-        Row("CLIENT|CACHING", 3, Common, ConnectionTracking.Caching, "6.0.0", "O(1)",
-            "Sets whether the keys that the next command reads are tracked."),
-        Row("CLIENT|GETREDIR", 2, Common, ConnectionTracking.GetRedirect, "6.0.0", "O(1)",
-            "Returns the ID of the connection that receives the invalidations."),
-        Row("CLIENT|TRACKINGINFO", 2, Common, ConnectionTracking.Info, "6.2.0", "O(1)",
-            "Returns the connection's tracking settings."),
         Row("CLIENT|HELP", 2, Connection | Loading | Stale, ConnectionHelp.Client, "5.0.0", "O(1)",
             "Describes the subcommands."));
 }

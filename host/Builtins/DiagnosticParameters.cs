@@ -9,34 +9,34 @@ namespace Marekvs.Host.Builtins;
 internal static class DiagnosticParameters
 {
     /// <summary>Gives them the values of the settings.</summary>
-    public static void Begin(NodeSettings settings, CallTimes times, CallAccounts accounts)
+    public static void Begin(NodeSettings settings, LiveSettings live, CallTimes times, CallAccounts accounts)
     {
         times.SlowMicroseconds = settings.Get(SettingTable.SlowMicroseconds);
-        times.Slow.LengthMax = settings.Get(SettingTable.SlowLogLength);
+        live.SlowLogLength = settings.Get(SettingTable.SlowLogLength);
         times.LongMilliseconds = settings.Get(SettingTable.LongMilliseconds);
         times.CountsDurations = settings.Get(SettingTable.CountsDurations);
         times.Percentiles = settings.Get(SettingTable.Percentiles);
-        times.Excerpts.ArgumentsMax = settings.Get(SettingTable.LoggedArguments);
-        times.Excerpts.ArgumentBytesMax = settings.Get(SettingTable.LoggedArgumentBytes);
+        live.LoggedArguments = settings.Get(SettingTable.LoggedArguments);
+        live.LoggedArgumentBytes = settings.Get(SettingTable.LoggedArgumentBytes);
         accounts.LargeRequestBytes = settings.Get(SettingTable.LargeRequestBytes);
-        accounts.LargeRequests.LengthMax = settings.Get(SettingTable.LargeRequestLogLength);
+        live.LargeRequestLogLength = settings.Get(SettingTable.LargeRequestLogLength);
         accounts.LargeReplyBytes = settings.Get(SettingTable.LargeReplyBytes);
-        accounts.LargeReplies.LengthMax = settings.Get(SettingTable.LargeReplyLogLength);
+        live.LargeReplyLogLength = settings.Get(SettingTable.LargeReplyLogLength);
         accounts.Slots = settings.Get(SettingTable.CountsSlotCosts) ? new SlotCosts() : null;
     }
 
-    public static IEnumerable<ConfigParameter> Of(CallTimes times) =>
+    public static IEnumerable<ConfigParameter> Of(LiveSettings live, CallTimes times) =>
     [
         Number("slowlog-log-slower-than",
             () => times.SlowMicroseconds, v => times.SlowMicroseconds = v, -1, long.MaxValue)
             with { Kept = SettingTable.SlowMicroseconds, Alias = "commandlog-execution-slower-than" },
-        Length("slowlog-max-len", times.Slow)
+        Length("slowlog-max-len", () => live.SlowLogLength, v => live.SlowLogLength = v)
             with { Kept = SettingTable.SlowLogLength, Alias = "commandlog-slow-execution-max-len" },
         Number("slowlog-entry-max-argc",
-            () => times.Excerpts.ArgumentsMax, v => times.Excerpts.ArgumentsMax = (int)v, 2, int.MaxValue)
+            () => live.LoggedArguments, v => live.LoggedArguments = (int)v, 2, int.MaxValue)
             with { Kept = SettingTable.LoggedArguments },
         Number("slowlog-entry-max-string-len",
-            () => times.Excerpts.ArgumentBytesMax, v => times.Excerpts.ArgumentBytesMax = v, 1, long.MaxValue)
+            () => live.LoggedArgumentBytes, v => live.LoggedArgumentBytes = v, 1, long.MaxValue)
             with { Kept = SettingTable.LoggedArgumentBytes },
         Number("latency-monitor-threshold",
             () => times.LongMilliseconds, v => times.LongMilliseconds = v, 0, long.MaxValue)
@@ -49,17 +49,17 @@ internal static class DiagnosticParameters
         { Kept = SettingTable.Percentiles },
     ];
 
-    public static IEnumerable<ConfigParameter> Of(CallAccounts accounts) =>
+    public static IEnumerable<ConfigParameter> Of(LiveSettings live, CallAccounts accounts) =>
     [
         Number("commandlog-request-larger-than",
             () => accounts.LargeRequestBytes, v => accounts.LargeRequestBytes = v, -1, long.MaxValue)
             with { Kept = SettingTable.LargeRequestBytes },
-        Length("commandlog-large-request-max-len", accounts.LargeRequests)
+        Length("commandlog-large-request-max-len", () => live.LargeRequestLogLength, v => live.LargeRequestLogLength = v)
             with { Kept = SettingTable.LargeRequestLogLength },
         Number("commandlog-reply-larger-than",
             () => accounts.LargeReplyBytes, v => accounts.LargeReplyBytes = v, -1, long.MaxValue)
             with { Kept = SettingTable.LargeReplyBytes },
-        Length("commandlog-large-reply-max-len", accounts.LargeReplies)
+        Length("commandlog-large-reply-max-len", () => live.LargeReplyLogLength, v => live.LargeReplyLogLength = v)
             with { Kept = SettingTable.LargeReplyLogLength },
         Choices("cluster-slot-stats-enabled", ["no", "yes", "cpu", "net"],
             () => accounts.Slots is null ? "no" : "yes",
@@ -67,8 +67,7 @@ internal static class DiagnosticParameters
             with { Kept = SettingTable.CountsSlotCosts, Spelling = () => accounts.Slots is null ? "false" : "true" },
     ];
 
-    private static ConfigParameter Length(string name, CommandLog log) =>
-        Number(name, () => log.LengthMax, v => log.LengthMax = v, 0, long.MaxValue);
+    private static ConfigParameter Length(string name, Func<long> get, Action<long> set) => Number(name, get, set, 0, long.MaxValue);
 
     private static string? SetPercentiles(CallTimes times, string value, out Action change)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Scripts;
@@ -9,9 +10,7 @@ using Marekvs.Host.Access;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
-using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
-using Marekvs.Host.Tracking;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Builtins;
@@ -154,7 +153,7 @@ internal sealed class InfoSections
         text.Add("mem_clients_normal_unshared", _server.Clients.Sessions.Sum(session => session.OutputBytes));
         text.Add("mem_cluster_links", _server.Cluster.Links.Sum(link => link.QueuedBytes));
         text.Add("mem_clients_slaves", 0);
-        text.Add("mem_replication_backlog", MasterReport.BacklogBytesOf(_server.Replicas));
+        text.Add("mem_replication_backlog", _server.ReadField("mem_replication_backlog") ?? 0);
         text.Add("mem_allocator", "dotnet");
         text.Add("active_defrag_running", 0);
         text.Add("lazyfree_pending_objects", 0);
@@ -185,7 +184,7 @@ internal sealed class InfoSections
         text.Add("loading", isLoading);
         text.Add("async_loading", 0);
         text.Add("rdb_changes_since_last_save", keyspace.DirtyKeys);
-        SaveStatus saves = _server.Saves?.Status ?? new SaveStatus(
+        SaveStatus saves = _server.Replication.Saver?.Status ?? new SaveStatus(
             keyspace.CheckpointRunning, keyspace.LastCheckpointAt / 1000, keyspace.LastCheckpointMilliseconds / 1000,
             keyspace.Checkpoints, _sampler.CheckpointFailuresInRow);
         text.Add("rdb_bgsave_in_progress", saves.IsRunning);
@@ -225,15 +224,10 @@ internal sealed class InfoSections
         text.Add("pubsub_channels", messages.Count(SubscriptionKind.Channel));
         text.Add("pubsub_patterns", messages.Count(SubscriptionKind.Pattern));
         text.Add("pubsubshard_channels", messages.Count(SubscriptionKind.Shard));
-        ClientTracking tracking = _server.Clients.Tracking;
-        text.Add("tracking_total_keys", tracking.Keys);
-        text.Add("tracking_total_items", tracking.Items);
-        text.Add("tracking_total_prefixes", tracking.Prefixes);
+        AddFields(text, "tracking_total_keys", "tracking_total_items", "tracking_total_prefixes");
         text.Add("latest_fork_usec", 0);
         text.Add("total_forks", 0);
-        text.Add("sync_full", _server.Replicas.Syncs.Full);
-        text.Add("sync_partial_ok", _server.Replicas.Syncs.Partial);
-        text.Add("sync_partial_err", _server.Replicas.Syncs.PartialRefused);
+        AddFields(text, "sync_full", "sync_partial_ok", "sync_partial_err");
         text.Add("total_error_replies", statistics.Errors.Total);
         text.Add("client_query_buffer_limit_disconnections", statistics.QueryLimitDisconnections);
         text.Add("client_output_buffer_limit_disconnections", statistics.OutputLimitDisconnections);
@@ -246,6 +240,9 @@ internal sealed class InfoSections
         text.Add("acl_access_denied_tls_cert", refusals.CountOf(AclReason.Certificate));
         WriteCalls(text);
     }
+
+    /// <summary>Fields of a feature are 0 while it is disabled.</summary>
+    private void AddFields(InfoText text, params string[] names) => Array.ForEach(names, name => text.Add(name, _server.ReadField(name) ?? 0));
 
     private void WriteCalls(InfoText text)
     {
@@ -261,17 +258,16 @@ internal sealed class InfoSections
 
     private void WriteHotKeys(InfoText text)
     {
-        if (_server.Clients.Accounts.HotKeys is { } search)
+        if (_server.ReadField("hotkeys-tracking-active") is { } isActive)
         {
-            text.Add("hotkeys-tracking-active", search.IsActive);
+            text.Add("hotkeys-tracking-active", isActive);
         }
     }
 
     /// <summary>Every node takes writes, so to a Redis client each is a master.</summary>
     private void WriteReplication(InfoText text)
     {
-        ReplicaReport.WriteInfo(_server.Replica, text);
-        MasterReport.WriteInfo(_server, text);
+        _server.Replication.WriteInfo(text);
         ClusterInfo.WriteReplication(ClusterStatus.Of(_server.Cluster), text);
     }
 

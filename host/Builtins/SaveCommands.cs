@@ -1,9 +1,9 @@
 using System.Text;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Builtins;
 
@@ -15,6 +15,8 @@ internal sealed class SaveCommands(ServerContext server)
 {
     private Task _checkpoint = Task.CompletedTask;
 
+    private IRdbSaver? Saver => server.Replication.Saver;
+
     private static Reply InProgress => Reply.Error("ERR Background save already in progress"u8);
 
     /// <summary>Answers when the store is up to date; meanwhile every other client is served.</summary>
@@ -25,8 +27,8 @@ internal sealed class SaveCommands(ServerContext server)
             return Reply.Error("ERR SAVE needs a connection that can wait"u8);
         }
 
-        Task<string?>? saving = server.Saves?.TryBegin(server.Keyspace.Export);
-        if (server.Saves is not null && saving is null)
+        Task<string?>? saving = Saver?.TryBegin();
+        if (Saver is not null && saving is null)
         {
             return InProgress;
         }
@@ -39,7 +41,7 @@ internal sealed class SaveCommands(ServerContext server)
     {
         if (call.Args.Count == 2 && Ascii.EqualsIgnoreCase(call.Args[1], "CANCEL"u8))
         {
-            if (server.Saves?.TryCancel() == true)
+            if (Saver?.TryCancel() == true)
             {
                 return Reply.Simple("Background saving cancelled"u8);
             }
@@ -55,12 +57,12 @@ internal sealed class SaveCommands(ServerContext server)
             return Reply.SyntaxError;
         }
 
-        if (server.Saves is not null && !server.Keyspace.Export.HasAllData)
+        if (Saver?.Refusal is { } refusal)
         {
-            return Reply.Error($"ERR {RdbExport.HasPartOnly}");
+            return Reply.Error($"ERR {refusal}");
         }
 
-        if (server.Saves is { } saves ? saves.TryBegin(server.Keyspace.Export, orLater: call.Args.Count == 2) is null : !Begin())
+        if (Saver is { } saves ? saves.TryBegin(orLater: call.Args.Count == 2) is null : !Begin())
         {
             return call.Args.Count == 2
                 ? Reply.Simple("Background saving scheduled"u8)
@@ -72,7 +74,7 @@ internal sealed class SaveCommands(ServerContext server)
 
     /// <summary>When the RDB file was written, or else the last checkpoint ended, in seconds.</summary>
     public Reply LastSave(in CommandCall call) =>
-        Reply.Integer(server.Saves?.Status.SavedAt ?? server.Figures.LastCheckpointAt / 1000);
+        Reply.Integer(Saver?.Status.SavedAt ?? server.Figures.LastCheckpointAt / 1000);
 
     /// <summary>What makes the journal short is a checkpoint: it drops the segments that the store has.</summary>
     public Reply RewriteLog(in CommandCall call)

@@ -6,7 +6,6 @@ using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Plugins;
-using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Builtins;
 
@@ -48,9 +47,7 @@ internal sealed class ServerCommands(ServerContext server)
     }
 
     /// <summary>To a Redis client each node is a master, unless it follows one.</summary>
-    public Reply Role(in CommandCall call) => server.Replica.Status is { } following
-        ? ReplicaReport.WriteRole(following, call.Writer)
-        : MasterReport.WriteRole(server.Replicas, call.Writer);
+    public Reply Role(in CommandCall call) => server.Replication.WriteRole(call.Writer);
 
     /// <summary>Swaps what two numbers stand for, on all nodes.</summary>
     public Reply SwapDatabases(in CommandCall call)

@@ -1,11 +1,14 @@
 using System.Net;
+using System.Text;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Scripts;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
 using Marekvs.Host.Tls;
@@ -45,22 +48,20 @@ internal sealed class ServerContext
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>How it follows a master, and whether it does.</summary>
-    public required ReplicaRole Replica { get; init; }
-
     /// <summary>What databases stand for.</summary>
     public required SwappedDatabases Swapped { get; init; }
 
     /// <summary>Forty hexadecimal digits, new at each start.</summary>
     public required string RunId { get; init; }
 
-    /// <summary>The Redis servers and tools that copy the data.</summary>
-    public required ReplicaRegistry Replicas { get; init; }
+    /// <summary>The plugin that replicates with Redis servers.</summary>
+    public IRedisReplication Replication { get; set; } = new NoReplication();
 
     public required RdbModuleCatalog RdbModules { get; init; }
 
-    /// <summary>Writes the RDB file; null where no setting asks for one.</summary>
-    public RdbSaves? Saves { get; init; }
+    public IReadOnlyList<IInfoFields> InfoFields { get; set; } = [];
+
+    public RuntimeConfig Config { get; } = new();
 
     /// <summary>Hands over to the other nodes while the node runs.</summary>
     public required NodeDrain Drain { get; init; }
@@ -141,6 +142,9 @@ internal sealed class ServerContext
 
     public TimeSpan Uptime => Time.GetUtcNow() - StartedAt;
 
+    /// <summary>A number that a plugin supplies for INFO, or null.</summary>
+    public long? ReadField(string name) => InfoFields.Select(fields => fields.ReadField(name)).FirstOrDefault(static value => value is not null);
+
     /// <summary>Serves clients, lets them only read or refuses them, as the cluster says.</summary>
     public void FollowCluster()
     {
@@ -153,8 +157,8 @@ internal sealed class ServerContext
         // Whoever has looked last has the last word.
         lock (_refusing)
         {
-            Clients.Scripts.Bans = Replica.FindBans(Cluster);
-            string? refusal = Cluster.Refusal ?? ReplicaRole.RefusalOf(Clients.Scripts.Bans);
+            Clients.Scripts.Bans = Replication.Bans;
+            string? refusal = Cluster.Refusal ?? RefusalOf(Clients.Scripts.Bans);
             string? writeRefusal = Cluster.WriteRefusal;
             Lifetime.IsRefusing = refusal is not null || writeRefusal is not null;
             Clients.Refuse(refusal);
@@ -198,6 +202,12 @@ internal sealed class ServerContext
             _keyspace = keyspace;
         }
     }
+
+    /// <summary>Why clients must not be served now: an error with its code, or null.</summary>
+    private static string? RefusalOf(ReplicaBans bans) =>
+        bans.HasFlag(ReplicaBans.AllData) ? Encoding.ASCII.GetString(RespErrors.Loading)
+        : bans.HasFlag(ReplicaBans.StaleData) ? Encoding.ASCII.GetString(RespErrors.MasterDown)
+        : null;
 
     /// <summary>Changes the data's own setting, or what it is to begin with.</summary>
     private void Change(Action<Keyspace> ofKeyspace, Action before)

@@ -106,7 +106,7 @@ internal static class StatusFacts
             s => s.Server.Statistics.InputBytes),
         Counter("clients.sentBytes", "sent_bytes", "Bytes sent to clients.", s => s.Server.Statistics.OutputBytes),
         Counter("clients.slowCalls", "slow_calls", "Calls that took longer than slowlog-log-slower-than.",
-            s => s.Server.Clients.CallTimes.Slow.Total, "stats"),
+            s => s.Server.ReadField("slow_calls") ?? 0, "stats"),
         Counter("clients.protocolErrors", "protocol_errors", "Connections closed for a protocol error.",
             s => s.Server.Statistics.ProtocolErrors, "stats"),
         Counter("clients.queryLimitDisconnections", "query_limit_disconnections",

@@ -29,7 +29,7 @@ internal sealed class WaitCommands(ServerContext server)
         }
 
         Task? growth = Journals?.WhenGrown();
-        Task? acknowledged = server.Replicas.History.Backlog is null ? null : server.Replicas.WhenAcknowledged();
+        Task? acknowledged = server.Replication.Acknowledgements?.WhenAcknowledged();
         long having = Count(call).Having + CountRedisReplicas(call);
         if (having >= wanted || MustNotWait(call))
         {
@@ -117,9 +117,11 @@ internal sealed class WaitCommands(ServerContext server)
 
     /// <summary>What was written through other nodes may have yet to arrive here.</summary>
     private int CountRedisReplicas(in CommandCall call) =>
-        call.Session is Session session && server.Replicas.History.Backlog is not null && !CannotKnow(call) &&
+        call.Session is Session session && server.Replication.Acknowledgements is { } replicas && !CannotKnow(call) &&
         session.Routing.Acknowledgements?.HaveArrived(server.Keyspace.Streams) != false
-            ? server.Replicas.CountHaving(session, isNew: call.Retry == CallRetry.None)
+            ? replicas.CountHaving(
+                session, session.Ticket.JournalPosition + (session.Routing.Writes?.Values.Sum(static write => write.Position) ?? 0),
+                isNew: call.Retry == CallRetry.None)
             : 0;
 
     private Safety Count(in CommandCall call)

@@ -6,7 +6,6 @@ using Marekvs.Abstractions.Scripts;
 using Marekvs.Host.Access;
 using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Settings;
-using Marekvs.Host.Tracking;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 
@@ -46,12 +45,12 @@ internal sealed class ClientRegistry : IDisposable
         Time = time;
         _logger = logger;
         CallTimes = new CallTimes(time);
-        Accounts = new CallAccounts(time, CallTimes.Excerpts);
+        Accounts = new CallAccounts(time);
         Memory = new ClientMemory(this, _sessions.Select(static pair => pair.Value), logger);
         Users = new UserDirectory(this);
         Pause = new PauseGate(time, OnPauseEnded);
         Monitors = new MonitorFeed(time);
-        Tracking = new ClientTracking(this);
+        Tracking = new TrackingHooks();
         _sweep = time.CreateTimer(static registry => ((ClientRegistry)registry!).Sweep(), this, SweepInterval,
             SweepInterval);
     }
@@ -84,7 +83,7 @@ internal sealed class ClientRegistry : IDisposable
     public MonitorFeed Monitors { get; }
 
     /// <summary>Tells connections that what they have read has changed.</summary>
-    public ClientTracking Tracking { get; }
+    public TrackingHooks Tracking { get; }
 
     /// <summary>Brings messages to the connections that listen.</summary>
     public MessageHub Messages { get; init; } = new();
@@ -271,7 +270,6 @@ internal sealed class ClientRegistry : IDisposable
     {
         _sweep.Dispose();
         Pause.Dispose();
-        Accounts.HotKeys?.Stop();
     }
 
     /// <summary>Closes what has idled or stalled for too long.</summary>

@@ -10,7 +10,6 @@ using Marekvs.Host.Access;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Tls;
-using Marekvs.Host.Tracking;
 using Marekvs.Storage.Engine;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;

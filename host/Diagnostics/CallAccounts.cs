@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Diagnostics;
@@ -8,8 +9,7 @@ namespace Marekvs.Host.Diagnostics;
 /// their slots. Otherwise a small call costs one comparison here.
 /// </summary>
 /// <param name="time">The clock.</param>
-/// <param name="excerpts">What logs show of a command.</param>
-internal sealed class CallAccounts(TimeProvider time, CommandExcerpts excerpts)
+internal sealed class CallAccounts(TimeProvider time) : IKeyCostFeed
 {
     private const long LargeAtFirst = 1 << 20;
 
@@ -17,20 +17,17 @@ internal sealed class CallAccounts(TimeProvider time, CommandExcerpts excerpts)
     private static List<int>? s_keys;
 
     private readonly Lock _lock = new();
+    private volatile IKeyCostObserver[] _subscribers = [];
     private long _noticeBytes = LargeAtFirst;
 
-    public CommandLog LargeRequests { get; } = new(excerpts);
-
-    public CommandLog LargeReplies { get; } = new(excerpts);
+    /// <summary>The plugins that record large calls.</summary>
+    public ICommandObserver[] Observers { get; set; } = [];
 
     /// <summary>Requests of at least this size are logged; negative: none.</summary>
     public long LargeRequestBytes { get; set => Change(ref field, value); } = LargeAtFirst;
 
     /// <summary>Replies of at least this size are logged; negative: none.</summary>
     public long LargeReplyBytes { get; set => Change(ref field, value); } = LargeAtFirst;
-
-    /// <summary>The search for hot keys that runs or ran last, or null.</summary>
-    public HotKeySearch? HotKeys { get; set => Change(ref field, value); }
 
     /// <summary>What each slot has cost; null while that is not counted.</summary>
     public SlotCosts? Slots { get; set => Change(ref field, value); }
@@ -48,14 +45,17 @@ internal sealed class CallAccounts(TimeProvider time, CommandExcerpts excerpts)
         }
 
         var cost = new CallCost((long)(ticks * (1e9 / time.TimestampFrequency)), CallCost.SizeOf(args), replyBytes);
-        if (cost.RequestBytes >= BoundOf(LargeRequestBytes))
+        foreach (ICommandObserver observer in Observers)
         {
-            LargeRequests.Add(caller, args, time.GetUtcNow().ToUnixTimeSeconds(), cost.RequestBytes);
-        }
+            if (cost.RequestBytes >= BoundOf(LargeRequestBytes))
+            {
+                observer.OnLargeRequest(caller, args, cost.RequestBytes);
+            }
 
-        if (cost.ReplyBytes >= BoundOf(LargeReplyBytes))
-        {
-            LargeReplies.Add(caller, args, time.GetUtcNow().ToUnixTimeSeconds(), cost.ReplyBytes);
+            if (cost.ReplyBytes >= BoundOf(LargeReplyBytes))
+            {
+                observer.OnLargeReply(caller, args, cost.ReplyBytes);
+            }
         }
 
         List<int> keys = s_keys ??= [];
@@ -63,12 +63,33 @@ internal sealed class CallAccounts(TimeProvider time, CommandExcerpts excerpts)
         if (WantsEveryCall && command.Keys.TryFind(args, keys) && keys.Count > 0)
         {
             Slots?.Add(args, keys, cost);
-            HotKeys?.Add(args, keys, cost);
+            foreach (IKeyCostObserver subscriber in _subscribers)
+            {
+                subscriber.Add(args, keys, cost);
+            }
         }
     }
 
-    /// <summary>Looks anew which calls are to be noticed, as when a search has ended.</summary>
-    public void Reconsider()
+    public void Subscribe(IKeyCostObserver observer)
+    {
+        lock (_lock)
+        {
+            _subscribers = [.. _subscribers, observer];
+            Reconsider();
+        }
+    }
+
+    public void Unsubscribe(IKeyCostObserver observer)
+    {
+        lock (_lock)
+        {
+            _subscribers = [.. _subscribers.Where(other => other != observer)];
+            Reconsider();
+        }
+    }
+
+    /// <summary>Looks anew which calls are to be noticed.</summary>
+    private void Reconsider()
     {
         // Under a lock, so that an older view never overwrites a newer one.
         lock (_lock)
@@ -78,7 +99,7 @@ internal sealed class CallAccounts(TimeProvider time, CommandExcerpts excerpts)
         }
     }
 
-    private bool WantsEveryCall => Slots is not null || HotKeys is { IsActive: true };
+    private bool WantsEveryCall => Slots is not null || _subscribers.Length > 0;
 
     private static long BoundOf(long setting) => setting < 0 ? long.MaxValue : setting;
 

@@ -1,4 +1,6 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Commands;
 
 namespace Marekvs.Host.Diagnostics;
@@ -19,18 +21,11 @@ internal sealed class CallTimes
     public CallTimes(TimeProvider time)
     {
         _time = time;
-        Slow = new CommandLog(Excerpts);
         SetNotice();
     }
 
-    /// <summary>The slow calls.</summary>
-    public CommandLog Slow { get; }
-
-    /// <summary>What logs show of a command.</summary>
-    public CommandExcerpts Excerpts { get; } = new();
-
-    /// <summary>The long events.</summary>
-    public LatencyEvents Events { get; } = new();
+    /// <summary>The plugins that record slow calls and long events.</summary>
+    public ICommandObserver[] Observers { get; set; } = [];
 
     /// <summary>Whether calls are counted by duration (<c>latency-tracking</c>).</summary>
     public bool CountsDurations { get; set; } = true;
@@ -79,7 +74,10 @@ internal sealed class CallTimes
         if (slow >= 0 && microseconds >= slow && !entry.Spec.Has(CommandFlags.SkipSlowlog))
         {
             entry.CountSlow(microseconds);
-            Slow.Add(caller, args, UnixSeconds(), microseconds);
+            foreach (ICommandObserver observer in Observers)
+            {
+                observer.OnSlowCall(caller, args, microseconds);
+            }
         }
     }
 
@@ -91,11 +89,12 @@ internal sealed class CallTimes
         long threshold = LongMilliseconds;
         if (threshold > 0 && milliseconds >= threshold)
         {
-            Events.Add(name, UnixSeconds(), milliseconds);
+            foreach (ICommandObserver observer in Observers)
+            {
+                observer.OnLatencyEvent(name, milliseconds);
+            }
         }
     }
-
-    private long UnixSeconds() => _time.GetUtcNow().ToUnixTimeSeconds();
 
     private void SetNotice()
     {

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Services;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Diagnostics;

@@ -22,7 +22,8 @@ internal sealed class PluginCatalog
     [
         typeof(IModule), typeof(IStorageProvider), typeof(IClusterProvider), typeof(INodeLifecycle), typeof(IBackgroundJob), typeof(IListener),
         typeof(ICommandLineVerb), typeof(IInfoSection), typeof(IMetricSource), typeof(IRdbAuxiliaryData),
-        typeof(INetworkService), typeof(IRespListener), typeof(IStoreObserver), typeof(IStatusSection),
+        typeof(INetworkService), typeof(IRespListener), typeof(IStoreObserver), typeof(IStatusSection), typeof(IInfoFields),
+        typeof(ICommandObserver), typeof(IClientTracker), typeof(IRedisReplication), typeof(INodePhases), typeof(ICommandLineTools),
     ];
 
     // Nothing loaded is ever given back: a node that starts again in its process would add all of it once more.
@@ -62,6 +63,22 @@ internal sealed class PluginCatalog
         catalog.Add("storage", selection.Storage);
         catalog.Add("cluster", selection.Cluster);
         return catalog.Select(selection, ofFeatures, services);
+    }
+
+    /// <summary>Creates the subcommands of all features, before any setting is read. A node reports the features that do not load.</summary>
+    public static ICommandLineTools[] LoadTools(IReadOnlyList<CompiledInAttribute> compiledIn, TimeProvider time)
+    {
+        var catalog = new PluginCatalog([], compiledIn, []);
+        foreach (string feature in FeaturePlugins.Select(compiledIn, disabled: [], []))
+        {
+            catalog.Add(FeaturePlugins.Kind, feature);
+        }
+
+        using ServiceProvider provider = new ServiceCollection()
+            .AddSingleton(time)
+            .Scan(scan => scan.FromTypes(catalog._exported.Where(typeof(ICommandLineTools).IsAssignableFrom)).As<ICommandLineTools>())
+            .BuildServiceProvider();
+        return [.. provider.GetServices<ICommandLineTools>()];
     }
 
     private void Add(string kind, string name)

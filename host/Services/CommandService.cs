@@ -13,6 +13,8 @@ internal sealed class CommandService(ServerContext server) : ICommandCatalog, IC
 
     public CommandSpec? Find(string name) => server.Table.FindByName(name)?.Spec;
 
+    public CommandSpec? Find(CommandArgs args) => server.Table.Find(args, out _)?.Spec;
+
     public IEnumerable<CommandCounters> ReadCommands() =>
         from entry in server.Table.All
         let counted = entry.Figures

@@ -12,12 +12,7 @@ internal sealed class DebugHooks(ServerContext server, CommandHandler rewriteAll
 
     public void SetScriptsUnrestricted(bool isOn) => server.Nested.RunsEverything = isOn;
 
-    public string RenewReplicationId()
-    {
-        string previous = server.Replicas.History.Id;
-        server.Replicas.History.RenewId();
-        return previous;
-    }
+    public string RenewReplicationId() => server.Replication.RenewId();
 
     public async Task ReloadAsync() => await server.Keyspace.ReloadAsync();
 

@@ -16,6 +16,7 @@ internal sealed class SettingsService(NodeSettings settings) : INodeSettings
     private object? ValueOf(Setting setting) =>
         setting == SettingTable.DataDirectory ? settings.DataDirectory
         : setting == SettingTable.BackupDirectory ? settings.BackupDirectory
+        : setting == SettingTable.RdbFile ? settings.RdbFile
         : setting == SettingTable.Shards ? settings.Shards
         : settings.ValueOf(setting) is OptionalPort port ? port.Number
         : settings.ValueOf(setting);

@@ -27,6 +27,8 @@ internal sealed class StateService(ServerContext server) : INodeState, INodeDrai
 
     public bool IsStopping => server.Lifetime.IsStopping;
 
+    public CancellationToken StopRequested => server.Lifetime.StopRequested;
+
     public string Handover => server.Drain.Handover;
 
     public bool IsConfirmed => server.Drain.IsConfirmed;

@@ -7,6 +7,11 @@ internal sealed class StatisticsService(ServerContext server, RateSampler sample
 {
     public double CommandsPerSecond => sampler.Rates.Commands;
 
+    public long MemoryPeak => sampler.MemoryPeak;
+
+    public (long Bytes, long OutputBytes) ReadClientMemory() =>
+        (server.Clients.Sessions.Sum(static session => session.MemoryBytes), server.Clients.Sessions.Sum(static session => session.OutputBytes));
+
     public IReadOnlyList<NodeStatistic> ReadAll() =>
         [.. NodeStatus.Read(server).Values.Select(static one => new NodeStatistic(one.Fact.Name, one.Fact.Path, one.Fact.Meaning, one.Fact.IsCounter, one.Value))];
 

@@ -115,6 +115,21 @@ internal sealed class LiveSettings
     /// <summary>Keys remembered for client-side caching, 0 for no bound (<c>tracking-table-max-keys</c>).</summary>
     public long TrackedKeysMax { get; set; } = 1_000_000;
 
+    /// <summary>Entries that SLOWLOG keeps (<c>slowlog-max-len</c>).</summary>
+    public long SlowLogLength { get; set; } = 128;
+
+    /// <summary>Large requests that COMMANDLOG keeps (<c>commandlog-large-request-max-len</c>).</summary>
+    public long LargeRequestLogLength { get; set; } = 128;
+
+    /// <summary>Large replies that COMMANDLOG keeps (<c>commandlog-large-reply-max-len</c>).</summary>
+    public long LargeReplyLogLength { get; set; } = 128;
+
+    /// <summary>Arguments in an entry of these logs (<c>slowlog-entry-max-argc</c>).</summary>
+    public int LoggedArguments { get; set; } = 32;
+
+    /// <summary>Bytes of each such argument (<c>slowlog-entry-max-string-len</c>).</summary>
+    public long LoggedArgumentBytes { get; set; } = 128;
+
     /// <summary>Entries that ACL LOG keeps (<c>acllog-max-len</c>).</summary>
     public long AclLogLength { get; set; } = 128;
 }

@@ -446,7 +446,7 @@ internal static class SettingTable
         "Track CPU time and traffic per slot for CLUSTER SLOT-STATS.");
 
     public static readonly Setting<string> ReplicaOf = new(
-        "replica.of", "MAREKVS_REPLICAOF", "", ServerAddress.Shape,
+        "replica.of", "MAREKVS_REPLICAOF", "", ServerAddressText.Shape,
         "Host and port of a Redis master to replicate. Its data replaces all existing data. Ignored after REPLICAOF NO ONE.");
 
     public static readonly Setting<string> MasterUser = new(

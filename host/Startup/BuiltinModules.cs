@@ -2,9 +2,6 @@ using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
-using Marekvs.Host.Diagnostics;
-using Marekvs.Host.Following;
-using Marekvs.Host.Replicas;
 
 namespace Marekvs.Host.Startup;
 
@@ -20,12 +17,6 @@ internal static class BuiltinModules
             new ConnectionModule(),
             new AclModule(server.Clients),
             new TransactionModule(),
-            new CommandLogModule(server.Clients),
-            new HotKeysModule(server.Clients.Accounts, server.Time, server.Cluster.IsDistributed),
-            new LatencyModule(server),
-            new MemoryModule(server, blueprint.Sampler),
-            new FollowingModule(blueprint.Following),
-            new MasterModule(server),
             new ServerModule(server, blueprint.Sampler, parameters, rewrite, blueprint.Plugins.Extensions.OfType<IInfoSection>()),
         ];
     }

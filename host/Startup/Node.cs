@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Coordination;
@@ -8,8 +9,6 @@ using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Extensions;
-using Marekvs.Host.Following;
-using Marekvs.Host.Replicas;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
 using Marekvs.Storage.Engine;
@@ -96,7 +95,7 @@ internal sealed class Node : IAsyncDisposable
     {
         _blueprint.State.RaiseChanged();
         bool arePeersInStep = await Server.LeaveClusterAsync();
-        await new ReplicaHandover(Server, _logger).RunAsync();
+        await Task.WhenAll(_blueprint.Phases.Select(static phases => phases.BeforeStopAsync()));
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
         await _listeners.DisposeAsync();
         await _extensions.DisposeAsync();
@@ -205,7 +204,7 @@ internal sealed class Node : IAsyncDisposable
                 Executor = executor,
                 Tls = blueprint.Server.Tls.ForPeers,
                 CatchUp = () => Task.WhenAll(
-                    blueprint.Shared.CatchUpAsync(SwappedDatabases.MapName), blueprint.Shared.CatchUpAsync(FollowOrders.MapName)),
+                    blueprint.Phases.SelectMany(static phases => phases.RequiredMaps).Prepend(SwappedDatabases.MapName).Select(blueprint.Shared.CatchUpAsync)),
             });
         }
         catch
@@ -234,7 +233,8 @@ internal sealed class Node : IAsyncDisposable
         NodeBlueprint blueprint, DataDirectory data, bool repairJournal)
     {
         NodeSettings settings = blueprint.Settings;
-        var dump = InheritedDump.Find(blueprint.Server);
+        List<INodePhases> plugins = [.. blueprint.Phases];
+        plugins.ForEach(static phases => phases.BeforeOpen());
         var knowledge = new ClusterKnowledge();
         blueprint.Shared.Load(data.Shared, (ushort)settings.Get(SettingTable.NodeId));
         Keyspace keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
@@ -246,7 +246,8 @@ internal sealed class Node : IAsyncDisposable
         }
 
         blueprint.Server.Swapped.Open(keyspace);
-        blueprint.Following.Open(keyspace);
+        blueprint.Replication.Recovered = keyspace;
+        plugins.ForEach(static phases => phases.OnRecovered());
         PeerExecutor executor = NodeRouting.CreateExecutor(blueprint, keyspace);
         ICluster cluster = await OpenClusterAsync(blueprint, data, keyspace, executor);
         if (!cluster.DecidesOnKinds)
@@ -270,11 +271,7 @@ internal sealed class Node : IAsyncDisposable
         blueprint.Server.Open(keyspace, cluster);
         keyspace.ResumeCommands();
         CallRouter? calls = NodeRouting.Start(blueprint, executor);
-        if (dump is not null)
-        {
-            await InheritAsync(blueprint, dump);
-        }
-
+        await LoadAsync(blueprint);
         return (keyspace, cluster, calls);
     }
 
@@ -286,11 +283,14 @@ internal sealed class Node : IAsyncDisposable
         await alone.RewriteMovedKeysAsync();
     }
 
-    private static async Task InheritAsync(NodeBlueprint blueprint, InheritedDump dump)
+    private static async Task LoadAsync(NodeBlueprint blueprint)
     {
         try
         {
-            await dump.LoadAsync(blueprint.Server, blueprint.Logs.CreateLogger("Marekvs"));
+            foreach (INodePhases phases in blueprint.Phases)
+            {
+                await phases.LoadAsync();
+            }
         }
         catch
         {
@@ -312,7 +312,7 @@ internal sealed class Node : IAsyncDisposable
     private void Serve()
     {
         _listeners.Open(_blueprint, _router);
-        _blueprint.Following.Begin();
+        _blueprint.Phases.ToList().ForEach(static phases => phases.OnServing());
         _cluster.OnChange(() =>
         {
             Server.FollowCluster();

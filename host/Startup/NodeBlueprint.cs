@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
@@ -11,9 +12,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Following;
 using Marekvs.Host.Plugins;
-using Marekvs.Host.Replicas;
 using Marekvs.Host.Services;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
@@ -41,6 +40,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Directives = new ConfigDirectives(settings);
         State = new StateService(server);
         Ports = new PortService(server, logs);
+        Replication = new ReplicationService(server);
     }
 
     public NodeSettings Settings { get; }
@@ -59,6 +59,10 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
     public PortService Ports { get; }
 
+    public ReplicationService Replication { get; }
+
+    public IEnumerable<INodePhases> Phases => Plugins.Extensions.OfType<INodePhases>();
+
     public ClientGateway Gateway { get; } = new();
 
     /// <summary>Brings messages to the connections that listen.</summary>
@@ -68,9 +72,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
     /// <summary>What modules share with other nodes beside the data.</summary>
     public required SharedMaps Shared { get; init; }
-
-    /// <summary>Follows a master when told to.</summary>
-    public required FollowControl Following { get; init; }
 
     /// <summary>Lets modules ask those of other nodes.</summary>
     public required PeerLookups Lookups { get; init; }
@@ -143,12 +144,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             LogFrom = settings.Get(SettingTable.LogFrom),
         };
         var lifetime = new NodeLifetime();
-        var role = new ReplicaRole(settings);
         var jobs = new BackgroundJobs(lifetime.StopRequested);
-        ILogger replicas = logs.CreateLogger("replicas");
-        var export = new RdbExport(settings.DataDirectory, scripts, jobs, time, replicas) { Modules = rdbModules };
-        var history = new ReplicationHistory(ReplicationHistory.NewId(), live);
-        scripts.Propagate = history.Append;
         var server = new ServerContext
         {
             Settings = settings,
@@ -162,16 +158,13 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Tls = new NodeTls(settings, time, logs.CreateLogger("tls")),
             Ports = new MemberPorts(shared, logs.CreateLogger("shared")),
             Nested = nested,
-            Replica = role,
             Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
             Lifetime = lifetime,
             Jobs = jobs,
             RdbModules = rdbModules,
-            Replicas = new ReplicaRegistry(history, new MessageFeed(messages, history), export, live, role, time, replicas),
-            Saves = settings.RdbFile is { } rdbFile ? new RdbSaves(rdbFile, export, time, logs.CreateLogger("backup")) : null,
             Drain = new NodeDrain(lifetime, logs.CreateLogger("Marekvs")),
             Time = time,
-            RunId = history.Id,
+            RunId = RandomNumberGenerator.GetHexString(40, lowercase: true),
             StartedAt = time.GetUtcNow(),
             Opening = new KeyspaceOpening(time, lifetime.StopRequested)
             {
@@ -179,13 +172,11 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             },
         };
         server.Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
-        history.ReadName = () => ReplicationHistory.NameOf(server.Cluster.View.Self);
         scripts.RefusalChanged = server.FollowScripts;
         lifetime.StopRequested.Register(() => scripts.Stop());
-        DiagnosticParameters.Begin(settings, server.Clients.CallTimes, server.Clients.Accounts);
+        DiagnosticParameters.Begin(settings, live, server.Clients.CallTimes, server.Clients.Accounts);
         var blueprint = new NodeBlueprint(settings, logs, server)
         {
-            Following = new FollowControl(server, shared, logs.CreateLogger("replica")),
             Shared = shared,
             Lookups = lookups,
             Commands = commands,
@@ -209,7 +200,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Server.Lifetime.Dispose();
         Server.Clients.Dispose();
         Server.Tls.Dispose();
-        Server.Replicas.Dispose();
         await Plugins.DisposeAsync();
     }
 
@@ -225,15 +215,31 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         };
         Plugins = PluginCatalog.Load(Settings.PluginRoots, compiledIn, selection, services, mistakes);
         observers.All = [.. Plugins.Extensions.OfType<IStoreObserver>()];
-        extensions.All = [new ReplicaStatusSection(Server.Replica), .. Plugins.Extensions];
+        extensions.All = Plugins.Extensions;
+        Server.Clients.CallTimes.Observers = Server.Clients.Accounts.Observers = [.. extensions.OfType<ICommandObserver>()];
+        Server.Clients.Tracking.Tracker = AtMostOne<IClientTracker>(mistakes);
+        Server.Replication = AtMostOne<IRedisReplication>(mistakes) ?? Server.Replication;
+        Server.InfoFields = [.. extensions.OfType<IInfoFields>()];
         Server.Modules = Plugins.Modules;
         Server.Cluster = new AwaitedCluster((ushort)Settings.Get(SettingTable.NodeId), Plugins.Cluster is { IsDistributed: true });
+    }
+
+    private T? AtMostOne<T>(List<string> errors)
+    {
+        T[] all = [.. Plugins.Extensions.OfType<T>()];
+        if (all.Length > 1)
+        {
+            errors.Add($"{typeof(T).Name} is implemented by {string.Join(" and ", all.Select(static one => one!.GetType().FullName))}; keep one");
+        }
+
+        return all.FirstOrDefault();
     }
 
     private void AddNodeServices(ServiceCollection services)
     {
         var commands = new CommandService(Server);
         var keyspace = new KeyspaceService(Server, OpenStore);
+        var clients = new ClientService(Server.Clients);
         services
             .AddSingleton<INodeSettings>(new SettingsService(Settings))
             .AddSingleton<INodeState>(State)
@@ -248,6 +254,14 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<ICommandStatistics>(commands)
             .AddSingleton<IKeyspaceCalls>(keyspace)
             .AddSingleton<IBackupSource>(keyspace)
+            .AddSingleton<IRuntimeConfig>(Server.Config)
+            .AddSingleton<IKeyCostFeed>(Server.Clients.Accounts)
+            .AddSingleton<IClientDirectory>(clients)
+            .AddSingleton<IReplicaConnections>(clients)
+            .AddSingleton<IReplicaMode>(Replication)
+            .AddSingleton<IReplicatedWrites>(Replication)
+            .AddSingleton<IDataExport>(Replication)
+            .AddSingleton<IRedisDataFiles>(new RedisDataFiles(Settings))
             .AddSingleton<IBackgroundTasks>(Server.Jobs)
             .AddSingleton<IDebugHooks>(new DebugHooks(Server, (in call) => _rewrite!.WriteAll(call)));
     }
@@ -256,6 +270,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     {
         IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(Server);
         Directives.Apply(parameters, mistakes);
+        Server.Config.Open(parameters);
         _rewrite = new ConfigRewrite(Server, parameters, Logs.CreateLogger("config"));
         var providers = new ProviderVariables(Settings, mistakes);
         var moduleSettings = new ModuleSettings(Settings, providers);

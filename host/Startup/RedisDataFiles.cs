@@ -1,10 +1,10 @@
-using Marekvs.Host.Replicas;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Settings;
 
 namespace Marekvs.Host.Startup;
 
 /// <summary>Locates the files in which a redis-server with the node's configuration would keep its data.</summary>
-internal sealed class RedisDataFiles(NodeSettings settings)
+internal sealed class RedisDataFiles(NodeSettings settings) : IRedisDataFiles
 {
     private const string DefaultDump = "dump.rdb";
 

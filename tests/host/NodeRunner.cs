@@ -5,9 +5,11 @@ using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
-using Marekvs.Host.Diagnostics;
+using Marekvs.Host.Services;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Tests.Routing;
+using Marekvs.Modules.Diagnostics;
+using Marekvs.Modules.Tracking;
 using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -45,8 +47,20 @@ internal sealed class NodeRunner : IAsyncDisposable
         _runner.Keyspace.Observer = Clients.Tracking;
         registry.Register(new AclModule(Clients));
         registry.Register(new TransactionModule());
-        registry.Register(new CommandLogModule(Clients));
-        registry.Register(new HotKeysModule(Clients.Accounts, _runner.Time, hasSlots: true));
+        var clients = new ClientService(Clients);
+        var tracking = new ClientTracking(clients, Config);
+        Logs = new CommandLogModule(new SettingsService(SettingsReader.Read(file: "", new Dictionary<string, string>(), [])), Config, Time);
+        HotKeys = new HotKeysModule(Clients.Accounts, Time, Config);
+        Clients.CallTimes.Observers = Clients.Accounts.Observers = [Logs];
+        Clients.Tracking.Tracker = Tracking = tracking;
+        Config.Open(
+        [
+            .. DiagnosticParameters.Of(Settings, Clients.CallTimes), .. DiagnosticParameters.Of(Settings, Clients.Accounts),
+            new("tracking-table-max-keys", () => $"{Settings.TrackedKeysMax}"), new("cluster-enabled", () => "yes"),
+        ]);
+        registry.Register(new TrackingModule(tracking, clients));
+        registry.Register(Logs);
+        registry.Register(HotKeys);
         Probe.Clock = _runner.Time;
         Table = registry.ToTable();
         Nested.Open(Table, Clients);
@@ -69,6 +83,14 @@ internal sealed class NodeRunner : IAsyncDisposable
     public NestedCommands Nested { get; } = new();
 
     public LiveSettings Settings { get; } = new();
+
+    public RuntimeConfig Config { get; } = new();
+
+    public CommandLogModule Logs { get; }
+
+    public HotKeysModule HotKeys { get; }
+
+    public ClientTracking Tracking { get; }
 
     public CommandTable Table { get; }
 
@@ -123,6 +145,7 @@ internal sealed class NodeRunner : IAsyncDisposable
         }
 
         Coordinators.Dispose();
+        HotKeys.Dispose();
         Clients.Dispose();
         await _runner.DisposeAsync();
     }

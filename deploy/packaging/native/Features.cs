@@ -2,14 +2,30 @@ using Marekvs.Host.Plugins;
 using Marekvs.Modules.Administration.Backup;
 using Marekvs.Modules.Administration.Debugging;
 using Marekvs.Modules.Administration.Migration;
+using Marekvs.Modules.Diagnostics;
 using Marekvs.Modules.Http;
 using Marekvs.Modules.RedisCluster;
+using Marekvs.Modules.RedisReplication;
+using Marekvs.Modules.RedisReplication.Following;
+using Marekvs.Modules.RedisReplication.Import;
+using Marekvs.Modules.RedisReplication.Replicas;
 using Marekvs.Modules.Sentinel;
+using Marekvs.Modules.Tracking;
 
 // The content of plugins/features, for the native build, the embedded package and the host's tests. FeatureTests compares the two.
 [assembly: CompiledIn("features", "admin", typeof(BackupModule))]
 [assembly: CompiledIn("features", "admin", typeof(DebugModule))]
 [assembly: CompiledIn("features", "admin", typeof(MigrationModule))]
+[assembly: CompiledIn("features", "diagnostics", typeof(CommandLogModule))]
+[assembly: CompiledIn("features", "diagnostics", typeof(HotKeysModule))]
+[assembly: CompiledIn("features", "diagnostics", typeof(LatencyModule))]
+[assembly: CompiledIn("features", "diagnostics", typeof(MemoryModule))]
 [assembly: CompiledIn("features", "http", typeof(HttpService))]
 [assembly: CompiledIn("features", "redis-cluster", typeof(ClusterModule))]
+[assembly: CompiledIn("features", "redis-replication", typeof(ReplicationNode))]
+[assembly: CompiledIn("features", "redis-replication", typeof(FollowingModule))]
+[assembly: CompiledIn("features", "redis-replication", typeof(MasterModule))]
+[assembly: CompiledIn("features", "redis-replication", typeof(ImportCommands))]
 [assembly: CompiledIn("features", "sentinel", typeof(SentinelService))]
+[assembly: CompiledIn("features", "tracking", typeof(TrackingModule))]
+[assembly: CompiledIn("features", "tracking", typeof(ClientTracking))]

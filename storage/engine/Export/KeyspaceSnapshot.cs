@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
@@ -10,7 +11,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>All keys as they were at one moment. They are read from the store, past memory and its locks.</summary>
-public sealed class KeyspaceSnapshot : IDisposable
+public sealed class KeyspaceSnapshot : IDataSnapshot
 {
     /// <summary>After so many rows the reader hears something, even if they have made no key yet.</summary>
     private const int RowsInSilenceMax = 100_000;

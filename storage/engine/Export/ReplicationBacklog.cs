@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine;
 /// <param name="offset">Where it begins.</param>
 /// <param name="placeholder">See <see cref="ReplicaCommands.Placeholder"/>.</param>
 /// <param name="bounds">Says how many of the newest bytes are kept, and by how many a reader may lag.</param>
-public sealed class ReplicationBacklog(long offset, ReadOnlyMemory<byte> placeholder, Func<(long Kept, long Lag)> bounds)
+public sealed class ReplicationBacklog(long offset, ReadOnlyMemory<byte> placeholder, Func<(long Kept, long Lag)> bounds) : IReplicationBacklog
 {
     private const int BlockBytes = 16 * 1024;
     private const int NoDatabase = -1;
@@ -72,6 +72,10 @@ public sealed class ReplicationBacklog(long offset, ReadOnlyMemory<byte> placeho
             Wake();
         }
     }
+
+    IBacklogCursor? IReplicationBacklog.OpenAt(long? from) => Open(from);
+
+    void IReplicationBacklog.Close(string reason) => End(reason);
 
     /// <param name="commands">The commands.</param>
     /// <param name="databases">The one in which they begin, and the one that they leave selected.</param>
@@ -136,7 +140,7 @@ public sealed class ReplicationBacklog(long offset, ReadOnlyMemory<byte> placeho
     }
 
     /// <summary>Where a reader is.</summary>
-    public sealed class Cursor : IDisposable
+    public sealed class Cursor : IBacklogCursor
     {
         private readonly ReplicationBacklog _backlog;
 

@@ -1,5 +1,6 @@
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.Diagnostics;
 using Marekvs.Testing;
 using Replies = Marekvs.Testing.Resp;
 
@@ -52,7 +53,7 @@ public sealed class CommandLogTests
         int bytes = client.Run("SMEMBERS s").Length;
         client.Run("PING");
 
-        Assert.AreEqual(bytes, node.Server.Clients.Accounts.LargeReplies.Newest(5).Single().Amount);
+        Assert.AreEqual(bytes, node.Get<CommandLogModule>().LargeReplies.Newest(5).Single().Amount);
     }
 
     [TestMethod]
@@ -83,8 +84,8 @@ public sealed class CommandLogTests
         client.Call("CONFIG", "SET", "commandlog-execution-slower-than", "0");
         client.Call("CONFIG", "RESETSTAT");
         client.Call("MGET", "a", "b");
-        node.Server.Clients.CallTimes.Events.Add("event", at: 1, milliseconds: 30);
-        node.Server.Clients.CallTimes.Events.Add("event", at: 1, milliseconds: 12);
+        node.Get<LatencyModule>().Events.Add("event", at: 1, milliseconds: 30);
+        node.Get<LatencyModule>().Events.Add("event", at: 1, milliseconds: 12);
 
         IReadOnlyList<RespReply> entry = client.Call("SLOWLOG", "GET", "1").Items[0].Items;
 

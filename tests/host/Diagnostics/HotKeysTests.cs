@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Marekvs.Host.Diagnostics;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.Diagnostics;
 using Marekvs.Modules.Tests;
 using Marekvs.Testing;
 using Replies = Marekvs.Testing.Resp;
@@ -63,7 +63,7 @@ public sealed partial class HotKeysTests
         await node.ConverseAsync("HOTKEYS START METRICS 1 NET SLOTS 3 15495 2 1 SAMPLE 4\r\n" +
             string.Concat(Enumerable.Repeat("PROBE.SIZE a\r\nPROBE.SIZE b\r\n", 1000)));
 
-        HotKeyReport report = node.Clients.Accounts.HotKeys!.Report();
+        HotKeyReport report = node.HotKeys.Search!.Report();
 
         Assert.AreEqual((2000L * CallBytes, 1000L * CallBytes), (report.All.Bytes, report.Selected.Bytes));
         Assert.IsInRange(125, 375, report.Sampled.Bytes / CallBytes);

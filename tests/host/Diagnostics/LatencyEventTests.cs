@@ -1,5 +1,4 @@
-using Marekvs.Host.Diagnostics;
-using Microsoft.Extensions.Time.Testing;
+using Marekvs.Modules.Diagnostics;
 
 namespace Marekvs.Host.Tests.Diagnostics;
 
@@ -71,11 +70,10 @@ public sealed class LatencyEventTests
     [TestMethod]
     public void Report_States_AreTold()
     {
-        var times = new CallTimes(new FakeTimeProvider());
-        Assert.Contains("latency-monitor-threshold is 0", LatencyReport.Write([], times, 0));
-        times.LongMilliseconds = 5;
-        Assert.Contains("Nothing took 5 ms", LatencyReport.Write([], times, 0));
-        string report = LatencyReport.Write([new("command", [new(0, 100), new(10, 300)], 300)], times, 20);
+        const long Slow = 10_000;
+        Assert.Contains("latency-monitor-threshold is 0", LatencyReport.Write([], 0, Slow, 0));
+        Assert.Contains("Nothing took 5 ms", LatencyReport.Write([], 5, Slow, 0));
+        string report = LatencyReport.Write([new("command", [new(0, 100), new(10, 300)], 300)], 5, Slow, 20);
         Assert.Contains(
             "1. command: 2 latency spikes (average 200 ms, mean deviation 100 ms, one every 10.00 s), the worst of all "
             + "time 300 ms.", report);

@@ -118,10 +118,10 @@ public sealed class SlowLogTests
         node.Clients.CallTimes.SlowMicroseconds = -1;
         await node.ConverseAsync("PROBE.TAKE 100000000\r\n");
         node.Clients.CallTimes.SlowMicroseconds = 0;
-        node.Clients.CallTimes.Slow.LengthMax = 0;
+        node.Logs.Slow.LengthMax = 0;
         await node.ConverseAsync("PROBE.TAKE 100000000\r\n");
 
-        Assert.AreEqual(0, node.Clients.CallTimes.Slow.Count);
+        Assert.AreEqual(0, node.Logs.Slow.Count);
     }
 
     [TestMethod]
@@ -130,11 +130,11 @@ public sealed class SlowLogTests
         await using NodeRunner node = new();
         node.Clients.CallTimes.SlowMicroseconds = 1;
         await node.ConverseAsync("PROBE.TAKE 1\r\nPROBE.TAKE 2\r\nPROBE.TAKE 3\r\n");
-        node.Clients.CallTimes.Slow.LengthMax = 2;
+        node.Logs.Slow.LengthMax = 2;
         await node.ConverseAsync("PROBE.TAKE 4\r\n");
 
         CollectionAssert.AreEqual(
-            new long[] { 4, 3 }, node.Clients.CallTimes.Slow.Newest(10).Select(entry => entry.Amount).ToArray());
+            new long[] { 4, 3 }, node.Logs.Slow.Newest(10).Select(entry => entry.Amount).ToArray());
     }
 
     [TestMethod]
@@ -148,8 +148,8 @@ public sealed class SlowLogTests
         await node.Connect().AskAsync("BAG.PUT k n v", ":1\r\n");
         await blocked.ReceiveAsync(4);
 
-        Assert.IsTrue(node.Clients.CallTimes.Slow.Newest(10).All(entry => entry.Amount == 0));
-        Assert.IsTrue(node.Clients.CallTimes.Slow.Newest(10)
+        Assert.IsTrue(node.Logs.Slow.Newest(10).All(entry => entry.Amount == 0));
+        Assert.IsTrue(node.Logs.Slow.Newest(10)
             .Any(entry => entry.Arguments[0].AsSpan().SequenceEqual("PROBE.WAIT"u8)));
     }
 

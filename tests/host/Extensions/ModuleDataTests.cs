@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Marekvs.Abstractions.Rdb;
-using Marekvs.Host.Import;
 using Marekvs.Host.Tests.Following;
+using Marekvs.Host.Tests.Import;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Extensions;
@@ -61,7 +62,7 @@ public sealed class ModuleDataTests
         using var state = new TemporaryDirectory();
         using var output = new StringWriter(CultureInfo.InvariantCulture);
         using var input = new MemoryStream(Mixed);
-        var tools = new ImportTools(new Dictionary<string, string>(), new Terminal(input, output, output, isWatched: false, TimeProvider.System));
+        var tools = ImportProgram.On(new Dictionary<string, string>(), new Terminal(input, output, output, isWatched: false, TimeProvider.System));
         Assert.AreEqual(4, tools.Run(["import", "--to", $"{node.Server.RespEndPoint}", "--state", state.Combine("state"), "-"]));
         Assert.Contains("left out (1): keys of the module type readings1", $"{output}");
         Assert.Contains("left out (1): keys of the module type ReJSON-RL", $"{output}");

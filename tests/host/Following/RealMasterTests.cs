@@ -1,7 +1,8 @@
-using Marekvs.Host.Import;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Cluster;
+using Marekvs.Host.Tests.Import;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
@@ -85,7 +86,7 @@ public sealed class RealMasterTests
         await client.CatchUpAsync(redis.Connection);
 
         var terminal = new Terminal(Stream.Null, Console.Out, Console.Out, isWatched: false, TimeProvider.System);
-        Assert.AreEqual(0, new ImportTools(variables, terminal).Run(["check", $"rediss://127.0.0.1:{port}"]));
+        Assert.AreEqual(0, ImportProgram.On(variables, terminal).Run(["check", $"rediss://127.0.0.1:{port}"]));
     }
 
     [TestMethod]

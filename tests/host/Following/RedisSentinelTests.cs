@@ -1,5 +1,6 @@
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisReplication;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
 
@@ -76,9 +77,9 @@ public sealed class RedisSentinelTests
         await Eventually.HoldsAsync("both are known", () => sentinel.Client.Run("INFO").Contains("slaves=2", StringComparison.Ordinal));
         await sentinel.AwaitReplicasAsync(1);
 
-        await FailOverAsync(sentinel, () => node.Server.Replica.Status?.Master.Port == replica.Port);
+        await FailOverAsync(sentinel, () => node.Get<ReplicationNode>().Replica.Status?.Master.Port == replica.Port);
         Assert.IsTrue(MasterIs(sentinel, replica.Port));
-        await Eventually.HoldsAsync("the link is up", () => node.Server.Replica.Status!.ReadLink!().Phase == Host.Builtins.LinkPhase.Following);
+        await Eventually.HoldsAsync("the link is up", () => node.Get<ReplicationNode>().Replica.Status!.ReadLink!().Phase == LinkPhase.Following);
     }
 
     [TestMethod]

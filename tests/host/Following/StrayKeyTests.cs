@@ -1,7 +1,8 @@
 using System.Globalization;
-using Marekvs.Host.Import;
 using Marekvs.Host.Tests.Access;
+using Marekvs.Host.Tests.Import;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Following;
@@ -25,7 +26,7 @@ public sealed class StrayKeyTests
         high.Client.Do(importing, "ASKING", "SET b stray", "ASKING", "RPUSH {b}list x", "CLUSTER SETSLOT 3300 STABLE");
 
         using var output = new StringWriter(CultureInfo.InvariantCulture);
-        var tools = new ImportTools(new Dictionary<string, string>(), new Terminal(Stream.Null, output, output, isWatched: false, TimeProvider.System));
+        var tools = ImportProgram.On(new Dictionary<string, string>(), new Terminal(Stream.Null, output, output, isWatched: false, TimeProvider.System));
         int exitCode = tools.Run(
             ["import", $"redis://127.0.0.1:{low.Port}", "--to", $"{node.Server.RespEndPoint}", "--state", Path.Combine(node.DataDirectory, "state")]);
         Assert.AreEqual(("$4\r\nreal\r\n", 4), (client.Run("GET b"), exitCode));

@@ -1,11 +1,11 @@
 using System.Globalization;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Rdb;
-using Marekvs.Host.Import;
-using Marekvs.Host.RdbReading;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Following;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisReplication.Import;
+using Marekvs.Modules.RedisReplication.RdbReading;
 using Marekvs.Testing;
 using static Marekvs.Abstractions.Rdb.RdbOpcode;
 using static Marekvs.Abstractions.Rdb.RdbValueType;
@@ -251,7 +251,7 @@ public sealed class ImportTests : IDisposable
         using var told = new StringWriter(CultureInfo.InvariantCulture);
         using var stream = new MemoryStream(input);
         var terminal = new Terminal(stream, told, told, isWatched: false, new HastyTime());
-        Assert.AreEqual(exitCode, new ImportTools(new Dictionary<string, string>(), terminal).Run(args), told.ToString());
+        Assert.AreEqual(exitCode, ImportProgram.On(new Dictionary<string, string>(), terminal).Run(args), told.ToString());
         return told.ToString();
     }
 

@@ -32,7 +32,12 @@ public sealed class FeatureTests
     [DataRow("admin", "BACKUP STATUS")]
     [DataRow("admin", "DEBUG HELP")]
     [DataRow("admin", "MIGRATE")]
+    [DataRow("diagnostics", "SLOWLOG LEN")]
+    [DataRow("diagnostics", "MEMORY STATS")]
     [DataRow("redis-cluster", "CLUSTER INFO")]
+    [DataRow("redis-replication", "REPLICAOF NO ONE")]
+    [DataRow("redis-replication", "REPLCONF capa eof")]
+    [DataRow("tracking", "CLIENT GETREDIR")]
     public async Task Command_OfAFeature_ExistsUnlessThatIsDisabled(string feature, string command)
     {
         await using TestNode with = await TestNode.StartAsync(["strings"]);
@@ -40,10 +45,32 @@ public sealed class FeatureTests
         using RedisConnection one = with.Connect();
         using RedisConnection other = without.Connect();
 
-        Assert.DoesNotContain("unknown command", one.Run(command));
-        Assert.StartsWith("-ERR unknown command", other.Run(command));
+        Assert.DoesNotContain("unknown", one.Run(command));
+        Assert.StartsWith("-ERR unknown ", other.Run(command));
         Assert.AreEqual(other.Run("MODULE LIST"), one.Run("MODULE LIST"));
         Assert.AreEqual(other.Run("INFO modules"), one.Run("INFO modules"));
+    }
+
+    [TestMethod]
+    public async Task ServerCommands_WithoutFeatures_AnswerAsOnAnIdleNode()
+    {
+        await using TestNode with = await TestNode.StartAsync(["strings"]);
+        await using TestNode without = await TestNode.StartAsync(["strings"], NoFeatures);
+        using RedisConnection one = with.Connect();
+        using RedisConnection other = without.Connect();
+        string[] commands =
+        [
+            "CONFIG SET slowlog-log-slower-than 0 commandlog-request-larger-than 0 replica-read-only no tracking-table-max-keys 5",
+            "CONFIG GET slowlog* repl* master* tracking*", "SET k v", "WAIT 0 0", "ROLE", "SAVE", "CONFIG RESETSTAT", "RESET",
+        ];
+
+        foreach (string command in commands)
+        {
+            Assert.AreEqual(one.Run(command), other.Run(command), command);
+        }
+
+        Assert.Contains("role:master\r\n", other.Run("INFO replication"));
+        Assert.Contains("sync_full:0\r\n", other.Run("INFO stats"));
     }
 
     [TestMethod]

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Marekvs.Cluster.Coordination;
+using Marekvs.Modules.RedisReplication;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Tests.Plugins;
@@ -24,9 +25,9 @@ public sealed class LayerTests
     /// <summary>What serves connections knows each other by way of the session and the server's context.</summary>
     private static readonly string[][] Host =
     [
-        ["Extensions", "RdbReading", "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
-        ["Access", "Builtins", "Commands", "Connections", "Diagnostics", "Replicas", "Sharing", "Tracking"],
-        ["Following", "Services"], ["Import"], ["Startup"], [""],
+        ["Extensions",  "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
+        ["Access", "Builtins", "Commands", "Connections", "Diagnostics", "Sharing"],
+        ["Services"], ["Startup"], [""],
     ];
 
     private static Assembly GossipAssembly =>
@@ -46,6 +47,10 @@ public sealed class LayerTests
 
     [TestMethod]
     public void Host_Folders_ReferToLowerOnesAlone() => AssertLayers(HostAssembly, "host", Host);
+
+    [TestMethod]
+    public void RedisReplication_RdbReading_RefersToNoOtherFolder_AndOnlyImportRefersToImport() =>
+        AssertLayers(typeof(ReplicationNode).Assembly, "modules/redis-replication", [["RdbReading"], ["Following", "Replicas", ""], ["Import"]]);
 
     /// <summary>To understand one type of a cycle is to understand all.</summary>
     [TestMethod]

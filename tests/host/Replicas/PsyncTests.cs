@@ -2,6 +2,7 @@ using System.Globalization;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Cluster;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisReplication;
 using Marekvs.Testing;
 using static Marekvs.Host.Tests.Replicas.TestMaster;
 
@@ -128,7 +129,7 @@ public sealed class PsyncTests
         using var replica = new ScriptedReplica(node);
         client.RunAll(NoPings, "CLIENT PAUSE 90000000 ALL");
         replica.Acknowledge("0");
-        await Eventually.HoldsAsync("it is heard", () => node.Server.Replicas.Links[0].Acknowledged == 0);
+        await Eventually.HoldsAsync("it is heard", () => node.Get<ReplicationNode>().Replicas.Links[0].Acknowledged == 0);
     }
 
     [TestMethod]

@@ -34,6 +34,6 @@ public sealed class ScriptCallTests
 
         client.Run("EVAL_RO \"return redis.call('GET', KEYS[1])\" 2 read named");
 
-        Assert.AreEqual(1, node.Server.Clients.Tracking.Keys);
+        Assert.AreEqual(1, node.Server.ReadField("tracking_total_keys"));
     }
 }

@@ -1,8 +1,0 @@
-using System.Text.Json.Serialization;
-
-namespace Marekvs.Host.Following;
-
-/// <summary>Orders and states as JSON; one that lacks a part is damaged.</summary>
-[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(FollowState))]
-internal sealed partial class FollowJson : JsonSerializerContext;

@@ -1,8 +1,0 @@
-using System.Text.Json.Serialization;
-
-namespace Marekvs.Host.Import;
-
-/// <summary>The progress of an import as JSON.</summary>
-[JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
-[JsonSerializable(typeof(Dictionary<string, ImportProgress.Mark>))]
-internal sealed partial class ImportJson : JsonSerializerContext;

@@ -1,0 +1,75 @@
+using System.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Propagation;
+using Marekvs.Abstractions.Services;
+using Marekvs.Host.Builtins;
+using Marekvs.Host.Resp;
+using Marekvs.Storage.Engine;
+
+namespace Marekvs.Host.Services;
+
+/// <summary>What replication with Redis servers needs of the keyspace.</summary>
+internal sealed class ReplicationService(ServerContext server) : IReplicaMode, IReplicatedWrites, IDataExport
+{
+    /// <summary>Set right after recovery, which is earlier than the server's own.</summary>
+    public Keyspace? Recovered { get; set; }
+
+    public bool HasAllData => server.Keyspace.Export.HasAllData;
+
+    public void SetMaster(bool hasMaster, bool isReadOnly)
+    {
+        Recovered?.FollowMaster(hasMaster, isReadOnly);
+        server.Clients.Role = hasMaster ? "replica" : "master";
+    }
+
+    public void RefreshBans() => server.FollowCluster();
+
+    public ICommandParser CreateParser() => new Parser();
+
+    public ICommandBatch CreateBatch() => new CommandBatch(new Transaction());
+
+    public IReplicatedCalls Begin(CancellationToken cancellation) => new ReplicatedCalls(server.Keyspace, cancellation);
+
+    public void Prefetch(int database, IReadOnlyList<byte[]> names)
+    {
+        Keyspace keyspace = server.Keyspace;
+        foreach (byte[] name in names)
+        {
+            _ = keyspace.WhenCopied(keyspace.StoredNameOf(database, name));
+        }
+
+        _ = keyspace.ReadAheadAsync(database, [.. names]);
+    }
+
+    public async Task WhenSyncedAsync() => await server.Keyspace.WhenSynced(server.Figures.JournalBytes);
+
+    public Task WhenOnPeersAsync(CancellationToken cancellation) => PeerArrival.WaitAsync(server, cancellation);
+
+    public IReplicationBacklog CreateBacklog(long offset, byte[] placeholder) => new ReplicationBacklog(offset, placeholder, ReadBounds);
+
+    public IDataSnapshot? TakeSnapshot(Func<IReplicationBacklog>? atMoment, CancellationToken cancellation) =>
+        server.Keyspace.Export.TakeSnapshot(atMoment is null ? null : () => (ReplicationBacklog)atMoment(), cancellation);
+
+    private (long Kept, long Lag) ReadBounds() =>
+        (server.Live.BacklogBytes, server.Live.OutputLimits.Replica.HardBytes is > 0 and long hard ? hard : long.MaxValue);
+
+    private sealed class Parser : ICommandParser
+    {
+        private readonly RespReader _reader = new();
+
+        public bool TryRead(ReadOnlySpan<byte> chunk, scoped ref int position, out CommandArgs args)
+        {
+            ReadStatus status = _reader.Read(chunk, ref position);
+            args = status switch
+            {
+                ReadStatus.NeedMore => default,
+                ReadStatus.Command => _reader.Args(chunk),
+                ReadStatus.ProtocolError => throw new InvalidDataException(Encoding.UTF8.GetString(_reader.Error)),
+                _ => throw new InsufficientMemoryException("The command is too large."),
+            };
+            return status == ReadStatus.Command;
+        }
+
+        public void Dispose() => _reader.Close();
+    }
+}

@@ -1,0 +1,7 @@
+using Marekvs.Abstractions.Modules;
+using Marekvs.Modules.RedisReplication;
+using Marekvs.Modules.RedisReplication.Following;
+using Marekvs.Modules.RedisReplication.Import;
+using Marekvs.Modules.RedisReplication.Replicas;
+
+[assembly: MarekvsPlugin(typeof(ReplicationNode), typeof(FollowingModule), typeof(MasterModule), typeof(ImportCommands))]
