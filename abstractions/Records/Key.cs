@@ -216,7 +216,7 @@ public readonly ref struct Key
     /// <param name="destination">Another key, without content.</param>
     public void MoveTo(Key destination) => _call.Move(this, destination);
 
-    /// <summary>Renames a large collection or value in constant time, if the node is standalone.</summary>
+    /// <summary>Renames a large collection or value in constant time. A cluster can do so only within a partition.</summary>
     /// <param name="destination">Another key of the same database; its content is replaced.</param>
     /// <returns>False if nothing was done: use <see cref="MoveTo"/>.</returns>
     public bool TryRename(Key destination) => _call.TryRename(this, destination);

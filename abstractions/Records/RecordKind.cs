@@ -55,6 +55,10 @@ public sealed class RecordKind
     /// the later one.</summary>
     public RecordCopy? Copy { get; init; }
 
+    /// <summary>Whether a rename in a cluster may keep the payloads and only change their dots, although the kind has a
+    /// <see cref="Copy"/>. See <see cref="Key.TryRename"/>.</summary>
+    public bool IsMovable { get; init; }
+
     /// <summary>The order its elements lie in; part of the format on disk.</summary>
     public ElementOrder Order { get; init; }
 

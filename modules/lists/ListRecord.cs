@@ -19,6 +19,7 @@ internal static class ListRecord
     {
         IsAmendment = ListValue.IsAmendment,
         Copy = Copy,
+        IsMovable = true,
         IsQueued = true,
         IsRanked = true,
         Test = static (position, payload) => ListPosition.IsPosition(position) && ListValue.IsValue(payload),

@@ -152,9 +152,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _journalReader = new JournalReader(
             _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
+        var renames = new RenameGate(_data, _context);
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
-            _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, logger));
-        _streams = new StreamTarget(_context, journal, new BatchServices(
+            _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, renames, logger));
+        _streams = new StreamTarget(_context, journal, renames, new BatchServices(
             _context, applyLock, cursors, overtaken, appliers, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together));
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
@@ -836,6 +837,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         _data.Moves.Load(_store);
+        _data.Moves.HasRestamps = state is { HasRestamps: true };
         _journalReader.Floor = _data.Moves.FirstForPeers;
         recovery.LoadPartitions(_store);
         _sweeper.Resume(_store);

@@ -82,11 +82,8 @@ internal sealed class Recovery(
             case JournalEntry.HoldingTag:
                 holdings.Replay(record.Partition, HoldingChange.Read(record.Delta));
                 return;
-            case JournalEntry.MoveTag:
-                Move(record.Name, record.Element);
-                return;
-            case JournalEntry.ValueMoveTag:
-                Move(record.Name, record.Element, RecordState.Read(record.Delta).Dot);
+            case JournalEntry.MoveTag or JournalEntry.ValueMoveTag:
+                Move(record, dot.Origin);
                 return;
             case JournalEntry.AdoptedTag:
                 Adopt(record.Delta);
@@ -106,6 +103,12 @@ internal sealed class Recovery(
         if (dot.Origin.Node != context.Origin.Node)
         {
             _joins.Mention(record, dot, isOpen);
+        }
+
+        if (record.Tag == RenameRecord.Tag)
+        {
+            Move(record, dot.Origin);
+            return;
         }
 
         Shard shard = data.ShardOf(record.Partition);
@@ -133,24 +136,31 @@ internal sealed class Recovery(
     }
 
     /// <summary>The store has nothing of a move that is replayed: see <see cref="HeadMoves"/>.</summary>
-    private void Move(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, Dot? valueDot = null)
+    private void Move(in JournalEntry.RecordEnumerator record, Origin writer)
     {
         data.RangeSweeps.FinishAll();
         var supplies = new CallSupplies();
-        (KeyEntry source, KeyEntry destination) = (Load(from), Load(to));
+        (KeyEntry source, KeyEntry destination) = (Load(record.Name), Load(record.Element));
         var locks = new ShardLocks(data.Shards);
         locks.Enter(locks.All);
         try
         {
-            Invariant.That(data.Moves.TryAdd(source.Partition, destination.Partition), "no checkpoint runs beside a replay");
-            if (valueDot is { } dot)
+            bool isAnnounced = record.Tag == RenameRecord.Tag
+                ? data.Moves.TryAddReplicated(record.Partition, isOfPeer: false)
+                : data.Moves.TryAdd(source.Partition, destination.Partition);
+            Invariant.That(isAnnounced, "no checkpoint runs beside a replay");
+            switch (record.Tag)
             {
-                ValueMove.Apply(data, _joins.Effects, source, destination, dot);
-            }
-            else
-            {
-                HeadMove.Apply(data, _joins.Effects, source, destination);
-                context.Clears.Drop(destination.Partition, HeadMove.IsDeleteOf(destination));
+                case RenameRecord.Tag:
+                    _joins.Rename(RenameRecord.Read(record, writer), source, destination);
+                    break;
+                case JournalEntry.ValueMoveTag:
+                    ValueMove.Apply(data, _joins.Effects, source, destination, RecordState.Read(record.Delta).Dot);
+                    break;
+                default:
+                    HeadMove.Apply(data, _joins.Effects, source, destination);
+                    context.Clears.Drop(destination.Partition, HeadMove.IsDeleteOf(destination));
+                    break;
             }
 
             changes.Conclude(_joins.Effects, ChangeCause.Replay);

@@ -262,7 +262,7 @@ internal static class NodeChecks
 
         return !found.SetEquals(expected) ? "indexes"
             : counts.Any(pair => elements.CountOf(pair.Key) != pair.Value) ? "counts"
-            : digests.SumOf(entry) != elements.DigestSum ? "digests"
+            : elements.Restamp is not { IsProvisional: true } && digests.SumOf(entry) != elements.DigestSum ? "digests"
             : null;
     }
 

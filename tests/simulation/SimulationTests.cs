@@ -35,6 +35,7 @@ public sealed class SimulationTests
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
+        ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
         ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
         ["flushes"] = static seed => (seed % 4 == 0 ? SimulationOptions.StreamsAlone(seed) : SimulationOptions.From(seed)) with { HasFlushes = true },
@@ -59,6 +60,10 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");
+
+    [TestMethod]
+    public void Renames_ManySeeds_MergeAsCopiesDo() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{StreamSeeds}"), "renames");
 
     [TestMethod]
     public void RangeTombstones_ManySeeds_ConvergeAndLoseNothing() => RunMany((1, FamilySeeds), "trims");

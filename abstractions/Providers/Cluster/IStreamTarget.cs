@@ -14,6 +14,11 @@ public interface IStreamTarget
     /// <param name="node">The other node.</param>
     JournalCursor KeptCursorOf(ushort node);
 
+    /// <summary>The position in another node's journal behind which an entry was left to repair, and is still missing.
+    /// <see cref="long.MaxValue"/> if there is none.</summary>
+    /// <param name="node">The other node.</param>
+    long CompleteThrough(ushort node) => long.MaxValue;
+
     /// <summary>A stream begins.</summary>
     /// <param name="origin">The origin the node writes under.</param>
     /// <param name="at">Where it begins.</param>
@@ -66,7 +71,7 @@ public enum ApplyOutcome
     /// <summary>They are in the journal of this node.</summary>
     Applied,
 
-    /// <summary>They do not follow on what was taken in before.</summary>
+    /// <summary>They do not follow on what was taken in before, or have to be sent again in a moment.</summary>
     OutOfPlace,
 
     /// <summary>They are stamped too far in the future: the clocks disagree.</summary>

@@ -30,6 +30,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     private long _takenInUntil = -1;
     private long _synced;
     private long _kept;
+    private long _complete = long.MaxValue;
 
     /// <summary>Runs the batches. By default the calling thread does.</summary>
     public ApplyQueue Applies { get; init; } = new(replica);
@@ -166,6 +167,8 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
         JournalCursor cursor = replica.Streams.CursorOf(node);
         _owesAcknowledgement |= SeesMoreOnDisk(cursor.Position);
         _owesAcknowledgement |= SeesMoreKept(cursor);
+        long complete = replica.Streams.CompleteThrough(node);
+        (_owesAcknowledgement, _complete) = (_owesAcknowledgement || complete != _complete, complete);
         if (IsHeldBack(cursor.Position) || !_owesAcknowledgement || !IsTimeToAcknowledge(cursor.Position, now))
         {
             return null;
@@ -173,7 +176,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
 
         _owesAcknowledgement = _isAwaited = false;
         (_acknowledged, _acknowledgedAt) = (cursor.Position, now);
-        new AcknowledgeMessage(cursor, _synced, _kept).Write(_message);
+        new AcknowledgeMessage(cursor, _synced, _kept) { Complete = complete }.Write(_message);
         return _message.ToArray();
     }
 

@@ -62,6 +62,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>What the peer has of it on disk.</summary>
     public long Synced => _synced;
 
+    /// <summary>Behind this position the peer lacks an entry that it has acknowledged, until repair has brought it.</summary>
+    public long Complete { get; private set; } = long.MaxValue;
+
     /// <summary>From where the peer would go on after a crash: the journal is kept for it from here on.</summary>
     public long Kept => _kept;
 
@@ -118,7 +121,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         JournalCursor cursor = message.Cursor;
         if (cursor.Journal == replica.JournalIdentity && cursor.Incarnation == _origin.Incarnation)
         {
-            _isFollowed = true;
+            (_isFollowed, Complete) = (true, message.Complete);
             _acknowledged = Math.Max(_acknowledged, Math.Min(cursor.Position, _sent));
             _synced = Math.Max(_synced, Math.Min(message.Synced, _acknowledged));
             _kept = Math.Max(_kept, Math.Min(message.Kept, _acknowledged));

@@ -42,7 +42,8 @@ internal sealed class JournalAcknowledgements(Func<ClusterView?> view, Action wa
     public void Look(IEnumerable<PeerSession> sessions)
     {
         Acknowledgement[] now = [.. sessions.Where(s => s.IsConnected && s.Sender.IsStreaming)
-            .Select(s => new Acknowledgement(s.Node, s.Sender.Acknowledged, s.Sender.Synced))];
+            .Select(s => new Acknowledgement(
+                s.Node, Math.Min(s.Sender.Acknowledged, s.Sender.Complete), Math.Min(s.Sender.Synced, s.Sender.Complete)))];
         if (!now.AsSpan().SequenceEqual(_acknowledgements))
         {
             Volatile.Write(ref _acknowledgements, now);

@@ -80,16 +80,26 @@ internal static class BatchMessage
 /// <param name="Kept">From where the reader would go on after a crash.</param>
 internal readonly record struct AcknowledgeMessage(JournalCursor Cursor, long Synced, long Kept)
 {
+    /// <summary>See <see cref="IStreamTarget.CompleteThrough"/>. It is sent only after a refused rename, which earlier versions never write.</summary>
+    public long Complete { get; init; } = long.MaxValue;
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Acknowledge);
         Cursors.Write(writer, Cursor);
         writer.WriteInt64(Synced);
         writer.WriteInt64(Kept);
+        if (Complete != long.MaxValue)
+        {
+            writer.WriteInt64(Complete);
+        }
     }
 
     public static AcknowledgeMessage Read(ref RecordReader reader) =>
-        new(Cursors.Read(ref reader), reader.ReadInt64(), reader.ReadInt64());
+        new(Cursors.Read(ref reader), reader.ReadInt64(), reader.ReadInt64())
+        {
+            Complete = reader.Remaining >= sizeof(long) ? reader.ReadInt64() : long.MaxValue,
+        };
 }
 
 /// <summary><c>kind u8 | origin u32 | journal 16 | incarnation u16 | end i64 | holding u32 | applied vector |

@@ -260,6 +260,15 @@ internal sealed class AppliedTable
         }
     }
 
+    /// <summary>What <see cref="OpenGap"/> is for attached partitions, for the detached ones.</summary>
+    public void RaiseFloors(Origin origin, Stamp floor)
+    {
+        lock (_lock)
+        {
+            _detached.RaiseFloors(origin, floor);
+        }
+    }
+
     /// <summary>This node writes under an origin. In detached partitions only what it wrote later than a stamp is surely
     /// here.</summary>
     public void BeginOwn(Origin origin, Stamp floor)

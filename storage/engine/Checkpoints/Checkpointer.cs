@@ -75,7 +75,8 @@ internal sealed class Checkpointer
             }
 
             WriteTombstones(_data.Tombstones.Unwritten);
-            (state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved }).Write(_value);
+            state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
+            (state with { HasRestamps = _data.Moves.HasRestamps }).Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
             _data.Moves.Write(_batch);
             _batch.Watermark = (ulong)watermark;

@@ -213,7 +213,7 @@ internal sealed class CollectionWriter(KeyspaceData data, KeyRows rows)
             }
         }
 
-        (elements.ObjectId, elements.IsBundled) = (0, elements.Tree.Count > 0);
+        (elements.ObjectId, elements.IsBundled, elements.Restamp) = (0, elements.Tree.Count > 0, null);
         foreach (ElementTree.Position at in elements.Tree.TakeDirty())
         {
             at.Marks |= ElementMarks.Stored;

@@ -322,6 +322,23 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
         return Dot;
     }
 
+    /// <summary>Writes a <see cref="RenameRecord"/>.</summary>
+    public RenameRecord Rename(KeyEntry source, KeyEntry destination, ulong destinationDigest)
+    {
+        VersionVector deleted = context.AppliedWith(source.Partition, Dot);
+        Renew();
+        var rename = new RenameRecord(source.Partition, source.Name, destination.Name, deleted, Dot)
+        {
+            SourceDigest = effects.DigestOf(source),
+            DestinationDigest = destinationDigest,
+        };
+        int token = BeginRecord(source, RenameRecord.Tag, destination.Name);
+        rename.WriteDelta(effects.Body);
+        EndRecord(token);
+        _hasRemoved = true;
+        return rename;
+    }
+
     /// <summary>Writes an <see cref="OverwriteRecord"/>.</summary>
     public void Overwrite(KeyEntry entry, ReadOnlySpan<byte> element)
     {

@@ -44,6 +44,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     private int _filling = -1;
     private int _filled;
 
+    // A call restamps at most one collection.
+    private Restamp? _formerRestamp;
+
     // The length of the body at which the heap is checked next.
     private long _checkAt = HeapRoom.AskFrom;
 
@@ -224,6 +227,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         RememberElement(entry, suffix, was, elements.Knows(at, suffix), state);
         elements.Set(suffix, at, state, _types.KindOf(suffix[0]) is { IsQueued: true });
         Derive(entry, suffix, was, state);
+        if (elements is { Restamp.IsProvisional: true, IsVisible: false })
+        {
+            DropProvisionalDigest(entry);
+        }
     }
 
     /// <summary>Writes a record into the place of the one of a packed element, if it is as long: then nothing is
@@ -263,7 +270,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             step.State.Length = length;
         }
 
-        ToggleElement(entry, step.Change);
+        ToggleElement(entry, suffix, step.Change);
         return true;
     }
 
@@ -357,7 +364,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Collection moved = source.Elements!;
         _filling = -1;
         Swaps.EnsureCapacity(Swaps.Count + 1);
-        Remember(source, UndoKind.Swapped);
+        Remember(source, UndoKind.Swapped).Change = moved.DigestSum;
         Swaps.Add((source, destination, moved.DigestSeed));
         Swap(source, destination, moved.DigestSeed == 0 ? source.DigestSeed : moved.DigestSeed);
     }
@@ -373,6 +380,16 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Swaps.Add((source, destination, 0));
         _savedValues.Add((source.StoredValues, destination.StoredValues));
         (source.StoredValues, destination.StoredValues) = (replaced, taken);
+    }
+
+    /// <summary>Gives the collection that has just moved to a key new dots, and a provisional digest under that name.</summary>
+    public void Restamp(KeyEntry entry, Restamp restamp)
+    {
+        Collection elements = entry.Elements!;
+        ulong change = Remember(entry, UndoKind.Restamped).Change = elements.DigestSum ^ restamp.ProvisionalDigest;
+        (_formerRestamp, elements.DigestSeed) = (elements.Restamp, 0);
+        elements.ReplaceRestamp(restamp);
+        ToggleElement(entry, change);
     }
 
     /// <summary>Removes an element whose time is up; the key with the last.</summary>
@@ -451,7 +468,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
                     break;
                 case UndoKind.Element when !step.WasKnown:
                     entry.Elements!.Forget(SuffixOf(step));
-                    ToggleElement(entry, step.Change);
+                    ToggleElement(entry, SuffixOf(step), step.Change);
                     break;
                 case UndoKind.OverwrittenElement:
                     step.State.Payload = step.State.IsCounter
@@ -460,7 +477,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
                     goto case UndoKind.Element;
                 case UndoKind.Element:
                     entry.Elements!.Set(SuffixOf(step), step.State);
-                    ToggleElement(entry, step.Change);
+                    ToggleElement(entry, SuffixOf(step), step.Change);
                     break;
                 case UndoKind.Filled:
                     entry.Elements!.RemoveAll();
@@ -473,6 +490,10 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
                 case UndoKind.SwappedPages:
                     (entry.StoredValues, Swaps[^1].Destination.StoredValues) = _savedValues[step.SavedAt];
                     Swaps.RemoveAt(Swaps.Count - 1);
+                    break;
+                case UndoKind.Restamped:
+                    entry.Elements!.ReplaceRestamp(_formerRestamp);
+                    ToggleElement(entry, step.Change);
                     break;
                 case UndoKind.Register:
                     entry.Elements!.Register = step.State;
@@ -607,6 +628,14 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         (from.Elements, to.Elements, moved.DigestSeed) = (to.Elements, moved, seed);
     }
 
+    /// <summary>A key without elements must leave nothing in the digest of its partition when it goes.</summary>
+    private void DropProvisionalDigest(KeyEntry entry)
+    {
+        ref UndoStep step = ref Remember(entry, UndoKind.Register);
+        (step.State, step.Change) = (entry.Elements!.Register, entry.Elements.DigestSum ^ _digests.OfRegister(entry));
+        ToggleElement(entry, step.Change);
+    }
+
     private void DropElements(KeyEntry entry)
     {
         _filling = -1;
@@ -627,7 +656,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         ulong change = _digests.ChangeOf(entry, suffix, was, state);
         RememberElement(entry, suffix, was, wasKnown).Change ^= change;
-        ToggleElement(entry, change);
+        ToggleElement(entry, suffix, change);
         Mark(entry, state, suffix);
     }
 
@@ -643,7 +672,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             return ref _undo[_filling];
         }
 
-        if (entry.Elements is { IsPaged: false, Tree.Count: 0 })
+        if (entry.Elements is { IsPaged: false, Tree.Count: 0, Restamp: null })
         {
             // A copy of a million elements would else need as many steps, each larger than its element.
             Remember(entry, UndoKind.Filled);
@@ -765,6 +794,12 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     private void Toggle(KeyEntry entry, ulong change) =>
         _sums.Toggle(StoredName.SpaceOf(entry.Name), entry.Partition, (ulong)entry.DigestSeed, change, Streamed);
+
+    private void ToggleElement(KeyEntry entry, ReadOnlySpan<byte> suffix, ulong change)
+    {
+        entry.Elements!.Restamp?.NoteChange(suffix, change);
+        ToggleElement(entry, change);
+    }
 
     private void ToggleElement(KeyEntry entry, ulong change)
     {

@@ -772,10 +772,16 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override bool TryRename(Key source, Key destination)
     {
+        if (!IsAlone)
+        {
+            return !_runsCommands && _effects.IsEmpty && !Flushes.HasAny && Seen(source) is { } renamed && _presence.IsHeld(renamed.Partition) &&
+                ClusterRename.TryRun(this, _data, _deltas, renamed, destination);
+        }
+
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
 
         // Redis replicas get a change key by key, in no order, so a RENAME has to be all of it.
-        if (!IsAlone || !(isValue || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
+        if (!(isValue || IsLarge(source)) || Flushes.HasAny || (_data.Moves.HasReplicas() && (_runsCommands || !_effects.IsEmpty)) ||
             StoredName.SpaceOf(StoredNameOf(source)) != StoredName.SpaceOf(StoredNameOf(destination)))
         {
             return false;
@@ -971,13 +977,10 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     }
 
     /// <summary>See <see cref="KeyWatch.Digest"/>.</summary>
-    public ulong DigestOf(Key key)
-    {
-        if (Seen(key) is not { } entry)
-        {
-            return 0;
-        }
+    public ulong DigestOf(Key key) => Seen(key) is { } entry ? DigestOf(entry) : 0;
 
+    public ulong DigestOf(KeyEntry entry)
+    {
         if (entry.Elements is { } elements && Keys.Blocks.BlockOf(entry) != 0)
         {
             elements.DigestSum = new RecordDigests(_types).SumOf(entry);

@@ -26,7 +26,7 @@ internal sealed class TreeCursor(ICursorContext call) : RecordCursor(call, kind:
     {
         get
         {
-            if (!_current.IsPacked)
+            if (!_current.IsPacked && _current.Leaf!.Restamp is null)
             {
                 return ref _current.Unpacked;
             }

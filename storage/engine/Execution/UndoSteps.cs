@@ -22,6 +22,9 @@ internal enum UndoKind : byte
 
     /// <summary>The key has exchanged its page rows with another.</summary>
     SwappedPages,
+
+    /// <summary>The collection has a new <see cref="Restamp"/>.</summary>
+    Restamped,
 }
 
 /// <summary>What was there before a step of a call.</summary>

@@ -65,7 +65,9 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         try
         {
             // A key that takes several chunks is not read anew for each.
-            KeyEntry? entry = (from.Length == 0 ? reader.CopyWithoutLoading(partition, name) : null) ?? reader.Bring(partition, name, supplies);
+            KeyEntry? entry = (from.Length == 0 ? reader.CopyWithoutLoading(partition, name) : null) is { Elements: not { Restamp.IsProvisional: true } } copy
+                ? copy
+                : reader.Bring(partition, name, supplies);
             if (entry is not null && KeyRange.HasValueFrom(data.Types, from))
             {
                 ValueLoader.LoadWhole(data, entry);
@@ -86,6 +88,11 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
             {
                 byte[]? next = null;
                 List<StoredElement> records = entry is null ? [] : _ranges.Read(entry, from, bytesMax, out next);
+                if (entry is not null)
+                {
+                    DigestRecount.Advance(data, entry, records, from, next);
+                }
+
                 KeyChunk.Write(chunk, name, from, next, data.RangeSweeps.Filter(name, records));
                 return next;
             }

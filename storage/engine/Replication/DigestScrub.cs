@@ -196,7 +196,7 @@ internal sealed class DigestScrub(
             if (entry is null)
             {
                 KeyEntry stored = reader.Keys.Read(key);
-                if (stored.Elements is not { } elements ||
+                if (stored.Elements is not { } elements || elements.Restamp is { IsProvisional: true } ||
                     (!elements.IsPaged && elements.DigestSum == _digests.SumOf(stored)))
                 {
                     BucketOf(sums, stored) ^= _digests.Of(stored);
@@ -207,7 +207,7 @@ internal sealed class DigestScrub(
                 entry = reader.Bring(key.Partition, key.Name, supplies);
             }
 
-            if (entry?.Elements is { } large && IsLarge(large))
+            if (entry?.Elements is { Restamp: not { IsProvisional: true } } large && IsLarge(large))
             {
                 foreach (int looked in CheckInSteps(shard, entry))
                 {
@@ -278,7 +278,7 @@ internal sealed class DigestScrub(
     private void PutRight(Shard shard, KeyEntry entry, ulong sum)
     {
         Collection elements = entry.Elements!;
-        if (elements.DigestSum == sum)
+        if (elements.DigestSum == sum || elements.Restamp is { IsProvisional: true })
         {
             return;
         }

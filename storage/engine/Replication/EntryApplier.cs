@@ -16,7 +16,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 internal sealed class EntryApplier(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit changes, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, ILogger logger)
+    ChangeCommit changes, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, RenameGate renames, ILogger logger)
 {
     /// <summary>A low estimate of the memory that joining a record takes beyond its bytes.</summary>
     private const int JoinedRecordBytes = 16;
@@ -24,9 +24,13 @@ internal sealed class EntryApplier(
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
     private Stamp _deferred;
+    private RenameRecord? _rename;
 
     /// <summary>The data that the last entry lacked.</summary>
     public Preload Preload => _joins.Preload;
+
+    /// <summary>Where the entries' batch starts in the journal of their sender.</summary>
+    public long BatchStart { get; set; }
 
     /// <summary>Prefetches the first key of each of the next entries into the processor's cache.</summary>
     /// <returns>The length of those entries.</returns>
@@ -90,6 +94,12 @@ internal sealed class EntryApplier(
         if (!Preload.IsComplete || (mayScan && !mayWait))
         {
             return null;
+        }
+
+        if (_rename is not null && renames.Decide(_rename, new Dot(entry.Stamp, entry.Origin), BatchStart) is not RenameVerdict.Apply and var verdict)
+        {
+            Preload.Release();
+            return verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
         }
 
         if (mayScan)
@@ -156,6 +166,7 @@ internal sealed class EntryApplier(
         ulong mask = 0;
         newest = Stamp.Zero;
         bool isNew = false;
+        _rename = null;
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -177,13 +188,23 @@ internal sealed class EntryApplier(
                 throw new RecordFormatException("a record is in the wrong partition");
             }
 
-            newest = Stamp.Max(
-                newest, RecordCheck.Delta(data.Types, context.Origins, records.Tag, records.Element, records.Delta));
+            newest = Stamp.Max(newest, records.Tag == RenameRecord.Tag
+                ? CheckRename(entry, records)
+                : RecordCheck.Delta(data.Types, context.Origins, records.Tag, records.Element, records.Delta));
             mask |= locks.Of(records.Name);
             isNew |= !context.IsApplied(records.Partition, new Dot(entry.Stamp, entry.Origin));
         }
 
         return isNew || context.Faults.HasFlag(ReplicationFault.ApplyTwice) ? mask : 0;
+    }
+
+    /// <returns>The newest stamp in it.</returns>
+    private Stamp CheckRename(in ReplicatedEntry entry, in JournalEntry.RecordEnumerator record)
+    {
+        RecordFormat.Require(_rename is null, "an entry has several renames");
+        _rename = RenameRecord.Read(record, entry.Origin);
+        context.Origins.Admit(_rename.Deleted);
+        return Stamp.Max(_rename.Dot.Stamp, _rename.Deleted.Newest);
     }
 
     /// <returns>Whether joining may read more of the store than can be preloaded.</returns>
@@ -200,6 +221,12 @@ internal sealed class EntryApplier(
             }
 
             KeyEntry? key = Preload.NeedKey(records.Partition, records.Name);
+            if (records.Tag == RenameRecord.Tag)
+            {
+                Preload.NeedKey(records.Partition, records.Element);
+                continue;
+            }
+
             if (key is { Value.HasPages: true } && records.Tag == data.Types.Single?.Kind.Tag)
             {
                 Preload.NeedPages(key, records.Delta);
@@ -242,6 +269,13 @@ internal sealed class EntryApplier(
             {
                 _joins.Mention(records, dot, isOpen: entry.Stamp > entry.Closed);
                 KeyEntry key = data.Resident.GetOrAdd(records.Partition, records.Name);
+                if (records.Tag == RenameRecord.Tag)
+                {
+                    _joins.Rename(_rename!, key, data.Resident.GetOrAdd(records.Partition, records.Element));
+                    watches.NoteAll(records.Partition, dot);
+                    continue;
+                }
+
                 bool isCell = records.Tag is not (JournalEntry.ClearTag or RangeTombstone.Tag);
                 if (isCell && watches.IsWatched(records.Partition, dot))
                 {

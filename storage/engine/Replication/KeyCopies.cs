@@ -405,6 +405,10 @@ internal sealed class KeyCopies(
             case JournalEntry.ClearTag or RangeTombstone.Tag:
                 take(origin, key, default);
                 break;
+            case RenameRecord.Tag:
+                take(origin, new ChangedKey(record.Partition, record.Element), default);
+                take(origin, key, default);
+                break;
             default:
                 WriteSuffix(record);
                 take(origin, key, _record.Written);

@@ -61,6 +61,15 @@ internal sealed class PartitionWatches
         }
     }
 
+    /// <summary>The stream of a peer has changed more records than can be named.</summary>
+    public void NoteAll(ushort partition, Dot dot)
+    {
+        foreach (Watch watch in _watches[partition])
+        {
+            watch.IsFull |= watch.Theirs.Covers(dot);
+        }
+    }
+
     /// <summary>A part of a key was joined with what a peer has of it.</summary>
     /// <param name="partition">Its partition.</param>
     /// <param name="chunk">What the peer has.</param>
@@ -94,16 +103,17 @@ internal sealed class PartitionWatches
     private sealed class Watch(PartitionWatches watches, ushort partition, VersionVector theirs) : IPartitionWatch
     {
         private readonly List<(byte[] Name, byte[] Suffix)> _noted = [];
-        private bool _isFull;
 
         public VersionVector Theirs => theirs;
 
-        public bool IsDisturbed => _isFull || _noted.Count > 0;
+        public bool IsFull { get; set; }
+
+        public bool IsDisturbed => IsFull || _noted.Count > 0;
 
         public void Note(byte[] name, byte[] suffix)
         {
-            _isFull |= _noted.Count == NotedMax;
-            if (!_isFull)
+            IsFull |= _noted.Count == NotedMax;
+            if (!IsFull)
             {
                 _noted.Add((name, suffix));
             }

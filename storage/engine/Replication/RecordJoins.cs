@@ -124,7 +124,7 @@ internal sealed class RecordJoins(
             context.Applied.Mention(partition, dot);
         }
 
-        if (record.Tag is JournalEntry.ClearTag or RangeTombstone.Tag)
+        if (record.Tag is JournalEntry.ClearTag or RangeTombstone.Tag or RenameRecord.Tag)
         {
             foreach ((Origin origin, Stamp stamp) in VersionVector.Read(record.Delta, out _).Entries)
             {
@@ -147,6 +147,14 @@ internal sealed class RecordJoins(
     /// <summary>Puts a joined record in place.</summary>
     public void Put(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state) =>
         Effects.Set(entry, suffix, _deadlines.Shown(entry, suffix[0], Clears.MayHaveRanges ? _trims.Filter(Clears, entry, suffix, state) : state));
+
+    /// <summary>Applies a rename whose keys are as its writer had them, and remembers its deletes.</summary>
+    public void Rename(RenameRecord rename, KeyEntry source, KeyEntry destination)
+    {
+        Clears.Add(new PendingClear(rename.Partition, source.Name, new ClearVector(rename.Deleted), rename.Dot.Stamp));
+        Clears.Add(new PendingClear(rename.Partition, destination.Name, new ClearVector(rename.Deleted), rename.Dot.Stamp));
+        ClusterRename.Apply(data, Effects, rename, source, destination);
+    }
 
     /// <summary>Joins a delete of a key or of everything; a key that there is is resident.</summary>
     public void Clear(PendingClear clear)

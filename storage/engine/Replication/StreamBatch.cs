@@ -99,6 +99,7 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
     {
         ReadOnlySpan<byte> rest = entries.Span[_offset..];
         _applier ??= services.Appliers.Rent();
+        _applier.BatchStart = range.From;
         if (_offset == _prefetched)
         {
             _prefetched += _applier.LookAhead(rest);

@@ -7,7 +7,7 @@ using Marekvs.Storage.Engine.Journal;
 namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>The incoming streams: where each begins, and how far it is applied.</summary>
-internal sealed class StreamTarget(CausalContext context, JournalLog journal, BatchServices services) : IStreamTarget
+internal sealed class StreamTarget(CausalContext context, JournalLog journal, RenameGate renames, BatchServices services) : IStreamTarget
 {
     private readonly RecordWriter _scratch = new();
     private readonly Dictionary<ushort, PartitionSet> _brought = [];
@@ -16,6 +16,8 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Ba
     public JournalCursor CursorOf(ushort node) => services.Cursors.Of(node);
 
     public JournalCursor KeptCursorOf(ushort node) => services.Cursors.DurableOf(node);
+
+    public long CompleteThrough(ushort node) => renames.CompleteThrough(new Origin(node, CursorOf(node).Incarnation));
 
     public void Forget(ushort node)
     {
@@ -49,22 +51,9 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Ba
                 return false;
             }
 
-            if (floor > context.Applied.BaseOf(origin) &&
-                !context.Faults.HasFlag(ReplicationFault.IgnoreGap))
+            if (!TryOpenGap(origin, floor) || !renames.TryOpenGaps(origin.Node, TryOpenGap))
             {
-                _scratch.Clear();
-                int token = JournalEntry.BeginRecord(
-                    _scratch, JournalEntry.EveryPartition, default, JournalEntry.GapTag, default);
-                _scratch.WriteUInt32(origin.Value);
-                _scratch.WriteUInt64(floor.Value);
-                JournalEntry.EndRecord(_scratch, token);
-                if (journal.TryAppend(_scratch.Written, 1, Stamp.Zero, Stamp.Zero, default) < 0)
-                {
-                    return false;
-                }
-
-                context.Applied.OpenGap(origin, floor);
-                services.Overtaken.Lose(origin);
+                return false;
             }
 
             context.Applied.Begin(origin, filter, _brought.GetValueOrDefault(origin.Node, PartitionSet.None), floor);
@@ -97,6 +86,36 @@ internal sealed class StreamTarget(CausalContext context, JournalLog journal, Ba
     }
 
     public void ReportSkipped() => services.Overtaken.ReportSkipped();
+
+    /// <summary>The gap for a refused rename, which may be of an earlier incarnation than the stream.</summary>
+    private bool TryOpenGap(Dot rename)
+    {
+        context.Applied.RaiseFloors(rename.Origin, rename.Stamp);
+        return TryOpenGap(rename.Origin, rename.Stamp);
+    }
+
+    /// <returns>False if the journal cannot take it.</returns>
+    private bool TryOpenGap(Origin origin, Stamp floor)
+    {
+        if (floor <= context.Applied.BaseOf(origin) || context.Faults.HasFlag(ReplicationFault.IgnoreGap))
+        {
+            return true;
+        }
+
+        _scratch.Clear();
+        int token = JournalEntry.BeginRecord(_scratch, JournalEntry.EveryPartition, default, JournalEntry.GapTag, default);
+        _scratch.WriteUInt32(origin.Value);
+        _scratch.WriteUInt64(floor.Value);
+        JournalEntry.EndRecord(_scratch, token);
+        if (journal.TryAppend(_scratch.Written, 1, Stamp.Zero, Stamp.Zero, default) < 0)
+        {
+            return false;
+        }
+
+        context.Applied.OpenGap(origin, floor);
+        services.Overtaken.Lose(origin);
+        return true;
+    }
 
     private void Close(ushort node)
     {

@@ -64,7 +64,7 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <summary>Elements that stay in memory for calls that asked for them.</summary>
     public ElementPins Pins => _pins ??= new ElementPins();
 
-    /// <summary>Grows when the collection is emptied: what was read from the store before is no part of it.</summary>
+    /// <summary>Grows when the collection is emptied or restamped: what was read from the store before is no part of it.</summary>
     public int Generation { get; private set; }
 
     /// <summary>Grows when changed elements leave memory while <see cref="Scans"/> are under way: pages read before may
@@ -111,6 +111,12 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <summary>The <see cref="KeyEntry.DigestSeed"/> of its first name, if its head has moved; otherwise 0.</summary>
     public long DigestSeed { get; set; }
 
+    /// <summary>The dots of its elements, if its head has moved in a cluster. Everything that reads them applies it.</summary>
+    public Restamp? Restamp { get; set; }
+
+    /// <summary>Whether its head has moved, so that its elements cannot be bundled.</summary>
+    public bool HasMoved => DigestSeed != 0 || Restamp is not null;
+
     /// <summary>A time before which no element's own deadline passes, exact while the collection is resident;
     /// <see cref="Cell.NoDeadline"/> when no element has one.</summary>
     public long NextDeadline { get; private set; } = Cell.NoDeadline;
@@ -142,7 +148,7 @@ internal sealed class Collection(ElementTree? tree = null)
 
     /// <summary>Whether a bundle and at most a plain deadline are all there is to say of it.</summary>
     public bool IsSimple =>
-        !IsPaged && ObjectId == 0 && DigestSeed == 0 && Tree.CanEncode && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
+        !IsPaged && ObjectId == 0 && !HasMoved && Tree.CanEncode && !HasRuns && !IsPurgePending && NextDeadline == Cell.NoDeadline &&
         (Register.IsEmpty || Register.IsDeadline);
 
     public ref readonly ElementCounts Counts => ref _visible;
@@ -295,6 +301,7 @@ internal sealed class Collection(ElementTree? tree = null)
             _removed,
             DigestSum,
             DigestSeed,
+            Restamp,
             HasCounters,
             Register,
             IsPurgePending,
@@ -314,13 +321,24 @@ internal sealed class Collection(ElementTree? tree = null)
         Hidden = null;
         Generation++;
         _visible = default;
-        (DigestSum, DigestSeed) = (0, 0);
+        (DigestSum, DigestSeed, Restamp) = (0, 0, null);
         HasCounters = false;
         NextDeadline = Cell.NoDeadline;
         Register = default;
         IsPurgePending = !areFew;
         return before;
     }
+
+    /// <summary>Gives the elements other dots. What is being read from the store has the former ones, and is discarded.</summary>
+    public void ReplaceRestamp(Restamp? restamp)
+    {
+        Generation++;
+        Restamp = restamp;
+        Tree.Show(restamp);
+    }
+
+    /// <summary>Decodes one of its element rows.</summary>
+    public RecordState Decode(ReadOnlySpan<byte> row) => Restamp is { } restamp ? restamp.Apply(RecordState.Read(row)) : RecordState.Read(row);
 
     /// <summary>Takes <see cref="Empty"/> back.</summary>
     public void Restore(CollectionContent before)
@@ -335,7 +353,7 @@ internal sealed class Collection(ElementTree? tree = null)
 
         _removed = before.Removed;
         _runs = before.Runs;
-        (DigestSum, DigestSeed) = (before.DigestSum, before.DigestSeed);
+        (DigestSum, DigestSeed, Restamp) = (before.DigestSum, before.DigestSeed, before.Restamp);
         HasCounters = before.HasCounters;
         Register = before.Register;
         IsPurgePending = before.IsPurgePending;
@@ -672,6 +690,7 @@ internal sealed record CollectionContent(
     RemovedElements? Removed,
     ulong DigestSum,
     long DigestSeed,
+    Restamp? Restamp,
     bool HasCounters,
     RecordState Register,
     bool IsPurgePending,

@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// What a head row says of the key's element rows, so that neither a count nor a delete has to read them.
 /// <code>
 /// flags varint (1: some element is a counter, or once was) | n u8 | n x { tag u8, count varint } | digest u64 | payload bytes varint
-/// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64
+/// | under flag 2: a time before which no element expires, i64 | under flag 4: digest seed i64 | under flag 8: see Restamp
 /// </code>
 /// </summary>
 internal sealed record CollectionRow(
@@ -15,9 +15,13 @@ internal sealed record CollectionRow(
     private const int CountersFlag = 1;
     private const int DeadlinesFlag = 2;
     private const int SeedFlag = 4;
+    private const int RestampFlag = 8;
 
     /// <inheritdoc cref="Collection.DigestSeed"/>
     public long DigestSeed { get; init; }
+
+    /// <inheritdoc cref="Collection.Restamp"/>
+    public Restamp? Restamp { get; init; }
 
     /// <summary>An estimate of the bytes in the suffixes and values of the element rows.</summary>
     public long PayloadBytes { get; init; }
@@ -37,6 +41,7 @@ internal sealed record CollectionRow(
         {
             PayloadBytes = elements.PayloadBytes,
             DigestSeed = elements.DigestSeed,
+            Restamp = elements.Restamp,
         };
     }
 
@@ -56,12 +61,14 @@ internal sealed record CollectionRow(
             PayloadBytes = (long)reader.ReadVarint(),
             NextDeadline = (flags & DeadlinesFlag) != 0 ? reader.ReadInt64() : Cell.NoDeadline,
             DigestSeed = (flags & SeedFlag) != 0 ? reader.ReadInt64() : 0,
+            Restamp = (flags & RestampFlag) != 0 ? Restamp.Read(row[reader.Position..]) : null,
         };
     }
 
     public void Write(RecordWriter row)
     {
-        row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0) | (DigestSeed != 0 ? SeedFlag : 0));
+        row.WriteLength((HasCounters ? CountersFlag : 0) | (NextDeadline != Cell.NoDeadline ? DeadlinesFlag : 0) |
+            (DigestSeed != 0 ? SeedFlag : 0) | (Restamp is null ? 0 : RestampFlag));
         row.WriteByte((byte)Counts.Count);
         foreach ((byte tag, long count) in Counts)
         {
@@ -80,5 +87,7 @@ internal sealed record CollectionRow(
         {
             row.WriteInt64(DigestSeed);
         }
+
+        Restamp?.Write(row);
     }
 }

@@ -55,6 +55,9 @@ internal sealed class ElementLeaf : ElementNode
 
     public ElementLeaf? Next { get; private set; }
 
+    /// <inheritdoc cref="Collection.Restamp"/>
+    public Restamp? Restamp => _row.Restamp;
+
     /// <summary>The elements that do not lie aside.</summary>
     public byte[] Block => _block ?? Unfold();
 

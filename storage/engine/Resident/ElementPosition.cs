@@ -41,11 +41,11 @@ internal sealed partial class ElementTree
 
         public byte Tag => _holder is BundleReader bundle ? bundle.TagAt(_at) : SuffixBytes[0];
 
-        /// <summary>The record of an element that is not packed.</summary>
+        /// <summary>The record of an element that is not packed, without the collection's <see cref="Restamp"/>.</summary>
         public ref readonly RecordState Unpacked => ref Leaf!.AsideAt(_at).State;
 
         /// <summary>The element's record.</summary>
-        public RecordState State => IsPacked ? PackedElements.WithCopy(ReadHead(out ReadOnlySpan<byte> payload), payload) : Unpacked;
+        public RecordState State => IsPacked ? PackedElements.WithCopy(ReadHead(out ReadOnlySpan<byte> payload), payload) : Restamped(Unpacked);
 
         public bool IsVisible => IsPacked || Unpacked.IsVisible;
 
@@ -89,15 +89,21 @@ internal sealed partial class ElementTree
         public bool Has(ElementMarks mark) => (Marks & mark) != 0;
 
         /// <summary>What a reader is shown.</summary>
-        public ElementValue ToValue() =>
-            _holder is BundleReader bundle ? bundle.ValueAt(_at) : IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
+        public ElementValue ToValue()
+        {
+            ElementValue value =
+                _holder is BundleReader bundle ? bundle.ValueAt(_at) : IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
+            return Leaf?.Restamp is { } restamp && restamp.Replaces(value.Dot)
+                ? new ElementValue(value.Payload, false, default, value.Deadline, restamp.Dot)
+                : value;
+        }
 
         /// <summary>The record of a packed element with an empty payload, and the payload in its place.</summary>
         public RecordState ReadHead(out ReadOnlySpan<byte> payload)
         {
             if (_holder is not BundleReader bundle)
             {
-                return PackedElements.HeadAt(Block, Place, out payload);
+                return Restamped(PackedElements.HeadAt(Block, Place, out payload));
             }
 
             payload = bundle.PayloadAt(_at);
@@ -174,5 +180,7 @@ internal sealed partial class ElementTree
             _holder is not ElementLeaf leaf || _at < leaf.Count ? this
             : leaf.Next is null ? default
             : new Position(leaf.Next, 0);
+
+        private RecordState Restamped(in RecordState state) => Leaf?.Restamp is { } restamp ? restamp.Apply(state) : state;
     }
 }

@@ -13,15 +13,15 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
 
     /// <summary>One element; an empty record when the store has none.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
-    public RecordState Read(KeyEntry entry, ReadOnlySpan<byte> suffix) => Read(entry, ObjectOf(entry), suffix);
+    public RecordState Read(KeyEntry entry, ReadOnlySpan<byte> suffix) => entry.Elements is { } elements ? Read(entry, elements, suffix) : default;
 
     /// <summary>The same without the key's lock, when a rename may give the entry another collection.</summary>
-    public RecordState Read(in ColdElement element) => Read(element.Entry, element.Elements.ObjectId, element.Suffix);
+    public RecordState Read(in ColdElement element) => Read(element.Entry, element.Elements, element.Suffix);
 
-    private RecordState Read(KeyEntry entry, ulong id, ReadOnlySpan<byte> suffix)
+    private RecordState Read(KeyEntry entry, Collection elements, ReadOnlySpan<byte> suffix)
     {
-        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), id, suffix));
-        return value is null ? default : RecordState.Read(value);
+        byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), elements.ObjectId, suffix));
+        return value is null ? default : elements.Decode(value);
     }
 
     /// <summary>A run of elements.</summary>
@@ -52,7 +52,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
             }
 
             bytes += RowCost + scan.Key.Length - prefix + scan.Value.Length;
-            rows.Add(new StoredElement(scan.Key[prefix..].ToArray(), RecordState.Read(scan.Value)));
+            rows.Add(new StoredElement(scan.Key[prefix..].ToArray(), request.Elements.Decode(scan.Value)));
         }
 
         if (request.Reverse)
@@ -98,10 +98,11 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     /// <exception cref="StorageException">The store failed.</exception>
     public IEnumerable<StoredElement> ReadAll(KeyEntry entry, byte[]? suffix = null)
     {
-        using IStoreScan scan = Open(entry, suffix ?? [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
+        Collection? elements = entry.Elements;
+        using IStoreScan scan = Open(entry, elements?.ObjectId ?? 0, suffix ?? [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
         while (scan.MoveNext())
         {
-            yield return new StoredElement(scan.Key[prefix..].ToArray(), RecordState.Read(scan.Value));
+            yield return new StoredElement(scan.Key[prefix..].ToArray(), elements!.Decode(scan.Value));
         }
     }
 

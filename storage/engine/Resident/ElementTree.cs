@@ -211,6 +211,13 @@ internal sealed partial class ElementTree
         _root.Index();
     }
 
+    /// <summary>Shows the elements that are here now through a restamp. Those that are added later have passed it already.</summary>
+    public void Show(Restamp? restamp)
+    {
+        Unpack();
+        _leaves.Restamp = restamp;
+    }
+
     /// <summary>Makes a block of a tree whose elements would fill half of one at most, so that what grows and shrinks
     /// does not change its form each time.</summary>
     public bool TryPack()

@@ -12,15 +12,19 @@ namespace Marekvs.Storage.Engine.Resident;
 internal sealed class HeadMoves : ICallObstacle
 {
     /// <summary>How long a checkpoint waits for the renames that the last one has held up, so that they do not starve.</summary>
-    private static readonly TimeSpan TurnLength = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan TurnLength = TimeSpan.FromMilliseconds(250);
 
     private readonly List<IKeyWaiter> _waiters = [];
     private readonly SortedSet<ushort> _partitions = [];
     private bool _isCheckpointing;
+    private bool _hasRefusedPeer;
     private int _resumed;
 
     /// <summary>Whether some collection may have a <see cref="Collection.DigestSeed"/>, or the journal a move that peers could read.</summary>
     public bool HasMovedKeys { get; private set; }
+
+    /// <summary>Whether the store may have a <see cref="Restamp"/>, which older programs must refuse.</summary>
+    public bool HasRestamps { get; set; }
 
     /// <summary>Peers must not read the journal before this position.</summary>
     public long FirstForPeers { get; private set; }
@@ -41,19 +45,19 @@ internal sealed class HeadMoves : ICallObstacle
     {
         lock (_waiters)
         {
-            if (_isCheckpointing)
-            {
-                return false;
-            }
+            HasMovedKeys |= !_isCheckpointing;
+            return TryAnnounce([from, to]);
+        }
+    }
 
-            _partitions.UnionWith([from, to]);
-            HasMovedKeys = true;
-            if (_resumed > 0 && --_resumed == 0)
-            {
-                Monitor.Pulse(_waiters);
-            }
-
-            return true;
+    /// <summary>The same for a rename in a cluster. A peer does not wait but sends it again, so the next checkpoint waits for that.</summary>
+    public bool TryAddReplicated(ushort partition, bool isOfPeer)
+    {
+        lock (_waiters)
+        {
+            HasRestamps |= !_isCheckpointing;
+            _hasRefusedPeer |= _isCheckpointing && isOfPeer;
+            return TryAnnounce([partition]);
         }
     }
 
@@ -101,7 +105,7 @@ internal sealed class HeadMoves : ICallObstacle
                 _partitions.Clear();
             }
 
-            (_isCheckpointing, _resumed) = (false, _waiters.Count);
+            (_isCheckpointing, _resumed, _hasRefusedPeer) = (false, _waiters.Count + (_hasRefusedPeer ? 1 : 0), false);
             _waiters.ForEach(static call => call.Resume());
             _waiters.Clear();
         }
@@ -129,5 +133,21 @@ internal sealed class HeadMoves : ICallObstacle
             row.WriteInt64(FirstForPeers);
             batch.Put(RowKey, row.Written);
         }
+    }
+
+    private bool TryAnnounce(ushort[] partitions)
+    {
+        if (_isCheckpointing)
+        {
+            return false;
+        }
+
+        _partitions.UnionWith(partitions);
+        if (_resumed > 0 && --_resumed == 0)
+        {
+            Monitor.Pulse(_waiters);
+        }
+
+        return true;
     }
 }

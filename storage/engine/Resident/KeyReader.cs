@@ -180,7 +180,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         Collection elements = entry.Elements =
             data.NeedsPaging(summary.Elements, summary.PayloadBytes) ? Collection.Paged(summary) : new Collection();
         (elements.ObjectId, elements.Register, elements.DigestSum) = (head.ObjectId, register, summary.DigestSum);
-        elements.DigestSeed = summary.DigestSeed;
+        (elements.DigestSeed, elements.Restamp) = (summary.DigestSeed, summary.Restamp);
         if (elements.IsPaged)
         {
             ReadRuns(entry, elements);
@@ -216,7 +216,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             }
             else
             {
-                elements.Load(suffix, RecordState.Read(scan.Value), data.Types.KindOf(suffix[0]) is { IsQueued: true });
+                elements.Load(suffix, elements.Decode(scan.Value), data.Types.KindOf(suffix[0]) is { IsQueued: true });
             }
         }
     }

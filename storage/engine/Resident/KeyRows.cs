@@ -126,7 +126,7 @@ internal sealed class KeyRows(KeyTypeCatalog types, int bundledMax, WriteBatch b
     /// <summary>Whether the elements of a collection belong into an <see cref="ElementBundle"/>.</summary>
     /// <remarks>One that has element rows must be well below the limits, so that it does not change its form at every checkpoint.</remarks>
     public bool CanBundle(Collection elements) =>
-        elements is { IsPaged: false, DigestSeed: 0, Tree: var tree } && tree.Count <= bundledMax && tree.EstimateBundle(types) is long bytes &&
+        elements is { IsPaged: false, HasMoved: false, Tree: var tree } && tree.Count <= bundledMax && tree.EstimateBundle(types) is long bytes &&
         (elements.ObjectId == 0 || (tree.Count <= Limits.BundledRecordsMax / 2 && bytes <= Limits.BundleBytesMax / 2));
 
     /// <summary>Deletes the element rows of a key from one suffix up to another.</summary>

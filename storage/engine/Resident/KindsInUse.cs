@@ -36,6 +36,9 @@ internal sealed class KindsInUse : IRecordKinds
     /// <summary>Stands for insertion timestamps in records. Until it is in use, elements are ordered by their last write.</summary>
     public const byte InsertionOrderTag = 25;
 
+    /// <summary>Stands for renames that move a head. Until it is in use, a cluster copies the elements.</summary>
+    public const byte RenameTag = 27;
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -115,6 +118,7 @@ internal sealed class KindsInUse : IRecordKinds
         new(PatchTag, PatchName, Hash: 0, IsInUse: false),
         new(InsertionOrderTag, "insertion order", Hash: 0, IsInUse: false),
         new(RangeTombstone.Tag, "range tombstone", Hash: 0, IsInUse: false),
+        new(RenameTag, "rename", Hash: 0, IsInUse: false),
         new(SpaceFlushTag, "database flush", Hash: 0, IsInUse: false),
         new(NumberedTag, NumberedName, Hash: 0, IsInUse: false),
         .. _types.Kinds,

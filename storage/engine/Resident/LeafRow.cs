@@ -17,6 +17,9 @@ internal sealed class LeafRow
     /// <summary>The memory of all leaves.</summary>
     public long Bytes { get; set; }
 
+    /// <inheritdoc cref="Collection.Restamp"/>
+    public Restamp? Restamp { get; set; }
+
     /// <summary>A leaf was unfolded to be read: the one that has been so for longest is not any more.</summary>
     public void NoteUnfolded(ElementLeaf leaf)
     {

@@ -22,6 +22,9 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
         return types.Single is { } single ? all ^ ChangeOf(entry, [single.Kind.Tag], entry.Value, default) : all;
     }
 
+    /// <summary>What the time to live of a collection contributes.</summary>
+    public ulong OfRegister(KeyEntry entry) => ChangeOf(entry, [StorageKeys.RegisterTag], entry.Elements!.Register, default);
+
     /// <summary>What one record of a collection contributes.</summary>
     public ulong Of(KeyEntry entry, in StoredElement record) => ChangeOf(entry, record.Suffix, record.State, default);
 
@@ -53,7 +56,7 @@ internal sealed class RecordDigests(KeyTypeCatalog types)
     public ulong SumOf(KeyEntry entry)
     {
         Collection elements = entry.Elements!;
-        ulong sum = ChangeOf(entry, [StorageKeys.RegisterTag], elements.Register, default);
+        ulong sum = OfRegister(entry);
         for (ElementTree.Position at = elements.Tree.First(); at.IsValid; at = at.Next())
         {
             sum ^= types.IsDerived(at.Tag) ? 0 : ChangeOf(entry, at.SuffixBytes, at.State, default);

@@ -36,6 +36,25 @@ public sealed class LargeRenameTests
     }
 
     [TestMethod]
+    public async Task Cluster_RenamesWithinATag_AndSurvivesAKill()
+    {
+        const int Members = 17_000;
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2);
+        (NodeProcess first, NodeProcess second) = (cluster.Nodes[0], cluster.Nodes[1]);
+        ProcessCluster.Ask(first, ["SADD", "{t}a", .. Enumerable.Range(0, Members).Select(static i => $"{i}")]);
+        ProcessCluster.Ask(first, "RENAME", "{t}a", "{t}b");
+        ProcessCluster.Ask(first, "SREM", "{t}b", "7");
+        bool isRenamed(NodeProcess node) => ProcessCluster.Ask(node, "SCARD", "{t}b") == $"{Members - 1}" && ProcessCluster.Ask(node, "EXISTS", "{t}a") == "0";
+        await cluster.WaitAsync("it has the new name", isRenamed);
+
+        second.Kill();
+        await second.RestartAsync();
+        await cluster.AddAsync();
+        await cluster.WaitForMembersAsync(3);
+        await cluster.WaitAsync("it has the new name", isRenamed);
+    }
+
+    [TestMethod]
     public async Task StandaloneNode_ThatHasRenamed_GrowsIntoACluster()
     {
         const int Members = 17_000;

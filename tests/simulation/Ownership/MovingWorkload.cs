@@ -147,6 +147,9 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         _collections.TryAdd(key, new Collection(kind));
         switch (random.Next(100))
         {
+            case < 10 when cluster.Options.LargeKeyRecords is not null:
+                Rename(node, kind, $"{{{key}}}{Unique()}");
+                break;
             case < 25:
                 string element = "e" + Unique();
                 Change(node, kind.Add(key, element), _ => _collections[key].Elements.Add(element), () => _collections[key].Doubt([element]));
@@ -193,6 +196,49 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
                 collection.Doubt([.. collection.Elements]);
             }, () => collection.Doubt(shown));
         }
+    }
+
+    /// <summary>A new collection is renamed, at times while another node adds to it.</summary>
+    private void Rename(SimulatedNode node, Kind kind, string source)
+    {
+        string destination = source + "'";
+        (Collection from, Collection to) = (_collections[source] = new(kind), _collections[destination] = new(kind));
+        (string[] elements, int flushes, bool isDoubted) = (["a", "b", "c"], _flushes, false);
+        void doubt(string[] some) => Array.ForEach([from, to], collection => collection.Doubt(some));
+        void doubtAll()
+        {
+            isDoubted = true;
+            doubt(elements);
+        }
+
+        void renamed(ReplyText reply)
+        {
+            // While owners are absent, the source may seem to be.
+            if (!reply.IsError && IsStrict && !isDoubted && flushes == _flushes)
+            {
+                from.Remove(elements);
+                to.Elements.UnionWith(elements);
+            }
+        }
+
+        void add(int next)
+        {
+            if (next < elements.Length)
+            {
+                Change(node, kind.Add(source, elements[next]), _ => add(next + 1), doubtAll);
+                return;
+            }
+
+            if (cluster.Active.ElementAtOrDefault(random.Next(8)) is { } other)
+            {
+                Send(other, kind.Add(source, "late"), static _ => { });
+            }
+
+            Change(node, ["RENAME", source, destination], renamed, doubtAll);
+        }
+
+        doubt([.. elements, "late"]);
+        add(0);
     }
 
     private void Count(SimulatedNode node, string key, long amount)
@@ -297,7 +343,7 @@ internal sealed class MovingWorkload(MovingCluster cluster, Random random)
         cluster.Trace(line);
         if (!call.MayFail || text.Split(' ')[0] is not ("-CLUSTERDOWN" or "-TRYAGAIN"))
         {
-            Assert.IsFalse(reply.IsError, line);
+            Assert.IsFalse(reply.IsError && text != "-ERR no such key", line);
             call.Answered(reply);
         }
 

@@ -22,6 +22,14 @@ public sealed class OwnershipTests
         Assert.IsEmpty(failures, string.Join('\n', failures));
     }
 
+    [TestMethod]
+    public void Renames_ManySeeds_LoseNothing()
+    {
+        string? watched = Environment.GetEnvironmentVariable(KeyVariable);
+        List<string> failures = Seeds.RunNamed(SeedVariable, SeedsVariable, TestSize.Of(10, whenLong: 200), seed => MovingRun.Run(seed, watched, renames: true));
+        Assert.IsEmpty(failures, string.Join('\n', failures));
+    }
+
     /// <summary>One seed in 250 spreads its keys over all partitions, which the default range does not reach.</summary>
     [TestMethod]
     public void Seed_WithAllPartitions_LosesNothing() => Assert.IsNull(MovingRun.Run(250).Fault);

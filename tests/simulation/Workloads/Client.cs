@@ -15,6 +15,8 @@ internal sealed class Client(SimulatedNode node, Random random, Oracle oracle, A
 
     public Random Random => random;
 
+    public bool IsInTransaction => _transaction is not null;
+
     /// <summary>Different for every step.</summary>
     public string Unique => _number.ToString(CultureInfo.InvariantCulture);
 

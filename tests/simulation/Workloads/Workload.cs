@@ -116,6 +116,20 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
         new MixedFamily("recent", "XADD K * f U", "XADD K * g U", "XADD K MAXLEN 2 * f U", "XTRIM K MAXLEN 0"),
     ];
 
+    /// <summary>Collections that are renamed within their partition.</summary>
+    public static IReadOnlyList<Family> Renames() =>
+    [
+        .. All().OfType<ElementFamily>().Where(static family => family.Name != "stream").Select(static family => new RenameFamily(family)),
+        new MixedFamily(
+            "{q}moved", "RPUSH K U V U", "LPUSH K U U", "LTRIM K 0 5", "LSET K 1 U", "LPOP K", "PEXPIRE K T", "RENAME K L", "RENAME K L"),
+        new MixedFamily(
+            "{h}moved", "HSET K a U b U U U", "HSET K U U c U", "HPEXPIRE K T FIELDS 1 a", "HPERSIST K FIELDS 1 a", "HDEL K a b c", "PERSIST K",
+            "PEXPIRE K T", "SET K U", "DEL K", "RENAME K L", "RENAME K L", "RENAME K L"),
+        new MixedFamily(
+            "{s}moved", "SETRANGE K 140000 U", "SETRANGE K 140000 U", "SETBIT K T 1", "APPEND K U", "PEXPIRE K T", "SADD K a b", "INCR K", "DEL K",
+            "RENAME K L", "RENAME K L"),
+    ];
+
     /// <summary>Streams whose producers repeat themselves, and whose consumers give entries back.</summary>
     public static IReadOnlyList<Family> Producers() =>
     [

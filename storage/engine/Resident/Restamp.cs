@@ -1,0 +1,82 @@
+using System.Buffers.Binary;
+using System.IO.Hashing;
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>
+/// Gives the elements of a collection that was renamed in a cluster the dot of that rename whenever they are read, as if they had been
+/// copied. Their digest is unknown until all have been read, so a provisional one stands in for it.
+/// <code>vector | origin u32 | stamp u64 | is provisional u8 | if so: length varint, first suffix to recount | recounted u64</code>
+/// </summary>
+/// <param name="Before">Covers the elements that have moved in, and none that is written later.</param>
+/// <param name="Dot">The rename.</param>
+internal sealed record Restamp(VersionVector Before, Dot Dot)
+{
+    /// <summary>The first suffix that <see cref="Recounted"/> lacks; null once the collection has its exact digest.</summary>
+    public byte[]? RecountFrom { get; set; } = [];
+
+    /// <summary>The exact digest of the elements before <see cref="RecountFrom"/>.</summary>
+    public ulong Recounted { get; set; }
+
+    public bool IsProvisional => RecountFrom is not null;
+
+    /// <summary>Stands for all elements at the time of the rename, on every replica that has applied it.</summary>
+    public ulong ProvisionalDigest
+    {
+        get
+        {
+            Span<byte> origin = stackalloc byte[sizeof(uint)];
+            BinaryPrimitives.WriteUInt32LittleEndian(origin, Dot.Origin.Value);
+            return XxHash3.HashToUInt64(origin, (long)Dot.Stamp.Value);
+        }
+    }
+
+    /// <exception cref="RecordFormatException">The bytes are no restamp.</exception>
+    public static Restamp Read(ReadOnlySpan<byte> bytes)
+    {
+        VersionVector before = VersionVector.Read(bytes, out int length);
+        var reader = new RecordReader(bytes[length..]);
+        var origin = new Origin(reader.ReadUInt32());
+        var restamp = new Restamp(before, new Dot(new Stamp(reader.ReadUInt64()), origin));
+        restamp.RecountFrom = reader.ReadByte() == 0 ? null : reader.ReadBytes(reader.ReadLength()).ToArray();
+        restamp.Recounted = restamp.IsProvisional ? reader.ReadUInt64() : 0;
+        return restamp;
+    }
+
+    public void Write(RecordWriter writer)
+    {
+        Before.Write(writer.Reserve(Before.EncodedLength));
+        writer.WriteUInt32(Dot.Origin.Value);
+        writer.WriteUInt64(Dot.Stamp.Value);
+        writer.WriteByte(IsProvisional ? (byte)1 : (byte)0);
+        if (RecountFrom is { } from)
+        {
+            writer.WriteLength(from.Length);
+            writer.WriteBytes(from);
+            writer.WriteUInt64(Recounted);
+        }
+    }
+
+    /// <summary>Whether a dot is that of an element which has moved in. Derived records have none.</summary>
+    public bool Replaces(Dot dot) => dot.Stamp != Stamp.Zero && Before.Covers(dot);
+
+    /// <summary>An element as the cluster knows it. Applying this twice changes nothing.</summary>
+    public RecordState Apply(in RecordState state) => state.Payload is null || !Replaces(state.Dot) ? state : new RecordState
+    {
+        Payload = state.Payload,
+        Length = state.Length,
+        Origin = Dot.Origin,
+        Stamp = Dot.Stamp,
+        Generation = state.Inserted,
+        Deadline = state.Deadline,
+        DeadlineStamp = state.Deadline == Cell.NoDeadline ? Stamp.Zero : Dot.Stamp,
+    };
+
+    /// <summary>The same for the collection's time to live.</summary>
+    public RecordState ApplyToRegister(in RecordState register) =>
+        register.Deadline == Cell.NoDeadline ? default : RecordState.Register(new CellDeadline(Dot.Origin, Dot.Stamp, register.Deadline));
+
+    /// <summary>Keeps <see cref="Recounted"/> exact when the digest of an element changes.</summary>
+    public void NoteChange(ReadOnlySpan<byte> suffix, ulong change) => Recounted ^= suffix.SequenceCompareTo(RecountFrom) < 0 ? change : 0;
+}

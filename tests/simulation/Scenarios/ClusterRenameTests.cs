@@ -1,0 +1,308 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
+using Marekvs.Cluster.Gossip.Wire;
+using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Simulation.Tests.Reads;
+
+namespace Marekvs.Simulation.Tests.Scenarios;
+
+/// <summary>RENAME of a large key within a partition: one record, and repair for a replica that cannot apply it.</summary>
+[TestClass]
+public sealed class ClusterRenameTests
+{
+    private const int Size = 300;
+    private static readonly string Members = string.Join(' ', Enumerable.Range(0, Size));
+    private static readonly string Pairs = string.Join(' ', Enumerable.Range(0, Size).Select(static i => $"{i} m{i}"));
+
+    [TestMethod]
+    [DataRow("SADD", "SCARD", false)]
+    [DataRow("RPUSH", "LLEN", false)]
+    [DataRow("HSET", "HLEN", false)]
+    [DataRow("ZADD", "ZCARD", false)]
+    [DataRow("SADD", "SCARD", true)]
+    [DataRow("RPUSH", "LLEN", true)]
+    [DataRow("HSET", "HLEN", true)]
+    [DataRow("ZADD", "ZCARD", true)]
+    public void Rename_BackAndForth_SendsNoElement(string add, string count, bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        cluster.Run(cluster.B, $"{add} {{t}}a {(add is "HSET" or "ZADD" ? Pairs : Members)}", "EXPIRE {t}a 1000", $"SADD {{t}}b {Members}");
+        cluster.Agree();
+        string content = NodeChecks.Show(cluster.B, "{t}a");
+        long[] journals = [.. cluster.Nodes.Select(static node => node.Replica.Journal.End.Position)];
+        cluster.Network.Traffic.Clear();
+
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Run(cluster.B, "RENAME {t}b {t}a");
+        cluster.Run(cluster.C, "RENAME {t}a {t}b");
+        cluster.Agree();
+
+        Assert.AreEqual(0, RepairedBytes(cluster));
+        foreach ((SimulatedNode node, long before) in cluster.Nodes.Zip(journals))
+        {
+            Assert.IsLessThan(1000, node.Replica.Journal.End.Position - before);
+            Assert.AreEqual(content, NodeChecks.Show(node, "{t}b"));
+        }
+
+        cluster.Expect($"{count} {{t}}b", $"{Size}");
+        cluster.Expect("DBSIZE", "1");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void MovedElements_ChangedOnEveryNode_NeedNoRepair_AndLeaveNoDigest(bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        ushort partition = KeyAddress.PartitionOf("t"u8);
+        ulong empty = cluster.A.Replica.Partitions.RootOf(partition);
+        cluster.Run(cluster.B, $"HSET {{t}}a {Pairs}", "HEXPIRE {t}a 1000 FIELDS 1 3");
+        cluster.Agree();
+        cluster.Network.Traffic.Clear();
+
+        cluster.Run(cluster.A, "RENAME {t}a {t}b", "HSET {t}b 0 x", "HSET {t}a 0 y");
+        cluster.Run(cluster.B, "HDEL {t}b 1", "HSET {t}b 2 z");
+        cluster.Run(cluster.C, "HPERSIST {t}b FIELDS 1 3");
+        cluster.Agree();
+        cluster.Expect("HMGET {t}b 0 2 3 4", "x z m3 m4");
+        cluster.Expect("HTTL {t}b FIELDS 2 1 3", "-2 -1");
+        cluster.Expect("HGETALL {t}a", "0 y");
+
+        cluster.Run(cluster.C, $"HDEL {{t}}b {Members}", "DEL {t}a");
+        cluster.Agree();
+        Assert.AreEqual(0, RepairedBytes(cluster));
+        Assert.AreEqual(empty, cluster.A.Replica.Partitions.RootOf(partition));
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow("SADD {t}a late 7", "7 late", Size)]
+    [DataRow("SREM {t}a 7", "", Size)]
+    [DataRow("DEL {t}a", "", Size)]
+    [DataRow("SADD {t}b early", "", Size + 1)]
+    [DataRow("DEL {t}b", "", Size)]
+    [DataRow("FLUSHALL", "", Size)]
+    [DataRow("RENAME {t}a {t}c", "", Size)]
+    [DataRow("RENAME {t}a {t}b", "", Size)]
+    public void ConcurrentWrite_MergesAsWithACopy(string concurrent, string source, int destination)
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.C, $"SADD {{t}}a {Members}", "SADD {t}b old");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.A, "RENAME {t}a {t}b", "SET other 1");
+        cluster.Run(cluster.B, concurrent);
+        cluster.Meet();
+        cluster.Agree();
+
+        cluster.Expect("SMEMBERS {t}a", source);
+        cluster.Expect("SCARD {t}b", $"{destination}");
+        cluster.Expect("SCARD {t}c", concurrent.EndsWith('c') ? $"{Size}" : "0");
+        cluster.Expect("GET other", "1");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow("DEL {t}b", 0)]
+    [DataRow("SREM {t}b 7", Size - 1)]
+    [DataRow("FLUSHALL", 0)]
+    public void Removal_ThatOvertakesTheRename_Holds(string removal, int left)
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.A, $"SADD {{t}}a {Members}");
+        cluster.Agree();
+        cluster.Network.Holds = (from, to, message) => (from, to) == (cluster.A.Number, cluster.C.Number) && IsBatch(message);
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Run(cluster.B, removal);
+        cluster.Network.Holds = static (_, _, _) => false;
+        cluster.Release();
+        cluster.Wait(100);
+
+        Assert.IsLessThanOrEqualTo(left, int.Parse(ScenarioCluster.Answer(cluster.C, "SCARD {t}b"), provider: null));
+        cluster.Agree();
+        cluster.Expect("SCARD {t}b", $"{left}");
+        cluster.Expect("EXISTS {t}a", "0");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    public void Rename_ThatOvertakesAWriteToTheSource_WaitsForIt()
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.B, $"SADD {{t}}a {Members}");
+        cluster.Agree();
+        cluster.Network.Traffic.Clear();
+        cluster.Network.Holds = (from, to, message) => (from, to) == (cluster.B.Number, cluster.C.Number) && IsBatch(message);
+        cluster.Run(cluster.B, "SADD {t}a last");
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Network.Holds = static (_, _, _) => false;
+        cluster.Release();
+        cluster.Agree();
+
+        Assert.AreEqual(0, RepairedBytes(cluster));
+        cluster.Expect("SCARD {t}b", $"{Size + 1}");
+    }
+
+    [TestMethod]
+    public void RefusedRename_DoesNotStallTheStream_AndIsNotAcknowledgedBeforeRepair()
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.A, $"SADD {{t}}a {Members}");
+        cluster.Agree();
+        cluster.Network.Holds = static (_, _, message) => message[0] == (byte)MessageKind.Records;
+        cluster.B.Run("SADD", "{t}a", "late");
+        cluster.A.Run("RENAME", "{t}a", "{t}b");
+        long renamed = cluster.A.Replica.Journal.End.Position;
+        cluster.Run(cluster.A, "SET other 1");
+        cluster.Wait(300);
+        long complete() => cluster.A.Replicator.Sessions.Single(session => session.Node == cluster.B.Number).Sender.Complete;
+
+        Assert.AreEqual("1", ScenarioCluster.Answer(cluster.B, "GET other"));
+        Assert.AreEqual($"{Size + 1}", ScenarioCluster.Answer(cluster.B, "SCARD {t}a"));
+        Assert.IsLessThan(renamed, complete());
+
+        cluster.Network.Holds = static (_, _, _) => false;
+        cluster.Release();
+        cluster.WaitUntil(() => complete() >= renamed, "repair makes up for it");
+        Assert.AreEqual($"{Size}", ScenarioCluster.Answer(cluster.B, "SCARD {t}b"));
+    }
+
+    [TestMethod]
+    [DataRow(false, false)]
+    [DataRow(true, false)]
+    [DataRow(true, true)]
+    public void Restart_KeepsTheNewDots(bool isCheckpointed, bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        cluster.Run(cluster.B, $"ZADD {{t}}a {Pairs}");
+        cluster.Run(cluster.A, "RENAME {t}a {t}b", "ZREM {t}b m0", "ZADD {t}a 1 new");
+        foreach (SimulatedNode node in new[] { cluster.A, cluster.B })
+        {
+            if (isCheckpointed)
+            {
+                node.Stop();
+            }
+            else
+            {
+                node.Crash(losesTail: false);
+            }
+
+            cluster.Start(node);
+        }
+
+        cluster.Network.Traffic.Clear();
+        cluster.Agree();
+        cluster.Run(cluster.A, "ZREM {t}b m1");
+        cluster.Run(cluster.C, "ZREM {t}b m2");
+        cluster.Agree();
+
+        Assert.AreEqual(0, RepairedBytes(cluster));
+        cluster.Expect("ZRANGE {t}b 0 1", "m3 m4");
+        cluster.Expect("ZRANGE {t}a 0 -1", "new");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void NodeWithANewDisk_GetsTheElements_AndRepairEnds(bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        cluster.Run(cluster.C, $"HSET {{t}}a {Pairs}");
+        cluster.Run(cluster.C, "RENAME {t}a {t}b");
+        string content = NodeChecks.Show(cluster.C, "{t}b");
+        cluster.C.Stop();
+        cluster.C.Wipe();
+        cluster.Start(cluster.C);
+        cluster.Agree();
+
+        Assert.AreEqual(content, NodeChecks.Show(cluster.C, "{t}b"));
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow(false, false)]
+    [DataRow(true, false)]
+    [DataRow(true, true)]
+    public void LargeString_KeepsItsPatches_AndIsSentOnlyToAReplicaThatDiffers(bool isCold, bool differs)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        cluster.Run(cluster.B, $"SET {{t}}a {new string('x', 3 * Limits.ValuePartBytes)} EX 1000", "SETRANGE {t}a 5 patch", $"SADD {{t}}b {Members}");
+        cluster.Agree();
+        cluster.Network.Traffic.Clear();
+        if (differs)
+        {
+            cluster.C.Run("SET", "{t}a", "late");
+        }
+
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Agree();
+        cluster.Run(cluster.B, "SETBIT {t}b 7 1");
+        cluster.B.Crash(losesTail: false);
+        cluster.Start(cluster.B);
+        cluster.Agree();
+
+        Assert.IsLessThan(Limits.ValuePartBytes, cluster.Network.Traffic.Bytes(static flow => flow.Kind == MessageKind.Batch));
+        Assert.AreEqual(differs, RepairedBytes(cluster) > 0);
+        cluster.Expect("GETRANGE {t}b 0 10", "yxxxxpatchx");
+        cluster.Expect("STRLEN {t}b", $"{3 * Limits.ValuePartBytes}");
+        cluster.Expect("EXISTS {t}a", differs ? "1" : "0");
+        cluster.Expect("PERSIST {t}b", "1");
+        cluster.Agree();
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow("HINCRBY {t}a n 1", "HLEN {t}b")]
+    [DataRow("XADD {t}a * f v", "XLEN {t}b")]
+    public void CountersAndStreams_AreCopied(string write, string count)
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.A, write[0] == 'H' ? $"HSET {{t}}a {Pairs}" : $"{Size}*{write}", write);
+        long before = cluster.A.Replica.Journal.End.Position;
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Agree();
+
+        Assert.IsGreaterThan(Size * 10, cluster.A.Replica.Journal.End.Position - before);
+        cluster.Expect(count, $"{Size + 1}");
+        cluster.Expect("EXISTS {t}a", "0");
+    }
+
+    [TestMethod]
+    public void ShardedCluster_MovesAtTheOwners_AndUpdatesCachedKeys()
+    {
+        var moving = new MovingCluster(MovingOptions.Hasty() with { Reads = new(), SegmentBytes = 1024 * 1024, LargeKeyRecords = 64 }, replicas: 2);
+        moving.FormRegions(("", 4));
+        moving.Settle();
+        using var cluster = new ShardedCluster(moving);
+        SimulatedNode reader = cluster.Nodes[0];
+        string tag = cluster.Keys(1, "t", reader)[0];
+        (string source, string destination, SimulatedNode[] owners) = ($"{{{tag}}}a", $"{{{tag}}}b", cluster.OwnersOf(tag));
+        cluster.Run(owners[0], $"SADD {source} {Members}");
+        cluster.Run(owners[0], $"SADD {destination} old");
+        moving.Run(200);
+        Assert.AreEqual((Size, 1), (cluster.Run(reader, $"SCARD {source}").Number, cluster.Run(reader, $"SCARD {destination}").Number));
+        long before = owners[1].Replica.Journal.End.Position;
+
+        cluster.Run(owners[0], $"RENAME {source} {destination}");
+        moving.Run(200);
+
+        Assert.IsLessThan(1000, owners[1].Replica.Journal.End.Position - before);
+        foreach (SimulatedNode node in owners.Append(reader))
+        {
+            Assert.AreEqual((0, Size), (cluster.Run(node, $"SCARD {source}").Number, cluster.Run(node, $"SCARD {destination}").Number));
+        }
+
+        cluster.Run(reader, $"SREM {destination} 7");
+        moving.Settle(withCopies: true);
+        Array.ForEach(owners, owner => Assert.AreEqual(Size - 1, cluster.Run(owner, $"SCARD {destination}").Number));
+    }
+
+    private static ScenarioCluster Cluster(bool isCold = false) =>
+        new(default, options => options with { LargeKeyRecords = 64, IsCold = isCold, SegmentBytes = 1024 * 1024 });
+
+    private static long RepairedBytes(ScenarioCluster cluster) => cluster.Network.Traffic.Bytes(static flow => flow.Kind == MessageKind.Records);
+
+    private static bool IsBatch(byte[] message) => message[0] == (byte)MessageKind.Batch;
+}
