@@ -359,6 +359,25 @@ public static class Limits
     /// <summary>The share of the time in which one background job of a module may run.</summary>
     public const int BackgroundJobPercent = 25;
 
+    /// <summary>The share of the memory for keys that modules may reserve.</summary>
+    public const int ModuleMemoryPercent = 50;
+
+    /// <summary>Keys in one batch of a change subscriber.</summary>
+    public const int ChangeBatchKeys = 256;
+
+    /// <summary>A change subscriber's pending keys, beyond which partitions are rescanned instead; and its unsaved rows, beyond which it
+    /// waits for a checkpoint.</summary>
+    public const int SubscriberBufferBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>Each of those two buffers also takes at most one in so many bytes of the memory for keys.</summary>
+    public const int SubscriberBufferShare = 16;
+
+    /// <summary>The request of a module's scatter-gather query.</summary>
+    public const int QueryRequestBytesMax = 256 * 1024;
+
+    /// <summary>One node's answer to it.</summary>
+    public const int QueryAnswerBytesMax = 4 * 1024 * 1024;
+
     /// <summary>Connections that a module's listener serves at a time; further ones wait to be accepted.</summary>
     public const int ListenerConnectionsMax = 1024;
 

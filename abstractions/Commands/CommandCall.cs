@@ -70,6 +70,13 @@ public readonly ref struct CommandCall
     public bool TryRun(CommandSpec command, CommandArgs args, RespWriter writer, out Reply reply) =>
         Keyspace.TryRun(command, args, Session, writer, out reply);
 
+    /// <summary>Leaves the reply to a long read. The client is blocked meanwhile, and what the handler wrote is undone.</summary>
+    /// <param name="read">The work. Copy the arguments that it needs.</param>
+    /// <returns>The handler's result: an error in a transaction or a script, which hold locks.</returns>
+    public Reply ReplyLater(LongRead read) => IsNested || Session.InTransaction
+        ? Reply.Error($"ERR '{Command.Name.ToLowerInvariant()}' cannot run in a transaction or a script")
+        : Reply.WaitFor(read);
+
     /// <summary>Opens a key whatever its type.</summary>
     /// <param name="name">The key.</param>
     public Key Open(ReadOnlySpan<byte> name) => Keyspace.Open(name);

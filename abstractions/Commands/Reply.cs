@@ -43,6 +43,8 @@ public enum ReplyKind : byte
 /// </summary>
 public readonly ref struct Reply
 {
+    private readonly object? _awaited;
+
     private Reply(ReplyKind kind, long number = 0, ReadOnlySpan<byte> payload = default)
     {
         Kind = kind;
@@ -50,11 +52,11 @@ public readonly ref struct Reply
         Payload = payload;
     }
 
-    private Reply(long timeoutMilliseconds, KeyType? type, bool orAnother)
+    private Reply(long timeoutMilliseconds, object? awaited, bool orAnother)
     {
         Kind = ReplyKind.Wait;
         Number = timeoutMilliseconds;
-        AwaitedType = type;
+        _awaited = awaited;
         AwaitsOtherType = orAnother;
     }
 
@@ -68,7 +70,10 @@ public readonly ref struct Reply
     public ReadOnlySpan<byte> Payload { get; }
 
     /// <summary>What a wait is for: a key of this type; null for any change of a key.</summary>
-    public KeyType? AwaitedType { get; }
+    public KeyType? AwaitedType => _awaited as KeyType;
+
+    /// <summary>What a wait is for after <see cref="CommandCall.ReplyLater"/>; otherwise null.</summary>
+    public LongRead? AwaitedRead => _awaited as LongRead;
 
     /// <summary>Whether the wait ends too when a key is gone or holds another type.</summary>
     public bool AwaitsOtherType { get; }
@@ -143,4 +148,6 @@ public readonly ref struct Reply
     /// <param name="orAnother">So is one that is gone or has become another type.</param>
     public static Reply WaitForKeys(long timeoutMilliseconds, KeyType? type = null, bool orAnother = false) =>
         new(timeoutMilliseconds, type, orAnother);
+
+    internal static Reply WaitFor(LongRead read) => new(timeoutMilliseconds: 0, read, orAnother: false);
 }

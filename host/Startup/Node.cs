@@ -41,7 +41,7 @@ internal sealed class Node : IAsyncDisposable
         _router = router;
         _listeners = listeners;
         _logger = blueprint.Logs.CreateLogger("Marekvs");
-        _extensions = new RunningExtensions(blueprint.Plugins.Extensions, Server.Time, blueprint.Logs.CreateLogger("modules"));
+        _extensions = new RunningExtensions([.. blueprint.Plugins.Extensions, blueprint.ModuleServices], Server.Time, blueprint.Logs.CreateLogger("modules"));
     }
 
     private ServerContext Server => _blueprint.Server;
@@ -168,6 +168,7 @@ internal sealed class Node : IAsyncDisposable
             ScrubRecordsPerSecond = settings.Get(SettingTable.ScrubRecords),
             Opening = blueprint.Server.Opening,
             Cluster = knowledge,
+            Modules = blueprint.ModuleServices,
             Repair = repairJournal,
             EventSink = (_, eventName, key) => KeyspaceEventChannels.Publish(
                 blueprint.Messages, blueprint.Server.Keyspace.EnabledEvents, eventName,

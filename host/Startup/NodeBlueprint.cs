@@ -76,6 +76,9 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     /// <summary>Lets modules ask those of other nodes.</summary>
     public required PeerLookups Lookups { get; init; }
 
+    /// <summary>What the keyspace offers to the modules' extensions.</summary>
+    public required ModuleServices ModuleServices { get; init; }
+
     /// <summary>Runs commands for the modules' extensions.</summary>
     public required NodeCommands Commands { get; init; }
 
@@ -121,6 +124,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         services.AddSingleton<INodeCommands>(commands);
         var rdbModules = new RdbModuleCatalog();
         services.AddSingleton(rdbModules);
+        var moduleServices = new ModuleServices();
+        services.AddSingleton<IMemoryReservations>(moduleServices).AddSingleton<IDerivedStorage>(moduleServices).AddSingleton<IScatterGather>(moduleServices);
         services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
 
         var live = new LiveSettings
@@ -180,6 +185,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Shared = shared,
             Lookups = lookups,
             Commands = commands,
+            ModuleServices = moduleServices,
         };
         blueprint.Load(services, compiledIn ?? CompiledInAttribute.OfProgram, mistakes);
         blueprint.Register(mistakes);
@@ -296,6 +302,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
         mistakes.AddRange(Server.RdbModules.Fill(Registry.Types.Types, Plugins.Extensions.OfType<IRdbAuxiliaryData>()));
         Registry.Register(Server.RdbModules);
+        mistakes.AddRange(ModuleServices.Register(Plugins.Extensions));
         mistakes.AddRange(moduleSettings.Unknown);
         mistakes.AddRange(Registry.Collisions);
         Server.Table = Registry.ToTable();

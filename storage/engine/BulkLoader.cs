@@ -161,6 +161,7 @@ internal sealed class BulkLoader(
         foreach (LoadedPartition partition in loaded)
         {
             partition.Added = rows.Close(partition.Partition, store);
+            Array.ForEach(partition.Added, added => data.Subscriptions?.SaveLoad(added.Space, partition.Partition, _batch));
         }
 
         _batch.Sort();
@@ -182,6 +183,7 @@ internal sealed class BulkLoader(
             // Who has looked for a key meanwhile has noted that it is absent.
             shard.Table.OfPartition(partition.Partition).Where(static entry => entry is { IsBlank: true, IsDirty: false }).ToList()
                 .ForEach(shard.Drop);
+            Array.ForEach(partition.Added, added => data.Subscriptions?.NoteLoad(added.Space, partition.Partition));
         }
     }
 

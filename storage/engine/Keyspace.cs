@@ -9,6 +9,7 @@ using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Export;
+using Marekvs.Storage.Engine.Extensions;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Migration;
 using Marekvs.Storage.Engine.Redo;
@@ -58,6 +59,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly RangeSweeper _trims;
     private readonly NodeState _state;
     private readonly CheckpointRounds _rounds;
+    private readonly ModuleRuntime _modules;
     private readonly Upkeep _upkeep;
     private readonly EvictionRounds _eviction;
     private readonly Task _whenFailed;
@@ -189,7 +191,11 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var flushes = new FlushSweeper(
             _data, _context.Clears, _reader, _tombstones, _changes, options.RunsInline ? null : () => _rounds.RunAsync(flush: false, CancellationToken.None));
         _data.Unswept.Sweeper = flushes;
-        var tasks = new UpkeepTasks(flushes, _waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner));
+        _modules = new ModuleRuntime(
+            options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner, _rounds, options.RunsInline, logger);
+        options.Modules?.Attach(_modules);
+        var tasks = new UpkeepTasks(
+            flushes, _waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules);
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
             logger);
@@ -588,6 +594,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         return true;
     }
 
+    Task<KeyListing?> IReplica.AnswerAsync(KeyQuery query, CancellationToken cancellation) =>
+        _modules.IsRunning ? _modules.Queries.AnswerAsync(query, cancellation) : Task.FromResult<KeyListing?>(null);
+
     bool IReplica.TryPauseApplies() => _journal.CanAppendAtOnce(bytes: 0) && ApplyLock.TryEnterExclusive();
 
     void IReplica.ResumeApplies() => ApplyLock.ExitExclusive();
@@ -606,6 +615,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
         _disposed = true;
         _upkeep.Dispose();
+        await _modules.DisposeAsync().ConfigureAwait(false);
         await _sliced.DisposeAsync().ConfigureAwait(false);
 
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))
@@ -840,6 +850,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _data.Moves.HasRestamps = state is { HasRestamps: true };
         _journalReader.Floor = _data.Moves.FirstForPeers;
         recovery.LoadPartitions(_store);
+        _modules.Load(_store);
         _sweeper.Resume(_store);
         if (state is null)
         {

@@ -87,6 +87,9 @@ public sealed class KeyspaceOptions
     /// </summary>
     public ClusterKnowledge Cluster { get; init; } = ClusterKnowledge.Alone;
 
+    /// <summary>Connects the extension points of modules; null if there are none.</summary>
+    public ModuleServices? Modules { get; init; }
+
     /// <summary>Cut the journal at damage that would otherwise stop the start.</summary>
     public bool Repair { get; init; }
 

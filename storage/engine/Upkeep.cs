@@ -1,6 +1,7 @@
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Extensions;
 using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Storage.Engine.Resident;
@@ -50,7 +51,7 @@ internal sealed class Upkeep : IDisposable
             logger,
             Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(context.Forget), Here(tasks.Tombstones.Sweep),
             Here(tasks.Partitions.Sweep), Here(tasks.Learner.LearnIfDue), Here(LayToRest), Here(ReviewEviction),
-            () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Scrub.Work));
+            () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Modules.Tick), Here(tasks.Scrub.Work));
         _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync, Here(rounds.ReclaimIfDue));
         _flushes = new BackgroundRounds(logger, tasks.Flushes.SweepAllAsync);
         _collection = collection;
@@ -168,6 +169,7 @@ internal sealed class Upkeep : IDisposable
 /// <param name="Reaper">Removes what has expired.</param>
 /// <param name="Scrub">Checks digests.</param>
 /// <param name="Cache">Empties the cache of the store.</param>
+/// <param name="Modules">Delivers changes to modules, and reviews their memory.</param>
 internal sealed record UpkeepTasks(
     FlushSweeper Flushes, ArrivalWaits Arrivals, TombstoneSweeper Tombstones, PartitionSweeper Partitions, StoredKeyLearner Learner, Reaper Reaper,
-    DigestScrub Scrub, StoreCache Cache);
+    DigestScrub Scrub, StoreCache Cache, ModuleRuntime Modules);

@@ -26,6 +26,9 @@ internal sealed class ProbeModule : IModule
     /// <summary>The clock that PROBE.TAKE turns.</summary>
     public FakeTimeProvider? Clock { get; set; }
 
+    /// <summary>What PROBE.READ and PROBE.READKEY run.</summary>
+    public LongRead? Read { get; set; }
+
     /// <summary>Completes when PROBE.HOLD runs.</summary>
     public Task Held => _held.Task.WaitAsync(Patience);
 
@@ -34,6 +37,8 @@ internal sealed class ProbeModule : IModule
 
     public void Register(IModuleRegistry registry) => registry.AddCommands(
         new CommandSpec("PROBE.WAIT", 3, CommandFlags.ReadOnly | CommandFlags.Blocking, KeySpec.One, Wait),
+        new CommandSpec("PROBE.READ", 1, CommandFlags.ReadOnly, KeySpec.None, (in call) => call.ReplyLater(Read!)),
+        new CommandSpec("PROBE.READKEY", 2, CommandFlags.ReadOnly, KeySpec.One, (in call) => call.ReplyLater(Read!)),
         new CommandSpec("PROBE.SIZE", 2, CommandFlags.ReadOnly, KeySpec.One, Size),
         new CommandSpec("PROBE.BREAK", 1, CommandFlags.None, KeySpec.None, Break),
         new CommandSpec("PROBE.THROW", 1, CommandFlags.None, KeySpec.None, Throw),

@@ -172,6 +172,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             EventSink = Record,
             SubkeySink = RecordSubkeys,
             Cluster = Cluster,
+            Modules = _settings.Modules,
             RecordKindsFile = _settings.NegotiatesKinds ? _directory.Combine("kinds") : null,
         };
         var keyspace = Keyspace.Open(options, _store, Modules.Types, Time, new Random(1), NullLogger.Instance);
@@ -262,4 +263,7 @@ public sealed record RunnerSettings(
 
     /// <summary>Whether newer record kinds stay unused until the test enables them, as in a cluster with older nodes.</summary>
     public bool NegotiatesKinds { get; init; }
+
+    /// <summary>See <see cref="KeyspaceOptions.Modules"/>.</summary>
+    public ModuleServices? Modules { get; init; }
 }

@@ -73,6 +73,8 @@ internal sealed class SimulatedNode : IDisposable
 
     public IReplica Replica => Keyspace;
 
+    public ModuleServices Modules { get; } = new();
+
     /// <summary>What it keeps from its next start on, if not what the options of all say.</summary>
     public Keeping? Keeps { get; set; }
 
@@ -117,6 +119,7 @@ internal sealed class SimulatedNode : IDisposable
     public void Start(ClusterView view, long now)
     {
         var cluster = new ClusterKnowledge();
+        Modules.Register(_options.Extensions?.Invoke(this) ?? []);
         var options = new KeyspaceOptions
         {
             JournalDirectory = _directory.Path,
@@ -135,6 +138,7 @@ internal sealed class SimulatedNode : IDisposable
             RangeTombstoneElements = _options.RangeTombstoneElements,
             PacksEagerly = Number % 2 == 0,
             Cluster = cluster,
+            Modules = Modules,
             EventSink = (_, name, key) => Notifications.Add((System.Text.Encoding.Latin1.GetString(key), name)),
             Partitions = _options.Ownership.Partitions,
             Faults = _options.Faults & ReplicationFault.ForgetCopyWrites,
@@ -180,6 +184,7 @@ internal sealed class SimulatedNode : IDisposable
         cluster.AwaitedWriters = _options.ReadsStable ? () => Replicator.ConnectedWriters : null;
         Connection = new KeyspaceConnection(1, _keyspace, SimulatedModules.Table);
         _keyspace.ResumeCommands();
+        Modules.StartAsync(CancellationToken.None).GetAwaiter().GetResult();
         _tickAt = _syncAt = now;
         Life++;
     }
@@ -389,6 +394,11 @@ internal sealed class SimulatedNode : IDisposable
 
     private void Close()
     {
+        if (IsUp)
+        {
+            _options.Closing?.Invoke(this);
+        }
+
         _lacksPast &= !(IsUp && _catchUp.IsDone);
         _keyspace?.DisposeAsync().AsTask().GetAwaiter().GetResult();
         (_keyspace, IsHung) = (null, false);

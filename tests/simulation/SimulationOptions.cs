@@ -116,6 +116,12 @@ internal sealed record SimulationOptions
     /// <summary>Disks are often lost, and a node knows that it is joining until it serves: so it takes bulk loads.</summary>
     public bool HasNewcomers { get; init; }
 
+    /// <summary>Makes the extensions of a node at each start.</summary>
+    public Func<SimulatedNode, object[]>? Extensions { get; init; }
+
+    /// <summary>Called before a node's keyspace closes. After a crash, the disk has been copied by then.</summary>
+    public Action<SimulatedNode>? Closing { get; init; }
+
     /// <summary>Whether nothing is ever compared.</summary>
     public bool HasOnlyStreams => Replication.CompareMilliseconds == NeverMilliseconds;
 

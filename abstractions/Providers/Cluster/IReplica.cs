@@ -97,6 +97,12 @@ public interface IReplica
     /// <param name="partition">0 to 4095.</param>
     /// <param name="buckets">Receives 256 sums.</param>
     void ReadDigest(ushort partition, Span<ulong> buckets);
+
+    /// <summary>Lets a module answer a query on another thread.</summary>
+    /// <param name="query">One with a <see cref="KeyQuery.Module"/>.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <returns>Null if another replica has to answer. It does not fail.</returns>
+    Task<KeyListing?> AnswerAsync(KeyQuery query, CancellationToken cancellation) => Task.FromResult<KeyListing?>(null);
 }
 
 /// <summary>How a node came to its data.</summary>

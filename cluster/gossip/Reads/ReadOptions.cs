@@ -117,6 +117,9 @@ internal sealed record ReadOptions
     /// <summary>Readers of the store that list keys at one time; calls need the others.</summary>
     public int ListingsAtOnce { get; init; } = 2;
 
+    /// <summary>Queries of modules that this node answers at one time.</summary>
+    public int ModuleQueriesAtOnce { get; init; } = 32;
+
     /// <summary>Events are dropped while so many bytes wait for the protocol thread.</summary>
     public long EventBytesMax { get; init; } = 8 * 1024 * 1024;
 

@@ -89,7 +89,7 @@ internal sealed class ReadThrough : IPeerProtocol
         Table.HasRequests || Holder.Waiting > 0 || Fences.Waiting > 0 || _surveyor.IsAwaited || UncachedReader.IsAwaited || Validator.IsAwaited;
 
     public bool Takes(MessageKind kind) =>
-        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.LargeKeys and not MessageKind.Hurry);
+        kind is (>= MessageKind.Fetch and <= MessageKind.Released) or (>= MessageKind.Update and <= MessageKind.ModuleSurvey and not MessageKind.Hurry);
 
     public void Follow(ClusterView view, long now)
     {
@@ -110,7 +110,7 @@ internal sealed class ReadThrough : IPeerProtocol
         BlindWrites.Connect(node, version);
         if (version >= MessageVersions.Of(MessageKind.Survey))
         {
-            _surveyor.Connect(node);
+            _surveyor.Connect(node, version);
             _listener.Connect(node);
         }
 
@@ -160,8 +160,8 @@ internal sealed class ReadThrough : IPeerProtocol
             case MessageKind.Lift:
                 Fences.TakeRelease(node, LockSignal.Read(ref reader));
                 break;
-            case MessageKind.Survey:
-                _surveyServer.Take(node, SurveyMessage.Read(ref reader), now);
+            case MessageKind.Survey or MessageKind.ModuleSurvey:
+                _surveyServer.Take(node, SurveyMessage.Read(kind, ref reader), now);
                 break;
             case MessageKind.Surveyed:
                 _surveyor.Take(node, SurveyedMessage.Read(ref reader), now);

@@ -4,7 +4,7 @@ using Marekvs.Cluster.Gossip.Replication;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
-/// <summary>Lists and counts keys for the <see cref="Surveyor"/> of any node, this one included. It answers only for
+/// <summary>Lists and counts keys, or asks a module, for the <see cref="Surveyor"/> of any node, this one included. It answers only for
 /// partitions that were held all the while.</summary>
 internal sealed class SurveyServer(
     IReplica replica, ReadOptions options, PartitionKeeper partitions, CausalBarrier journals,
@@ -38,7 +38,8 @@ internal sealed class SurveyServer(
             return;
         }
 
-        int running = _jobs.Count(static job => job.Listing is { IsCompleted: false });
+        int listings = _jobs.Count(static job => job is { Listing.IsCompleted: false, Cancellation: null });
+        int queries = _jobs.Count(static job => job is { Listing.IsCompleted: false, Cancellation: not null });
         foreach (Job job in _jobs.ToArray())
         {
             KeyQuery query = job.Asked.Query;
@@ -49,10 +50,21 @@ internal sealed class SurveyServer(
             }
 
             job.HasWrites = job.HasWrites || options.Fault == ReadFault.IgnoreMarks || journals.Await(job.Asked.Writes);
-            if (job is { Listing: null, HasWrites: true } && (query.Limit == 0 || running < options.ListingsAtOnce))
+            if (job is { Listing: null, HasWrites: true } && query.Module is null && (query.Limit == 0 || listings < options.ListingsAtOnce))
             {
                 (job.Drops, job.Listing) = (DropsOf(query), replica.Copies.ListAsync(query, wake));
-                running += job.Listing.IsCompleted ? 0 : 1;
+                listings += job.Listing.IsCompleted ? 0 : 1;
+            }
+            else if (job is { Listing: null, HasWrites: true } && query.Module is not null && queries++ < options.ModuleQueriesAtOnce)
+            {
+                job.Cancellation = new CancellationTokenSource();
+                (job.Drops, job.Listing) = (DropsOf(query), replica.AnswerAsync(query, job.Cancellation.Token));
+                _ = job.Listing.ContinueWith(_ => wake(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            }
+            else if (job.IsAbandoned || now - job.AskedAt > options.SilenceMilliseconds)
+            {
+                // The module's callbacks must not run on the protocol thread.
+                _ = job.Cancellation?.CancelAsync();
             }
 
             if (job.Listing is { IsCompleted: true } listed)
@@ -71,7 +83,7 @@ internal sealed class SurveyServer(
         _jobs.Remove(job);
         if (!job.IsAbandoned)
         {
-            answer(job.Node, new SurveyedMessage(job.Asked.Id, listing is null ? SurveyState.Refused : SurveyState.Listed, listing));
+            answer(job.Node, SurveyedMessage.Of(job.Asked.Id, listing));
         }
     }
 
@@ -92,5 +104,8 @@ internal sealed class SurveyServer(
         public int Drops { get; set; }
 
         public Task<KeyListing?>? Listing { get; set; }
+
+        /// <summary>Ends a module's work once its query is no longer repeated.</summary>
+        public CancellationTokenSource? Cancellation { get; set; }
     }
 }

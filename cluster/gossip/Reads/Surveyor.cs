@@ -1,11 +1,12 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Ownership;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>
-/// Finds out which keys the cluster has: divides a <see cref="KeyQuery"/> among holders, each partition to one, and puts
+/// Scatter-gather for key listings and the queries of modules: divides a <see cref="KeyQuery"/> among holders, each partition to one, and puts
 /// their answers together. A share whose holder refuses, is lost or is silent is divided anew, and goes on from its
 /// position. Where nobody is left for a partition the whole survey fails.
 /// </summary>
@@ -13,7 +14,7 @@ internal sealed class Surveyor(
     IReplica replica, ReadOptions options, LeaseTable table, PartitionKeeper partitions, RegionPeers peers,
     Action<ushort, SurveyMessage> ask)
 {
-    private readonly SortedSet<ushort> _peers = [];
+    private readonly SortedDictionary<ushort, byte> _peers = [];
     private readonly List<Share> _shares = [];
     private uint _lastId;
 
@@ -25,7 +26,7 @@ internal sealed class Surveyor(
     private ushort Self => replica.Origin.Node;
 
     /// <summary>A peer is connected that knows of surveys.</summary>
-    public void Connect(ushort node) => _peers.Add(node);
+    public void Connect(ushort node, byte version) => _peers[node] = version;
 
     public void Disconnect(ushort node)
     {
@@ -48,7 +49,16 @@ internal sealed class Surveyor(
         }
 
         share.ProgressAt = now;
-        if (answer.Listing is { } listing)
+        if (answer.Listing is not null && (share.Query.Module is null) != (answer.State == SurveyState.Listed))
+        {
+            throw new RecordFormatException("a scatter-gather result does not fit its query");
+        }
+
+        if (answer.Listing is { Error: not null } failure)
+        {
+            Fail(share.Survey, failure);
+        }
+        else if (answer.Listing is { } listing)
         {
             Add(share, listing, now);
         }
@@ -75,12 +85,10 @@ internal sealed class Surveyor(
 
     private void Advance(Share share, long now)
     {
-        if (now - share.ProgressAt >= options.AnswerMilliseconds ||
+        if (now - share.ProgressAt >= options.AnswerMilliseconds || share.Query.Module?.Cancellation.IsCancellationRequested == true ||
             (share.Holder is null && partitions.AwaitsOwners && share.Query.Partitions.Members.Any(partitions.IsOutOfReach)))
         {
-            share.Survey.HasFailed = true;
-            _shares.RemoveAll(other => other.Survey == share.Survey);
-            share.Survey.Done(null);
+            Fail(share.Survey, result: null);
         }
         else if (share.Holder is not ushort holder ||
             (now - Math.Max(share.ProgressAt, share.GivenAt) >= options.PatienceMilliseconds && share.Survey.Doubted.Add(holder)))
@@ -93,11 +101,19 @@ internal sealed class Surveyor(
         }
     }
 
+    private void Fail(Survey survey, KeyListing? result)
+    {
+        survey.HasFailed = true;
+        _shares.RemoveAll(share => share.Survey == survey);
+        survey.Done(result);
+    }
+
     private void Divide(Share whole, long now)
     {
         PartitionSet rest = whole.Query.Partitions;
         _shares.Remove(whole);
-        foreach (ushort node in _peers.Prepend(Self).OrderBy(whole.Survey.Doubted.Contains))
+        ushort[] older = [.. _peers.Keys.Where(node => whole.Query.Module is not null && _peers[node] < MessageVersions.Of(MessageKind.ModuleSurvey))];
+        foreach (ushort node in _peers.Keys.Except(older).Prepend(Self).OrderBy(whole.Survey.Doubted.Contains))
         {
             PartitionSet held = node == Self ? rest.Intersect(replica.Holdings.Held) : rest.Filter(p => partitions.IsHeldBy(node, p));
             if (held.Count > 0)
@@ -107,7 +123,11 @@ internal sealed class Surveyor(
             }
         }
 
-        if (rest.Count > 0)
+        if (Array.FindAll(older, node => rest.Members.Any(partition => partitions.IsHeldBy(node, partition))) is [ushort outdated, ..])
+        {
+            Fail(whole.Survey, KeyListing.Failed($"ERR node {outdated} runs an older version, which cannot answer this query"));
+        }
+        else if (rest.Count > 0)
         {
             AddPartOf(whole, rest).NextAt = now + options.RetryMilliseconds;
         }
@@ -141,6 +161,7 @@ internal sealed class Surveyor(
 
         survey.Count += listing.Count;
         survey.Keys.AddRange(listing.Keys);
+        survey.Answers.AddRange(listing.Answers ?? []);
         if (listing.Next < KeyQuery.End && listing.Count < query.Limit / 2)
         {
             share.Query = query with { From = listing.Next, Limit = query.Limit - listing.Count };
@@ -154,7 +175,7 @@ internal sealed class Surveyor(
         {
             survey.Keys.RemoveAll(key => key.Position >= survey.Next);
             survey.Keys.Sort(static (left, right) => left.Position.CompareTo(right.Position));
-            survey.Done(new KeyListing(survey.Count, survey.Next, survey.Keys));
+            survey.Done(query.Module is null ? new KeyListing(survey.Count, survey.Next, survey.Keys) : KeyListing.Answered(survey.Answers));
         }
     }
 
@@ -169,6 +190,8 @@ internal sealed class Surveyor(
         public HashSet<ushort> Doubted { get; } = [];
 
         public List<ListedKey> Keys { get; } = [];
+
+        public List<byte[]> Answers { get; } = [];
 
         public long Count { get; set; }
 

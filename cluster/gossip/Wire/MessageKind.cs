@@ -156,6 +156,9 @@ internal enum MessageKind : byte
     /// <summary>Collections that have become too large to cache.</summary>
     LargeKeys = 83,
 
+    /// <summary>A <see cref="Survey"/> that a module answers.</summary>
+    ModuleSurvey = 84,
+
     /// <summary>Keys that the sender's clients have used.</summary>
     Usage = 100,
 }

@@ -78,8 +78,9 @@ internal sealed class Checkpointer
             state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
             (state with { HasRestamps = _data.Moves.HasRestamps }).Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
-            _data.Moves.Write(_batch);
             _batch.Watermark = (ulong)watermark;
+            _data.Subscriptions?.Seal(_value.Written, _batch);
+            _data.Moves.Write(_batch);
             Commit();
             _data.Tombstones.EndCheckpoint();
             _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
@@ -101,6 +102,8 @@ internal sealed class Checkpointer
             shard.Deleted = 0;
             shard.BlockDeadlines.BeginCheckpoint();
         });
+
+        _data.Subscriptions?.BeginCheckpoint();
 
         // In the order of the store, so that the batches of a round do not overlap. What changes again waits for the next round.
         bool[] queued = _data.Partitions.IsQueued;
@@ -193,6 +196,7 @@ internal sealed class Checkpointer
 
         _dirty.Clear();
         _data.WriteSlices(partition, _batch, _value);
+        _data.Subscriptions?.Save(partition, _batch);
         _data.Partitions.IsQueued[partition] = false;
     }
 
@@ -254,6 +258,7 @@ internal sealed class Checkpointer
 
         // Before anything written since may leave memory: the store counts again.
         _data.Purge.Done(_data.Shards);
+        _data.Subscriptions?.EndBatch(isStored: true);
         _partitions.Clear();
         _blocks.Confirm();
         foreach (Taken taken in _taken)
@@ -321,6 +326,7 @@ internal sealed class Checkpointer
         _partitions.Clear();
         _batch.Clear();
         _data.Purge.Failed();
+        _data.Subscriptions?.EndBatch(isStored: false);
     }
 
     private struct Taken

@@ -53,6 +53,11 @@ internal sealed class CallRunner(
         CommandSpec command, CommandArgs args, ISession session, RespWriter writer, CallTicket ticket)
     {
         ThrowFailure(ticket);
+        if (ticket.Read is { } read)
+        {
+            return AwaitRead(read, writer, ticket);
+        }
+
         var work = new CommandWork(command, args);
         KeySpec keys = command.Keys;
         if (keys.Finder is null && keys.First > 0 && keys.Last == keys.First && args.Count > keys.First &&
@@ -165,6 +170,11 @@ internal sealed class CallRunner(
         {
             // Time alone ends this wait, or what CallTicket.RunAgain tells of.
             writer.RollBackTo(mark);
+            if (reply.AwaitedRead is { } read)
+            {
+                return BeginRead(read, writer, ticket);
+            }
+
             ticket.Block(waits.Counts, [], time, reply, state: null);
             return ExecuteOutcome.Parked;
         }
@@ -255,7 +265,8 @@ internal sealed class CallRunner(
             {
                 call.TakeBack();
                 writer.RollBackTo(mark);
-                return call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply)
+                return call.Needs.IsEmpty && reply.AwaitedRead is { } read ? BeginRead(read, writer, ticket)
+                    : call.Needs.IsEmpty ? ParkForKeys(work, call, ticket, reply)
                     : call.Needs.Obstacle is { } obstacle ? ticket.WaitFor(obstacle, writer)
                     : call.Needs.IsOutOfReach ? Refuse(OutOfReach, writer, ticket)
                     : TryParkForGlance(work, call, ticket) ? ExecuteOutcome.Parked
@@ -551,6 +562,36 @@ internal sealed class CallRunner(
         }
 
         return ExecuteOutcome.Parked;
+    }
+
+    private ExecuteOutcome BeginRead(LongRead read, RespWriter writer, CallTicket ticket)
+    {
+        ticket.ReleaseResources();
+        ticket.Read = new RunningRead(read, writer.ProtocolVersion, ticket.RunAgain);
+        return BlockForRead(ticket);
+    }
+
+    private ExecuteOutcome BlockForRead(CallTicket ticket)
+    {
+        ticket.Block(waits.Counts, [], time, Reply.WaitForKeys(timeoutMilliseconds: 0), state: null);
+        return ExecuteOutcome.Parked;
+    }
+
+    private ExecuteOutcome AwaitRead(RunningRead read, RespWriter writer, CallTicket ticket)
+    {
+        if (ticket.IsRevoked)
+        {
+            return ticket.EndRevoked();
+        }
+
+        if (!read.HasEnded)
+        {
+            return ticket.Retry == CallRetry.TimedOut ? Refuse("ERR the command was cancelled"u8, writer, ticket) : BlockForRead(ticket);
+        }
+
+        ticket.Finish();
+        read.WriteReply(writer);
+        return ExecuteOutcome.Done;
     }
 
     private ExecuteOutcome ParkForKeys<TWork>(in TWork work, EngineCall call, CallTicket ticket, Reply wait)

@@ -125,6 +125,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>When the command began to wait, as a number that grows from one to the next.</summary>
     internal long Arrival { get; private set; }
 
+    /// <summary>The long read for which the call is blocked, if any.</summary>
+    internal RunningRead? Read { get; set; }
+
     /// <summary>What the waiting call wants to find when it runs again.</summary>
     internal object? WaitState { get; private set; }
 
@@ -478,6 +481,8 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
             _clock = null;
             _reminder?.Dispose();
             _reminder = null;
+            Read?.Dispose();
+            Read = null;
             _blockedIn.AddWaiting(-1);
             _blockedIn = null;
             EndTurns();

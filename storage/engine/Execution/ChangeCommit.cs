@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -31,6 +32,11 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null, ushort writer = 0, bool mayEvict = true)
     {
         Propagate?.Invoke(effects, cause, call);
+        if (data.Subscriptions is { } subscriptions && cause != ChangeCause.Upkeep)
+        {
+            subscriptions.Note(effects.Touched, CauseForModules(cause, call));
+        }
+
         effects.Changed.Clear();
         Dictionary<KeyEntry, ulong>? digests = cause == ChangeCause.Peer ? effects.SumChanges() : null;
         foreach (KeyEntry entry in effects.Touched)
@@ -106,6 +112,15 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         emptied.ForEach(space => PropagateFlush?.Invoke(space));
         notifications.Raise(by: null, hasFlushed: true, [], []);
     }
+
+    private static ChangeCauses CauseForModules(ChangeCause cause, EngineCall? call) => cause switch
+    {
+        ChangeCause.Client when call!.Session is NodeSession { IsEvictor: true } => ChangeCauses.Eviction,
+        ChangeCause.Client when call.Session is not null => ChangeCauses.Command,
+        ChangeCause.Client or ChangeCause.Expiry => ChangeCauses.Expiry,
+        ChangeCause.Replay => ChangeCauses.Recovery,
+        _ => ChangeCauses.Replication,
+    };
 
     /// <summary>A key that is gone has changed for those who saw it. For the others it has if a call made and deleted it.</summary>
     private static void TellWatches(Shard shard, TouchedKey key, ChangeCause cause, EngineCall? call)

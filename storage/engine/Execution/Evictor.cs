@@ -19,7 +19,7 @@ internal sealed class Evictor(
     private readonly List<Victim> _victims = [];
     private readonly CallTicket _ticket = new();
     private readonly RespWriter _reply = new(capacity: 256);
-    private readonly NodeSession _session = new();
+    private readonly NodeSession _session = new() { IsEvictor = true };
     private long _evicted;
 
     public long Evicted => Volatile.Read(ref _evicted);

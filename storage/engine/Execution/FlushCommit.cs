@@ -43,6 +43,7 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
             shard.TrimFilter();
         }
 
+        data.Subscriptions?.NoteFlush(vector.Space);
         data.Checkpoints.Ask();
         return emptied;
     }

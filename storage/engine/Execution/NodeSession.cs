@@ -15,6 +15,8 @@ public sealed class NodeSession : ISession
     /// <inheritdoc/>
     public int Database { get; set; }
 
+    internal bool IsEvictor { get; init; }
+
     /// <summary>Looking at everything must not make everything look used.</summary>
     public bool NoTouch => true;
 

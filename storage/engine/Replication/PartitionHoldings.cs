@@ -31,7 +31,7 @@ internal sealed class PartitionHoldings(
         {
             if (TryAppend([JournalEntry.EveryPartition], new HoldingChange(HoldingEvent.HeldNothing, default)))
             {
-                held.Set(PartitionSet.All.Members, isHeld: false);
+                SetHeld(PartitionSet.All.Members, isHeld: false);
             }
         }
     }
@@ -59,7 +59,7 @@ internal sealed class PartitionHoldings(
                 return false;
             }
 
-            held.Set(partitions, isHeld: false);
+            SetHeld(partitions, isHeld: false);
             foreach (ushort partition in partitions)
             {
                 lock (data.ShardOf(partition).Lock)
@@ -129,13 +129,13 @@ internal sealed class PartitionHoldings(
         switch (change.What)
         {
             case HoldingEvent.HeldNothing:
-                held.Set(PartitionSet.All.Members, isHeld: false);
+                SetHeld(PartitionSet.All.Members, isHeld: false);
                 break;
             case HoldingEvent.Held:
                 TakeOver([partition]);
                 break;
             case HoldingEvent.Detached:
-                held.Set([partition], isHeld: false);
+                SetHeld([partition], isHeld: false);
                 context.Applied.Detach(partition, own);
                 break;
             case HoldingEvent.Dropped:
@@ -160,7 +160,13 @@ internal sealed class PartitionHoldings(
             context.Applied.MentionFormer(partition);
         }
 
-        held.Set(partitions, isHeld: true);
+        SetHeld(partitions, isHeld: true);
+    }
+
+    private void SetHeld(IEnumerable<ushort> partitions, bool isHeld)
+    {
+        held.Set(partitions, isHeld);
+        data.Subscriptions?.Follow(held.All);
     }
 
     private bool TryAppend(IReadOnlyCollection<ushort> partitions, HoldingChange change)

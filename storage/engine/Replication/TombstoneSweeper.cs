@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
@@ -160,6 +161,7 @@ internal sealed class TombstoneSweeper(
                 _deadlines.Conclude(entry, now, now, _effects);
                 if (entry.IsTouched)
                 {
+                    data.Subscriptions?.Note([entry], ChangeCauses.Recovery);
                     data.Resident.Settle(shard, entry);
                 }
 

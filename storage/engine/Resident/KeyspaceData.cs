@@ -3,6 +3,7 @@ using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Eviction;
+using Marekvs.Storage.Engine.Subscribers;
 
 namespace Marekvs.Storage.Engine.Resident;
 
@@ -71,6 +72,9 @@ internal sealed class KeyspaceData
 
     /// <summary>By how much the data may grow while there is a ledger.</summary>
     public GrowthAllowance Allowance { get; } = new();
+
+    /// <summary>Null unless a module subscribes to changes.</summary>
+    public ChangeSubscriptions? Subscriptions { get; set; }
 
     public ScratchFiles? Scratch { get; init; }
 

@@ -26,6 +26,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>A stricter limit that applies while the process is short of memory.</summary>
     public long Ceiling { get; set; } = long.MaxValue;
 
+    /// <summary>The part of <see cref="BytesMax"/> that modules hold.</summary>
+    public long ModuleBytes { get; set; }
+
     /// <summary>Drops data when a shard holds more than it may. Its lock is held.</summary>
     public void EvictExcess(Shard shard)
     {
@@ -106,7 +109,8 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>What a shard's resident data may take: its part, less its filter of cold keys.</summary>
     private long LimitOf(Shard shard)
     {
-        long all = Math.Min(Ceiling, data.Ledger?.MemoryFor(BytesMax) ?? BytesMax);
+        long budget = data.Ledger?.MemoryFor(BytesMax) ?? BytesMax;
+        long all = Math.Min(Ceiling, Math.Max(budget / 4, budget - ModuleBytes));
         long others = Volatile.Read(ref _publishedBytes) - shard.PublishedBytes +
             ((data.Shards.Length - 1) * (shard.StoredFilter.Bytes + PublishBytes));
         long part = Math.Max(all / data.Shards.Length, Math.Min(all / 2, all - others));

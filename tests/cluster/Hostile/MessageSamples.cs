@@ -158,6 +158,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                 return new LockSignal(Number: 1, sender.Replica.Copies.End) { Referrals = [3] }.Write(kind);
             case MessageKind.Survey:
                 return new SurveyMessage(Id: 1, new KeyQuery(Space: 0, PartitionSet.All, From: 0, Limit: 10, [(byte)'*']), [(1, 0)]).Write();
+            case MessageKind.ModuleSurvey:
+                return new SurveyMessage(Id: 1, new KeyQuery(Space: 0, PartitionSet.All, From: 0, Limit: 1, []) { Module = new("tags", [1]) }, [(1, 0)]).Write();
             case MessageKind.Surveyed:
                 return new SurveyedMessage(Id: 1, SurveyState.Listed, new KeyListing(1, KeyQuery.End, [new ListedKey(1, 1, [1])])).Write();
             case MessageKind.EventInterest:

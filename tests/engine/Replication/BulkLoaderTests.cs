@@ -229,6 +229,24 @@ public sealed class BulkLoaderTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Keys_ReachChangeSubscribers(bool crashes)
+    {
+        var mirror = new KeyMirror();
+        var services = new ModuleServices();
+        services.Register([mirror]);
+        await using KeyspaceRunner indexed = Make(node: 4, services);
+        await WriteAsync("SET {p}k v", "HSET {p}h 100");
+        Assert.AreEqual(ApplyOutcome.Applied, Sites.Of(indexed).Loader!.Load([Send()]));
+        Assert.AreEqual(0, indexed.Keyspace.Statistics.ResidentKeys);
+
+        await (crashes ? indexed.CrashAsync() : Task.CompletedTask);
+        await services.StartAsync(CancellationToken.None);
+        Assert.AreEqual(2, await mirror.CheckAsync(indexed.Keyspace, services));
+    }
+
+    [TestMethod]
     public async Task Keys_WhileABackupFollowsTheJournal_GoThroughIt()
     {
         await WriteAsync("SET {p}k v");
@@ -274,10 +292,10 @@ public sealed class BulkLoaderTests : IAsyncDisposable
 
     private KeyspaceStatistics Statistics => _loader.Keyspace.Statistics;
 
-    private static KeyspaceRunner Make(ushort node)
+    private static KeyspaceRunner Make(ushort node, ModuleServices? modules = null)
     {
         var runner = new KeyspaceRunner(
-            new RunnerSettings(ResidentElementsMax: ResidentElements, Node: node), new SortedStore(),
+            new RunnerSettings(ResidentElementsMax: ResidentElements, Node: node) { Modules = modules }, new SortedStore(),
             new StringsModule(), new HashesModule(), new SetsModule(), new ZsetsModule(), new ListsModule(), new StreamsModule(),
             new KeysModule(), new FlushModule());
         runner.Cluster.StableThrough = static (_, _) => Stamp.Zero;

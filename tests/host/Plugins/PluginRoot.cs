@@ -8,7 +8,7 @@ internal sealed class PluginRoot : IDisposable
 {
     private static readonly Lazy<PluginRoot> s_ofNodes = new(() =>
     {
-        var root = new PluginRoot("tally", "bags", "trail", "twin-command", "twin-record", "visits", "readings");
+        var root = new PluginRoot("tally", "bags", "trail", "twin-command", "twin-record", "visits", "readings", "tags");
         root.AddFromHost("cluster/gossip");
         foreach (string module in Directory.EnumerateDirectories(System.IO.Path.Combine(HostPlugins, "modules")))
         {

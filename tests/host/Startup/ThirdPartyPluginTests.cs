@@ -33,6 +33,7 @@ public sealed class ThirdPartyPluginTests
     [DataRow("docs/modules.md", "deploy/packaging/template/module/tests/ScoreTests.cs")]
     [DataRow("docs/extension-points.md", "tests/plugins/visits/VisitsModule.cs")]
     [DataRow("docs/extension-points.md", "tests/plugins/readings/ReadingsModule.cs")]
+    [DataRow("docs/extension-points.md", "tests/plugins/tags/TagsModule.cs")]
     public void Example_OfTheManual_IsTheCodeThatIsTested(string page, string source) => Assert.Contains(
         $"```csharp\n{File.ReadAllText(Path.Combine(PluginRoot.Repository, source))}```", File.ReadAllText(Path.Combine(PluginRoot.Repository, page)));
 

@@ -9,13 +9,16 @@ internal static class MovingRun
     /// <param name="watched">A key of which the history tells whenever it changes on a node.</param>
     /// <param name="configure">Called whenever a node has started.</param>
     /// <param name="renames">Whether clients also rename collections, which count as large.</param>
+    /// <param name="adjust">Changes the options that the seed has chosen.</param>
     /// <returns>Null, or what is wrong; and what happened, line by line.</returns>
     public static (string? Fault, IReadOnlyList<string> History) Run(
-        int seed, string? watched = null, Action<SimulatedNode>? configure = null, bool renames = false)
+        int seed, string? watched = null, Action<SimulatedNode>? configure = null, bool renames = false,
+        Func<SimulationOptions, SimulationOptions>? adjust = null)
     {
         var random = new Random(seed);
         var pace = new Pace(new Random(~seed), widest: seed % 10 == 5 ? 10 : 3);
         SimulationOptions options = MovingOptions.From(seed, random, pace) with { LargeKeyRecords = renames ? 2 : null };
+        options = adjust?.Invoke(options) ?? options;
         using var cluster = new MovingCluster(options, replicas: random.Next(2, Math.Min(4, options.Nodes)), seed)
         {
             StepMilliseconds = (seed % 7) switch { 0 => 10, < 3 => 25, _ => 50 },

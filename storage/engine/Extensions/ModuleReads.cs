@@ -1,0 +1,111 @@
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Engine.Subscribers;
+
+namespace Marekvs.Storage.Engine.Extensions;
+
+/// <summary>Reads rows and keys for the threads of modules, which may outlive the keyspace. No read stays open while module code runs
+/// outside a lock.</summary>
+internal sealed class ModuleReads(KeyspaceData data, IStore store, CallRunner runner, bool runsInline)
+{
+    private const int PageBytes = 64 * 1024;
+    private const int FirstPageRows = 32;
+
+    private int _running;
+    private volatile bool _isClosed;
+
+    /// <summary>The database that stands for a space; -1 if the <c>databases</c> setting leaves it out.</summary>
+    public int DatabaseOf(int space) => data.Databases.NumberOf(space);
+
+    public byte[]? Get(byte[] key) => Guarded(() => store.Get(key));
+
+    /// <summary>Reads the first rows of a range, with their keys shortened by a prefix.</summary>
+    /// <returns>Whether these are all.</returns>
+    public bool ReadPage(byte[] from, byte[] to, int prefixBytes, bool isFirst, List<DerivedRow> rows) => Guarded(() =>
+    {
+        using IStoreScan scan = store.Scan(from, to);
+        for (long bytes = 0; bytes < PageBytes && !(isFirst && rows.Count == FirstPageRows); bytes += rows[^1].Bytes)
+        {
+            if (!scan.MoveNext())
+            {
+                return true;
+            }
+
+            rows.Add(new DerivedRow(scan.Key[prefixBytes..].ToArray(), scan.Value.ToArray()));
+        }
+
+        return false;
+    });
+
+    /// <summary>Runs a function as a read-only command in the database that stands for a space.</summary>
+    public async ValueTask<T> ReadKeyAsync<T>(int space, byte[] name, KeyFunction<T> read, CancellationToken cancellation)
+    {
+        T result = default!;
+        bool isSwapped = false;
+        var command = new CommandSpec("READKEY", 2, CommandFlags.ReadOnly | CommandFlags.NoTouch, KeySpec.One, (in CommandCall call) =>
+        {
+            isSwapped = data.Databases.SpaceOf(call.Database) != space;
+            result = isSwapped ? result : read(call.Open(call.Args[1]));
+            return Reply.None;
+        });
+        do
+        {
+            await RunAsync(command, name, new NodeSession { Database = DatabaseOf(space) }, cancellation).ConfigureAwait(false);
+        }
+        while (isSwapped);
+
+        return result;
+    }
+
+    /// <summary>Waits for the reads under way, and refuses later ones.</summary>
+    public void Close()
+    {
+        _isClosed = true;
+        Interlocked.MemoryBarrier();
+        SpinWait.SpinUntil(() => Volatile.Read(ref _running) == 0);
+    }
+
+    private async ValueTask RunAsync(CommandSpec command, byte[] name, NodeSession session, CancellationToken cancellation)
+    {
+        var ticket = new CallTicket();
+        var reply = new RespWriter(capacity: 16);
+        ArgumentRange[] ranges = [default, new ArgumentRange(0, name.Length)];
+        while (Guarded(() => runner.Execute(command, new CommandArgs(name, ranges), session, reply, ticket)) == ExecuteOutcome.Parked)
+        {
+            try
+            {
+                await ticket.WhenReady().AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                ticket.Abandon();
+                throw;
+            }
+
+            // The call may have been resumed on a reader thread, which must not run the module.
+            await Task.CompletedTask.ConfigureAwait(runsInline ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+        }
+
+        if (reply.Length > 0)
+        {
+            throw new QueryException(RespValue.Parse(reply.Written.ToArray()).Text!);
+        }
+    }
+
+    private T Guarded<T>(Func<T> read)
+    {
+        Interlocked.Increment(ref _running);
+        try
+        {
+            return _isClosed ? throw QueryErrors.NotOpen : read();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
+    }
+}

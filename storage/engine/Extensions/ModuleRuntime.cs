@@ -1,0 +1,87 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Checkpoints;
+using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Engine.Subscribers;
+using Microsoft.Extensions.Logging;
+
+namespace Marekvs.Storage.Engine.Extensions;
+
+/// <summary>The extension points of one open keyspace. Changes are recorded from the start of the replay, and delivered after <see cref="Start"/>.</summary>
+internal sealed class ModuleRuntime : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _stop = new();
+    private readonly KeyspaceData _data;
+    private readonly ChangeSubscriptions _subscriptions;
+    private readonly ModuleReads _reads;
+    private readonly Dictionary<string, ChangePump> _pumps;
+    private volatile bool _isRunning;
+
+    public ModuleRuntime(
+        IReadOnlyList<object> extensions, KeyspaceData data, CausalContext context, PartitionSet held, IStore store, KeyReader keys, CallRunner runner,
+        CheckpointRounds checkpoints, bool runsInline, ILogger logger)
+    {
+        _data = data;
+        _subscriptions = new ChangeSubscriptions(
+            [.. extensions.OfType<IChangeSubscriber>().Select(subscriber => new ChangeSubscription(subscriber, runsInline))], data.Partitions, held);
+        _reads = new ModuleReads(data, store, runner, runsInline);
+        _pumps = _subscriptions.All.ToDictionary(
+            one => one.Name, one => new ChangePump(_subscriptions, one, _reads, keys, checkpoints, runsInline, logger, _stop.Token));
+        Memory = new ModuleMemory(data.Memory, [.. extensions.OfType<IMemoryConsumer>()], logger);
+        Queries = new ModuleQueries(data, context, [.. extensions.OfType<IQueryHandler>()], runsInline, logger, _stop.Token);
+    }
+
+    public ModuleMemory Memory { get; }
+
+    public ModuleQueries Queries { get; }
+
+    public bool IsRunning => _isRunning;
+
+    /// <inheritdoc cref="ChangeSubscriptions.Load"/>
+    public void Load(IStore store)
+    {
+        LimitBuffers();
+        _subscriptions.Load(store);
+        _data.Subscriptions = _pumps.Count > 0 ? _subscriptions : null;
+    }
+
+    public void Start() => _isRunning = true;
+
+    public ChangePump PumpOf(string subscriber) =>
+        _pumps.GetValueOrDefault(subscriber) ?? throw new ArgumentException($"there is no change subscriber '{subscriber}'", nameof(subscriber));
+
+    public void Tick()
+    {
+        LimitBuffers();
+        Memory.Review(_subscriptions.All.Sum(static one => one.Backlog.PendingBytes + one.Backlog.RowBytes));
+        foreach (ChangePump pump in _pumps.Values.Where(_ => _isRunning))
+        {
+            pump.Wake();
+        }
+    }
+
+    public async Task StopAsync()
+    {
+        _isRunning = false;
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(_pumps.Values.Select(static pump => pump.WhenIdle)).ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync().ConfigureAwait(false);
+        _reads.Close();
+    }
+
+    private void LimitBuffers()
+    {
+        foreach (ChangeSubscription subscription in _subscriptions.All)
+        {
+            subscription.Backlog.BytesMax = Math.Min(Limits.SubscriberBufferBytesMax, _data.Memory.BytesMax / Limits.SubscriberBufferShare);
+        }
+    }
+}

@@ -1,0 +1,217 @@
+using System.IO.Hashing;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Subscribers;
+
+/// <summary>Records changes for the subscribers of modules, and adds their state to checkpoints. It calls no subscriber for that.</summary>
+/// <remarks>Each subscriber's header has a <em>seal</em>, the hash of the checkpoint's state row and watermark. A program that runs without
+/// the subscriber breaks the seal with its first checkpoint, and the rows are rebuilt.</remarks>
+/// <param name="all">The subscriptions.</param>
+/// <param name="partitions">Knows which slices exist.</param>
+/// <param name="held">The partitions that the store says are held.</param>
+internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTable partitions, PartitionSet held)
+{
+    private readonly Lock _versions = new();
+    private readonly RecordWriter _scratch = new();
+    private readonly List<(SliceFeed Slice, (int, DerivedRows) Saved)> _saving = [];
+
+    // A partition that arrives is followed before its slices are reset, and readable afterwards.
+    private volatile PartitionSet _followed = held;
+    private volatile PartitionSet _readable = held;
+
+    public IReadOnlyList<ChangeSubscription> All => all;
+
+    public bool HasUnsaved => Array.Exists(all, static one => one.Backlog.HasUnsaved);
+
+    public bool IsFollowed(ushort partition) => _followed.Contains(partition);
+
+    public bool IsReadable(ushort partition) => _readable.Contains(partition);
+
+    /// <summary>Restores the subscriptions whose stored state is valid, and deletes the rest. The slices of the store are loaded.</summary>
+    /// <exception cref="StorageException">The store failed.</exception>
+    public void Load(IStore store)
+    {
+        List<ChangeSubscription> valid = [];
+        var obsolete = new WriteBatch();
+        using (IStoreScan headers = store.Scan([DerivedKeys.Headers], [DerivedKeys.Headers + 1]))
+        {
+            while (headers.MoveNext())
+            {
+                string name = DerivedKeys.SubscriberIn(headers.Key);
+                if (Array.Find(all, one => one.Name == name) is { Subscriber.RebuildsAtStart: false } known &&
+                    headers.Value.SequenceEqual(HeaderOf(known.Version, store.Get(StorageKeys.State), store.Watermark)))
+                {
+                    valid.Add(known);
+                    continue;
+                }
+
+                var keys = new DerivedKeys(name);
+                obsolete.DeleteRange(keys.AllStates.From, keys.AllStates.To);
+                obsolete.DeleteRange(keys.AllRows.From, keys.AllRows.To);
+                obsolete.Delete(keys.Header);
+            }
+        }
+
+        foreach (ChangeSubscription rebuilt in all.Except(valid))
+        {
+            // Never valid; it lets a later start find what an unfinished checkpoint has written.
+            obsolete.Put(rebuilt.Keys.Header, []);
+            Reset(rebuilt, PartitionSet.All);
+        }
+
+        if (obsolete.Count > 0)
+        {
+            store.Commit(obsolete);
+        }
+
+        valid.ForEach(subscription => LoadStates(subscription, store));
+    }
+
+    /// <summary>Records changed keys; their shards are locked.</summary>
+    public void Note(List<KeyEntry> changed, ChangeCauses causes)
+    {
+        foreach (KeyEntry entry in changed)
+        {
+            if (IsFollowed(entry.Partition))
+            {
+                foreach (ChangeSubscription subscription in all)
+                {
+                    subscription.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition).Note(entry.Name, causes);
+                }
+            }
+        }
+    }
+
+    /// <summary>Records the flush of a space, or of all; all shards are locked.</summary>
+    public void NoteFlush(int? space)
+    {
+        foreach (SliceFeed slice in PartitionSet.All.Members.SelectMany(SlicesIn).Where(slice => !slice.IsBlank && slice.Space == (space ?? slice.Space)))
+        {
+            slice.Reset();
+        }
+    }
+
+    /// <summary>Records that partitions were gained or lost.</summary>
+    public void Follow(PartitionSet now)
+    {
+        PartitionSet changed = now.Except(_followed).Union(_followed.Except(now));
+        (_readable, _followed) = (_readable.Intersect(now), now);
+        Array.ForEach(all, subscription => Reset(subscription, changed));
+        _readable = now;
+    }
+
+    /// <summary>Makes the reset of a slice part of the batch of a bulk load, which no journal records.</summary>
+    public void SaveLoad(int space, ushort partition, WriteBatch load)
+    {
+        foreach (ChangeSubscription subscription in IsFollowed(partition) ? all : [])
+        {
+            load.Put(subscription.Keys.State(space, partition), SliceFeed.NeedsScanState);
+        }
+    }
+
+    /// <summary>Records that the store has that batch.</summary>
+    public void NoteLoad(int space, ushort partition)
+    {
+        foreach (ChangeSubscription subscription in IsFollowed(partition) ? all : [])
+        {
+            subscription.SliceOf(space, partition).Reset();
+        }
+    }
+
+    /// <summary>Resets everything for a subscriber whose version has changed.</summary>
+    public void CheckVersion(ChangeSubscription subscription)
+    {
+        if (subscription.Subscriber.Version == subscription.Version)
+        {
+            return;
+        }
+
+        lock (_versions)
+        {
+            if (subscription.Subscriber.Version is var version && version != subscription.Version)
+            {
+                Reset(subscription, PartitionSet.All);
+                subscription.Version = version;
+            }
+        }
+    }
+
+    /// <summary>Adds the partitions with unsaved state to a checkpoint that has fixed its watermark.</summary>
+    public void BeginCheckpoint()
+    {
+        Array.ForEach(all, static one => (one.SavedVersion, one.Backlog.HasUnsaved) = (one.Version, false));
+        Interlocked.MemoryBarrier();
+        foreach (SliceFeed slice in PartitionSet.All.Members.SelectMany(SlicesIn).Where(static slice => slice.IsUnsaved))
+        {
+            partitions.IsQueued[slice.Partition] = true;
+        }
+    }
+
+    /// <summary>Adds a partition's state to the batch that has its keys; its shard is locked.</summary>
+    public void Save(ushort partition, WriteBatch batch)
+    {
+        foreach (ChangeSubscription subscription in all)
+        {
+            foreach (SliceFeed slice in subscription.In(partition).Where(static slice => slice.IsUnsaved))
+            {
+                // Listed first, so that a failure halfway leaves it unsaved.
+                _saving.Add((slice, default));
+                _saving[^1] = (slice, slice.Save(subscription.Keys, batch, _scratch));
+            }
+        }
+    }
+
+    /// <summary>Adds the headers to the last batch of a checkpoint.</summary>
+    public void Seal(ReadOnlySpan<byte> state, WriteBatch batch)
+    {
+        foreach (ChangeSubscription subscription in all)
+        {
+            batch.Put(subscription.Keys.Header, HeaderOf(subscription.SavedVersion, state, batch.Watermark!.Value));
+        }
+    }
+
+    public void EndBatch(bool isStored)
+    {
+        _saving.ForEach(one => one.Slice.EndSave(isStored ? one.Saved : null));
+        _saving.Clear();
+        Array.ForEach(isStored ? [] : all, static one => one.Backlog.HasUnsaved = true);
+    }
+
+    private static void LoadStates(ChangeSubscription subscription, IStore store)
+    {
+        using IStoreScan states = store.ScanOnce(subscription.Keys.AllStates.From, subscription.Keys.AllStates.To);
+        while (states.MoveNext())
+        {
+            (int space, ushort partition) = DerivedKeys.SliceIn(states.Key);
+            subscription.SliceOf(space, partition).Load(states.Value);
+        }
+    }
+
+    private ReadOnlySpan<byte> HeaderOf(long version, ReadOnlySpan<byte> state, ulong watermark)
+    {
+        _scratch.Clear();
+        _scratch.WriteInt64(version);
+        _scratch.WriteUInt64(XxHash3.HashToUInt64(state, (long)watermark));
+        return _scratch.Written;
+    }
+
+    private IEnumerable<SliceFeed> SlicesIn(ushort partition) => all.SelectMany(subscription => subscription.In(partition));
+
+    /// <summary>Resets the slices that the subscriber knows, and those with keys that it has to know.</summary>
+    private void Reset(ChangeSubscription subscription, PartitionSet where)
+    {
+        foreach (ushort partition in where.Members)
+        {
+            IEnumerable<SliceFeed> withKeys = IsFollowed(partition) ? partitions.SlicesOf(partition).Select(one => subscription.SliceOf(one.Space, partition)) : [];
+            foreach (SliceFeed slice in subscription.In(partition).Where(static slice => !slice.IsBlank).Union(withKeys))
+            {
+                slice.Reset();
+            }
+        }
+    }
+}

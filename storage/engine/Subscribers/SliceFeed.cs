@@ -1,0 +1,347 @@
+using System.Collections.Concurrent;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Storage;
+
+namespace Marekvs.Storage.Engine.Subscribers;
+
+/// <summary>One subscriber's state for one slice: its derived rows, and the changes that they do not reflect yet.</summary>
+/// <remarks>Invariant: the rows are right for every key that is neither pending nor being delivered, unless a scan is due or running.
+/// <see cref="Save"/> writes all of that in the batch that has the slice's keys. The lock is a leaf lock.</remarks>
+internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition)
+{
+    private const int KeyOverheadBytes = 64;
+
+    private readonly Lock _lock = new();
+    private Dictionary<byte[], ChangeCauses>? _pending;
+    private Delivery? _delivery;
+    private TaskCompletionSource? _progress;
+    private DerivedRows _rows = DerivedRows.None;
+    private long _pendingBytes;
+    private long _noted;
+    private long _delivered;
+    private int _generation;
+    private bool _needsScan;
+    private bool _isQueued;
+    private bool _isUnsaved;
+    private bool _isBlank = true;
+
+    public int Space => space;
+
+    public ushort Partition => partition;
+
+    public bool IsUnsaved => Volatile.Read(ref _isUnsaved);
+
+    /// <summary>Whether the subscriber knows no key of the slice, and none is pending.</summary>
+    public bool IsBlank => Volatile.Read(ref _isBlank);
+
+    /// <summary>The number of changes so far.</summary>
+    public long Noted => Volatile.Read(ref _noted);
+
+    public static ReadOnlySpan<byte> NeedsScanState => [1];
+
+    private bool IsRebuilding => _needsScan || _delivery is { IsScan: true };
+
+    public void Note(byte[] storedName, ChangeCauses causes)
+    {
+        lock (_lock)
+        {
+            Add(storedName, causes);
+            if (backlog.PendingBytes > backlog.BytesMax)
+            {
+                Restart();
+            }
+
+            Announce();
+        }
+    }
+
+    /// <summary>Drops the rows, and has the slice scanned.</summary>
+    public void Reset()
+    {
+        lock (_lock)
+        {
+            Restart();
+            Announce();
+        }
+    }
+
+    /// <summary>Takes what is pending, after the slice has left the queue.</summary>
+    public Delivery BeginDelivery()
+    {
+        lock (_lock)
+        {
+            _delivery = new Delivery(_generation, _noted, _needsScan, _pending ?? [], _pendingBytes);
+            (_pending, _pendingBytes, _needsScan, _isQueued) = (null, 0, false, false);
+            return _delivery;
+        }
+    }
+
+    /// <summary>The rows, or null if the slice was reset since.</summary>
+    public DerivedRows? RowsOf(int generation)
+    {
+        lock (_lock)
+        {
+            return generation == _generation ? _rows : null;
+        }
+    }
+
+    /// <summary>Applies the writes of one batch.</summary>
+    /// <param name="generation">That of its delivery.</param>
+    /// <param name="before">The rows when the batch began.</param>
+    /// <param name="after">Those with its writes.</param>
+    /// <param name="writes">Its writes, for the case that a checkpoint has changed the rows meanwhile.</param>
+    public void Write(int generation, DerivedRows before, DerivedRows after, List<DerivedRow> writes)
+    {
+        lock (_lock)
+        {
+            if (generation == _generation && writes.Count > 0)
+            {
+                SetRows(ReferenceEquals(_rows, before) ? after : writes.Aggregate(_rows, static (rows, row) => rows.With(row)));
+                MarkUnsaved();
+            }
+        }
+    }
+
+    /// <param name="isEmpty">Whether it was a scan that found no key.</param>
+    /// <param name="failure">Null if the subscriber has processed everything.</param>
+    public void EndDelivery(bool isEmpty, QueryException? failure)
+    {
+        TaskCompletionSource? progress;
+        lock (_lock)
+        {
+            Delivery ended = _delivery!;
+            (_delivery, progress, _progress) = (null, _progress, null);
+            backlog.CountPending(-ended.Bytes);
+            if (ended.Generation != _generation)
+            {
+                failure = null;
+            }
+            else if (failure is null)
+            {
+                (_delivered, _isBlank) = (ended.Noted, isEmpty && _pending is null && _rows.Unsaved.IsEmpty && _rows.Stored != StoredRows.Current);
+                MarkUnsaved();
+            }
+            else
+            {
+                Repeat(ended);
+            }
+        }
+
+        _ = failure is null ? progress?.TrySetResult() : progress?.TrySetException(failure);
+    }
+
+    /// <summary>Looks whether the rows reflect the first so many changes.</summary>
+    /// <returns>Null if they do; otherwise the end of the next delivery.</returns>
+    public Task? Await(long noted, out int generation)
+    {
+        lock (_lock)
+        {
+            generation = _generation;
+            return _delivered >= noted && !IsRebuilding ? null : (_progress ??= new TaskCompletionSource(backlog.Continuations)).Task;
+        }
+    }
+
+    /// <summary>Takes over the state that <see cref="Save"/> has written.</summary>
+    public void Load(ReadOnlySpan<byte> state)
+    {
+        (_rows, _isBlank) = (_rows with { Stored = StoredRows.Current }, false);
+        var reader = new RecordReader(state);
+        if (reader.ReadByte() != 0)
+        {
+            Reset();
+        }
+
+        while (reader.Remaining > 0)
+        {
+            Note(reader.ReadBytes(reader.ReadLength()).ToArray(), ChangeCauses.Recovery);
+        }
+    }
+
+    /// <summary>Adds the rows and the pending changes to a checkpoint batch; the slice's shard is locked.</summary>
+    /// <returns>What to pass to <see cref="EndSave"/>.</returns>
+    public (int Generation, DerivedRows Rows) Save(DerivedKeys keys, WriteBatch batch, RecordWriter scratch)
+    {
+        (int Generation, DerivedRows Rows) saved;
+        lock (_lock)
+        {
+            SaveState(keys.State(space, partition), batch, scratch);
+            if (_rows is { Stored: StoredRows.None, Unsaved.IsEmpty: false })
+            {
+                _rows = _rows with { Stored = StoredRows.Current };
+            }
+
+            (saved, _isUnsaved) = ((_generation, _rows), false);
+        }
+
+        byte[] prefix = keys.RowPrefix(space, partition);
+        if (saved.Rows.Stored == StoredRows.Obsolete)
+        {
+            batch.DeleteRange(prefix, keys.RowPrefix(space, partition + 1));
+        }
+
+        foreach (DerivedRow row in saved.Rows.Unsaved)
+        {
+            scratch.Clear();
+            scratch.WriteBytes(prefix);
+            scratch.WriteBytes(row.Key);
+            if (row.Value is null)
+            {
+                batch.Delete(scratch.Written);
+            }
+            else
+            {
+                batch.Put(scratch.Written, row.Value);
+            }
+        }
+
+        return saved;
+    }
+
+    /// <param name="saved">The result of <see cref="Save"/>; null if the store does not have it.</param>
+    public void EndSave((int Generation, DerivedRows Rows)? saved)
+    {
+        lock (_lock)
+        {
+            if (saved is not var (generation, rows))
+            {
+                MarkUnsaved();
+            }
+            else if (generation == _generation)
+            {
+                SetRows(_rows.After(rows));
+            }
+        }
+    }
+
+    private void SaveState(byte[] key, WriteBatch batch, RecordWriter state)
+    {
+        if (_isBlank)
+        {
+            batch.Delete(key);
+            return;
+        }
+
+        if (IsRebuilding)
+        {
+            batch.Put(key, NeedsScanState);
+            return;
+        }
+
+        state.Clear();
+        state.WriteByte(0);
+        foreach ((byte[] name, _) in (_pending ?? []).Concat(_delivery?.Keys ?? []))
+        {
+            state.WriteLength(name.Length);
+            state.WriteBytes(name);
+        }
+
+        batch.Put(key, state.Written);
+    }
+
+    private void Add(byte[] storedName, ChangeCauses causes)
+    {
+        if (_needsScan)
+        {
+            return;
+        }
+
+        _pending ??= new Dictionary<byte[], ChangeCauses>(BytesComparer.Instance);
+        bool isNew = !_pending.TryGetValue(storedName, out ChangeCauses earlier);
+        _pending[storedName] = earlier | causes;
+        if (isNew)
+        {
+            _pendingBytes += KeyOverheadBytes + storedName.Length;
+            backlog.CountPending(KeyOverheadBytes + storedName.Length);
+        }
+    }
+
+    private void Restart()
+    {
+        backlog.CountPending(-_pendingBytes);
+        (_pending, _pendingBytes, _needsScan) = (null, 0, true);
+        _generation++;
+        SetRows(DerivedRows.None with { Stored = _rows.Stored == StoredRows.None ? StoredRows.None : StoredRows.Obsolete });
+    }
+
+    private void Repeat(Delivery failed)
+    {
+        if (failed.IsScan)
+        {
+            Restart();
+        }
+
+        foreach ((byte[] name, ChangeCauses causes) in failed.Keys)
+        {
+            Add(name, causes);
+        }
+
+        Announce();
+    }
+
+    private void Announce()
+    {
+        _noted++;
+        _isBlank = false;
+        MarkUnsaved();
+        if (!_isQueued)
+        {
+            _isQueued = true;
+            backlog.Ready.Enqueue(this);
+        }
+    }
+
+    private void MarkUnsaved()
+    {
+        if (!_isUnsaved)
+        {
+            Volatile.Write(ref _isUnsaved, true);
+            backlog.HasUnsaved = true;
+        }
+    }
+
+    private void SetRows(DerivedRows rows)
+    {
+        backlog.CountRows(rows.Bytes - _rows.Bytes);
+        _rows = rows;
+    }
+}
+
+/// <summary>The changes of a slice that its subscriber is processing.</summary>
+/// <param name="Generation">A reset ends it.</param>
+/// <param name="Noted">It covers so many changes.</param>
+/// <param name="IsScan">Whether it lists all keys.</param>
+/// <param name="Keys">Otherwise, the stored names of the changed keys.</param>
+/// <param name="Bytes">Their memory.</param>
+internal sealed record Delivery(int Generation, long Noted, bool IsScan, Dictionary<byte[], ChangeCauses> Keys, long Bytes);
+
+/// <summary>What the slices of one subscriber share.</summary>
+/// <param name="runsInline">Whether waiting queries continue on the thread that ends a delivery, as in a simulation.</param>
+internal sealed class FeedBacklog(bool runsInline)
+{
+    private long _pendingBytes;
+    private long _rowBytes;
+
+    /// <summary>The slices with something to deliver.</summary>
+    public ConcurrentQueue<SliceFeed> Ready { get; } = new();
+
+    public TaskCreationOptions Continuations => runsInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously;
+
+    /// <summary>The limit of <see cref="PendingBytes"/>, and that of <see cref="RowBytes"/>.</summary>
+    public long BytesMax { get; set; }
+
+    public long PendingBytes => Volatile.Read(ref _pendingBytes);
+
+    public long RowBytes => Volatile.Read(ref _rowBytes);
+
+    public bool HasUnsaved
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    public void CountPending(long bytes) => Interlocked.Add(ref _pendingBytes, bytes);
+
+    public void CountRows(long bytes) => Interlocked.Add(ref _rowBytes, bytes);
+}
