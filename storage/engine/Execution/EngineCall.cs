@@ -774,8 +774,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         if (!IsAlone)
         {
-            return !_runsCommands && _effects.IsEmpty && !Flushes.HasAny && Seen(source) is { } renamed && _presence.IsHeld(renamed.Partition) &&
-                ClusterRename.TryRun(this, _data, _deltas, renamed, destination);
+            return !_runsCommands && _effects.IsEmpty && !Flushes.HasAny && Seen(source) is { } renamed && TryRenameInCluster(renamed, destination);
         }
 
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
@@ -979,7 +978,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     /// <summary>See <see cref="KeyWatch.Digest"/>.</summary>
     public ulong DigestOf(Key key) => Seen(key) is { } entry ? DigestOf(entry) : 0;
 
-    public ulong DigestOf(KeyEntry entry)
+    private ulong DigestOf(KeyEntry entry)
     {
         if (entry.Elements is { } elements && Keys.Blocks.BlockOf(entry) != 0)
         {
@@ -1090,6 +1089,38 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     /// <summary>The key's entry, or null when the table has none.</summary>
     public static KeyEntry? Find(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
+
+    /// <summary>Writes and applies a <see cref="ClusterRename"/>, as the only write of the call.</summary>
+    private bool TryRenameInCluster(KeyEntry source, Key destination)
+    {
+        byte[] name = StoredNameOf(destination);
+        if (!_presence.IsHeld(source.Partition) || !ClusterRename.CanMove(_data, source, name))
+        {
+            return false;
+        }
+
+        KeyEntry? replaced = Find(destination);
+        Needs.Obstacle ??= _data.RangeSweeps.Find(name);
+        if (Needs.IsEmpty &&
+            !(ClusterRename.CanReplace(replaced) && _deltas.IsTidy(source) && ClusterRename.AreReady(_data, source.Partition, source.Name, name)))
+        {
+            return false;
+        }
+
+        if (Needs.IsEmpty && !_data.Moves.TryAddReplicated(source.Partition, isOfPeer: false))
+        {
+            Needs.Obstacle = _data.Moves;
+        }
+
+        if (Needs.IsEmpty)
+        {
+            ulong digest = replaced is null ? 0 : DigestOf(replaced);
+            KeyEntry to = Keys.ForWrite(destination);
+            ClusterRename.Apply(_data, _effects, _deltas.Rename(source, to, digest), source, to);
+        }
+
+        return true;
+    }
 
     /// <summary>The key's entry when a reader sees the key. The call waits until its trimmed ranges are swept.</summary>
     private KeyEntry? Seen(Key key)
