@@ -77,6 +77,10 @@ public static class Limits
     /// </summary>
     public const int PushBytesMax = 256 * 1024 * 1024;
 
+    /// <summary>Output is gathered, streamed and sent in parts of at most this size. A larger reply is counted before it is allocated.
+    /// </summary>
+    public const int ReplyPartBytes = 64 * 1024;
+
     /// <summary>Reply bytes that may wait for one client while its next commands run, where its class has no higher
     /// bound; beyond, its commands wait until it reads.</summary>
     public const int ReplyBytesAheadMax = 32 * 1024 * 1024;
@@ -91,10 +95,11 @@ public static class Limits
     /// <summary>The use of so many cold keys is remembered, however small <c>memory.max</c> is.</summary>
     public const int LedgerColdRowsMin = 4096;
 
-    /// <summary>The share of the heap that unread output of all clients may take while <c>maxmemory-clients</c> is 0.</summary>
+    /// <summary>The share of the heap that the buffers of clients that do not read may take together.</summary>
     public const int UnreadOutputPercent = 25;
 
-    /// <summary>Replies count as unread output once their client has read nothing for this long.</summary>
+    /// <summary>All buffers of a client count towards eviction once it has been stalled for this long; sooner if others compete for
+    /// the memory.</summary>
     public const int UnreadReplySeconds = 10;
 
     /// <summary>The lowest effective <c>maxmemory-clients</c>, so that a client can still correct the setting.</summary>

@@ -27,6 +27,11 @@ public sealed class RecordWriter
     /// <summary>Asked before the buffer grows much; nobody is when it is not given.</summary>
     public HeapRoom? Room { get; set; }
 
+    /// <inheritdoc cref="Resp.RespWriter.Reserving"/>
+    internal Action<long>? Reserving { get; set; }
+
+    internal int Capacity => _buffer.Length;
+
     /// <summary>Bytes written so far.</summary>
     public int Length { get; private set; }
 
@@ -176,6 +181,11 @@ public sealed class RecordWriter
         // A large buffer grows by less, and what ends a large value fits behind it.
         long grown = _buffer.Length < HalvesFrom ? 2L * _buffer.Length : _buffer.Length + (_buffer.Length / 2L);
         int size = (int)Math.Min(Math.Max(needed + (needed / 64), grown), Array.MaxLength);
+        if (size > Limits.ReplyPartBytes)
+        {
+            Reserving?.Invoke(size);
+        }
+
         if (Room is null || size < HeapRoom.AskFrom)
         {
             Array.Resize(ref _buffer, size);

@@ -25,6 +25,17 @@ public sealed class RespWriter
     /// <summary>Bytes not yet taken; also a mark for <see cref="RollBackTo"/>.</summary>
     public int Length => _out.Length;
 
+    /// <summary>The size of the buffer.</summary>
+    public int Capacity => _out.Capacity;
+
+    /// <summary>Called with the new size before the buffer grows beyond <see cref="Limits.ReplyPartBytes"/>. It refuses by throwing
+    /// <see cref="InsufficientMemoryException"/>. It is for the owner of the writer; handlers must not set it.</summary>
+    public Action<long>? Reserving
+    {
+        get => _out.Reserving;
+        set => _out.Reserving = value;
+    }
+
     /// <summary>The bytes not yet taken.</summary>
     public ReadOnlySpan<byte> Written => _out.Written;
 

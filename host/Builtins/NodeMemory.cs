@@ -9,6 +9,11 @@ namespace Marekvs.Host.Builtins;
 /// <summary>Applies the <see cref="MemoryBudget"/> to the store and the garbage collector.</summary>
 internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
 {
+    /// <summary>How far the runtime's hard limit lies above the heap's budget. The budget counts objects, but the hard limit counts
+    /// committed regions, including free ones and those that a collection needs. At that limit any allocation can fail, and
+    /// a failure in the runtime's own threads ends the process. The governor keeps the resident set down.</summary>
+    private const long HardLimitSlackBytes = 32 * 1024 * 1024;
+
     private readonly Lock _lock = new();
     private IStore? _store;
 
@@ -70,8 +75,8 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
     {
         if (bytes > 0 && bytes < HeapRoom.OfProcess.Capacity)
         {
+            AppContext.SetData("GCHeapHardLimit", (ulong)Math.Min(bytes + HardLimitSlackBytes, HeapRoom.OfProcess.Capacity));
             HeapRoom.OfProcess.Capacity = bytes;
-            AppContext.SetData("GCHeapHardLimit", (ulong)bytes);
             try
             {
                 GC.RefreshMemoryLimit();

@@ -109,7 +109,7 @@ internal sealed class Dispatcher
         (_clients.Pause.Holds(entry.Spec) && !(session.IsReplica && entry.Spec.Name == "REPLCONF")) ||
         _transactions.IsHeld(session, entry);
 
-    /// <summary>Runs a command that was held by a pause.</summary>
+    /// <summary>Runs a command that was held by a pause, or deferred.</summary>
     /// <param name="session">Who sent it.</param>
     /// <param name="args">The command.</param>
     public Step Release(Session session, CommandArgs args) => Start(session, session.LastCommand!, args, behind: default);
@@ -268,9 +268,7 @@ internal sealed class Dispatcher
             }
 
             session.Ticket.CanForward = Router is not null && session.Routing.CanForward;
-            ExecuteOutcome outcome = session.Transaction.IsRunning
-                ? keyspace.Execute(session.Transaction.Commands, session, writer, session.Ticket)
-                : keyspace.Execute(entry.Spec, args, session, writer, session.Ticket);
+            ExecuteOutcome outcome = Execute(keyspace, session, entry, args);
             if (outcome == ExecuteOutcome.Parked)
             {
                 session.Tally.Pause(_time.GetTimestamp());
@@ -304,6 +302,12 @@ internal sealed class Dispatcher
         {
             OnStorageFailure(session, entry, mark, failure);
         }
+        catch (OutOfMemoryException) when (session.IsDeferred)
+        {
+            writer.RollBackTo(mark);
+            session.Routing.End();
+            return Step.Deferred;
+        }
         catch (OutOfMemoryException)
         {
             // The call is taken back as a whole, and what it took is garbage: the others go on.
@@ -318,6 +322,21 @@ internal sealed class Dispatcher
 #pragma warning restore CA1031
 
         return Conclude(session, entry, args, mark);
+    }
+
+    private static ExecuteOutcome Execute(Keyspace keyspace, Session session, CommandEntry entry, CommandArgs args)
+    {
+        (session.IsExecuting, session.IsDeferred) = (true, false);
+        try
+        {
+            return session.Transaction.IsRunning
+                ? keyspace.Execute(session.Transaction.Commands, session, session.Writer, session.Ticket)
+                : keyspace.Execute(entry.Spec, args, session, session.Writer, session.Ticket);
+        }
+        finally
+        {
+            session.IsExecuting = false;
+        }
     }
 
     /// <summary>A command has its reply.</summary>

@@ -15,6 +15,9 @@ internal enum Step
     /// <summary>CLIENT PAUSE holds the command: dispatch it again when the pause is over.</summary>
     Held,
 
+    /// <summary>There is no memory for the reply of a read: dispatch it again when it has its turn.</summary>
+    Deferred,
+
     /// <summary>Replies have piled up, or one comes later: send them, then go on.</summary>
     Send,
 

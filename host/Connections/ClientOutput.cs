@@ -1,5 +1,8 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
+using System.Numerics;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Host.Connections;
@@ -15,11 +18,11 @@ namespace Marekvs.Host.Connections;
 /// <param name="pipe">The way to it.</param>
 internal sealed class ClientOutput(Session session, PipeWriter pipe)
 {
-    /// <summary>The most that is handed to the connection at once.</summary>
-    public const int PartBytes = 64 * 1024;
-
     // So many parts are sent in a row before others get the thread.
     private const int PartsInTurn = 16;
+
+    // The record buffers and the received input of a TLS connection whose socket is full.
+    private const int TlsBytes = 3 * Limits.ReplyPartBytes;
 
     private readonly Lock _lock = new();
     private readonly Queue<Part> _parts = new();
@@ -64,7 +67,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     public bool Send(ReadOnlySpan<byte> bytes, RespWriter? writer = null)
     {
         int parts = 0;
-        long before = WaitingBytes;
+        long before = session.Buffers.QueuedBytes;
         try
         {
             while (bytes.Length > 0 && !_isBroken)
@@ -89,7 +92,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         {
             // Cleared first, or the same bytes would count twice.
             writer?.Clear();
-            session.Clients.Memory.NoteGrowth(before, WaitingBytes);
+            session.Clients.Memory.NoteGrowth(before, session.Buffers.QueuedBytes);
         }
 
         return IsOpen;
@@ -103,6 +106,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
             _isBroken = true;
             _parts.Clear();
             _last = null;
+            session.Buffers.SetQueued(0);
         }
     }
 
@@ -127,7 +131,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
     private ReadOnlySpan<byte> SendPart(ReadOnlySpan<byte> bytes, bool mayGoOn)
     {
-        int count = Math.Min(bytes.Length, PartBytes);
+        int count = Math.Min(bytes.Length, Limits.ReplyPartBytes);
         pipe.Write(bytes[..count]);
         CountSent(count);
         ValueTask<FlushResult> flush = pipe.FlushAsync();
@@ -140,9 +144,14 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         }
         else
         {
-            TakenAt = session.Clients.Time.GetTimestamp();
-            Count(_partBytes = count);
-            _isSending = true;
+            lock (_lock)
+            {
+                TakenAt = session.Clients.Time.GetTimestamp();
+                Count(_partBytes = count);
+                Hold(HeldByConnection(count));
+                _isSending = true;
+            }
+
             _sending = SendOnAsync(flush, mayGoOn ? 1 : PartsInTurn);
         }
 
@@ -160,10 +169,9 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
             _pushBytes += writer is null ? bytes.Length : 0;
             Count(bytes.Length);
-            if (writer is not null && bytes.Length > PartBytes)
+            if (writer is not null && bytes.Length > Limits.ReplyPartBytes)
             {
-                _last = new Part(writer.Detach()[^bytes.Length..]);
-                _parts.Enqueue(_last);
+                Enqueue(new Part(writer.Capacity, writer.Detach()[^bytes.Length..]));
                 return true;
             }
 
@@ -171,8 +179,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
             {
                 if (_last is not { Room: > 0 })
                 {
-                    _last = new Part((int)Math.Min(PartBytes, _waitingBytes));
-                    _parts.Enqueue(_last);
+                    Enqueue(new Part((int)Math.Min(Limits.ReplyPartBytes, _waitingBytes)));
                 }
 
                 bytes = bytes[_last.Add(bytes)..];
@@ -180,6 +187,13 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
             return true;
         }
+    }
+
+    [MemberNotNull(nameof(_last))]
+    private void Enqueue(Part part)
+    {
+        _parts.Enqueue(_last = part);
+        Hold(part.Capacity);
     }
 
     /// <summary>Sends what waits, whenever the client has taken what came before.</summary>
@@ -240,12 +254,14 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
             Count(-_partBytes);
             if (!_parts.TryPeek(out Part? first))
             {
+                session.Buffers.SetQueued(0);
                 _isSending = false;
                 TellTaken();
                 return false;
             }
 
-            bytes = first.Take(PartBytes);
+            bytes = first.Take(Limits.ReplyPartBytes);
+            Hold(HeldByConnection(bytes.Length) - HeldByConnection(_partBytes) - (first.IsTaken ? first.Capacity : 0));
             _partBytes = bytes.Length;
             if (first.IsTaken)
             {
@@ -287,8 +303,12 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     {
         Volatile.Write(ref _waitingBytes, _waitingBytes + bytes);
         Volatile.Write(ref _pushBytes, Math.Min(_pushBytes, _waitingBytes));
-        session.Clients.Memory.CountBacklog(bytes);
     }
+
+    private void Hold(long bytes) => session.Buffers.SetQueued(session.Buffers.QueuedBytes + bytes);
+
+    /// <summary>The memory that the connection needs for a part that the client has not taken.</summary>
+    private int HeldByConnection(int partBytes) => session.IsEncrypted ? TlsBytes : (int)BitOperations.RoundUpToPowerOf2((uint)partBytes);
 
     /// <summary>Bytes that wait together: a rented buffer that is filled up, or one taken over as it is.</summary>
     private sealed class Part
@@ -298,9 +318,16 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         private int _filled;
         private int _taken;
 
-        public Part(int length) => _bytes = _rented = ArrayPool<byte>.Shared.Rent(length);
+        public Part(int length)
+        {
+            _bytes = _rented = ArrayPool<byte>.Shared.Rent(length);
+            Capacity = _rented.Length;
+        }
 
-        public Part(ReadOnlyMemory<byte> whole) => (_bytes, _filled) = (whole, whole.Length);
+        public Part(int capacity, ReadOnlyMemory<byte> whole) => (Capacity, _bytes, _filled) = (capacity, whole, whole.Length);
+
+        /// <summary>The size of its buffer, which is freed only when all of it has been taken.</summary>
+        public int Capacity { get; }
 
         public int Room => _rented is null ? 0 : _rented.Length - _filled;
 

@@ -212,7 +212,7 @@ internal sealed class ClientRegistry : IDisposable
     {
         ArgumentNullException.ThrowIfNull(session);
         bool isStranger = !session.IsAuthenticated && Users.NeedsPassword;
-        if (isStranger || Memory.IsBacklogFull)
+        if (isStranger || Memory.Budget.IsBacklogFull)
         {
             return 0;
         }
@@ -230,7 +230,7 @@ internal sealed class ClientRegistry : IDisposable
     {
         long hard = LimitOf(session).HardBytes;
         long bytes = session.OutputBytes + replyBytes;
-        if (hard == 0 || bytes <= Math.Max(hard, replyBytes > 0 ? 2 * ClientOutput.PartBytes : 0))
+        if (hard == 0 || bytes <= Math.Max(hard, replyBytes > 0 ? 2 * Limits.ReplyPartBytes : 0))
         {
             return true;
         }
@@ -296,7 +296,7 @@ internal sealed class ClientRegistry : IDisposable
             }
         }
 
-        Memory.Enforce();
+        Memory.Sweep();
     }
 
     private void CheckOutput(Session session, long now)

@@ -20,6 +20,9 @@ namespace Marekvs.Host.Connections;
 /// </summary>
 internal sealed class ConnectionLoop
 {
+    /// <summary>So much is always received behind a blocked command, so that a client that leaves is noticed.</summary>
+    private const int QueuedBytesFree = 4096;
+
     /// <summary>How often a client that is kept from sending looks whether there is room again.</summary>
     private static readonly TimeSpan ReadAheadRetry = TimeSpan.FromSeconds(1);
 
@@ -29,7 +32,7 @@ internal sealed class ConnectionLoop
     private readonly PipeReader _pipe;
     private readonly ClientOutput _output;
     private readonly ReceivedInput _input = new();
-    private readonly RespReader _reader = new();
+    private readonly RespReader _reader;
     private readonly Turn _turn;
     private long _syncedPosition;
     private int _foreseen;
@@ -38,7 +41,7 @@ internal sealed class ConnectionLoop
     // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
     private bool _hasGlanced;
 
-    // Next: none. Parked, Away or Held: the reader's last command has not ended.
+    // Next: none. Parked, Away, Held or Deferred: the reader's last command has not ended.
     private Step _unfinished = Step.Next;
 
     /// <summary>Creates the loop of a session.</summary>
@@ -55,6 +58,7 @@ internal sealed class ConnectionLoop
         _statistics = session.Clients.Statistics;
         _pipe = connection.Transport.Input;
         _output = session.Output;
+        _reader = new RespReader { MayGrow = () => session.Clients.Memory.Budget.HasRoomForRequest };
         _turn = new Turn(session.Clients.Time);
         (_pipe as SocketReader)?.LimitSegments(() => session.Clients.Memory.PartBytes);
         session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
@@ -99,6 +103,7 @@ internal sealed class ConnectionLoop
                     }
 
                     next = await _turn.Watch(SendAsync()) && !_input.HasEnded && !_session.IsClosing ? Step.Next : Step.Close;
+                    _session.Buffers.RoundTrips += _reader.IsInCommand ? 0 : 1;
                 }
             }
             while (next == Step.Next);
@@ -124,7 +129,7 @@ internal sealed class ConnectionLoop
             _session.EndWait();
             _session.Ticket.EndStream();
             _session.Transaction.End();
-            _session.Clients.Memory.CountStalledInput(_session, 0);
+            _session.Buffers.Close();
             _reader.Close();
         }
 
@@ -140,12 +145,13 @@ internal sealed class ConnectionLoop
     {
         _input.Take(read);
         _session.Ticket.ForgetGlances();
+        _session.Buffers.IsInputStuck = false;
         _foreseen = 0;
         long held = _input.Length;
         _session.Traffic.CountRead(held);
         int before = _session.QueryBytes;
         _session.QueryBytes = (int)Math.Min(held + _reader.HeldBytes, int.MaxValue);
-        if (_session.QueryBytes > ClientOutput.PartBytes)
+        if (_session.QueryBytes > Limits.ReplyPartBytes)
         {
             _session.Clients.Memory.NoteGrowth(before, _session.QueryBytes);
         }
@@ -257,7 +263,7 @@ internal sealed class ConnectionLoop
             step = RunSegment(_input.Segment.Span);
         }
 
-        if (step is Step.Parked or Step.Away or Step.Held)
+        if (step is Step.Parked or Step.Away or Step.Held or Step.Deferred)
         {
             _unfinished = step;
         }
@@ -348,6 +354,7 @@ internal sealed class ConnectionLoop
             WaitForNodeAsync(),
         Step.Away => WaitWatchingAsync(SessionWait.Keys),
         Step.Held => WaitWatchingAsync(SessionWait.Pause),
+        Step.Deferred => WaitForMemoryAsync(),
         _ => ValueTask.FromResult(true),
     };
 
@@ -382,11 +389,27 @@ internal sealed class ConnectionLoop
         return !_session.IsKilled;
     }
 
+    /// <summary>Waits until other clients have read their replies or have been evicted. Nothing is received meanwhile.</summary>
+    private async ValueTask<bool> WaitForMemoryAsync()
+    {
+        _session.BeginWait(SessionWait.Memory);
+        Task turn = _session.Clients.Memory.Budget.WaitForTurn(_session.Buffers);
+        if (!_session.IsKilled && !_session.IsClosing)
+        {
+            await turn;
+        }
+
+        _session.EndWait();
+        _session.Tally.Start(_session.Clients.Time.GetTimestamp());
+        return !_session.IsKilled && !_session.IsClosing;
+    }
+
     /// <summary>Waits for keys or for the end of a pause, while the socket is read so that a client that leaves is
     /// noticed and pushes go out.</summary>
     private async ValueTask<bool> WaitWatchingAsync(SessionWait wait)
     {
         _session.BeginWait(wait);
+        Task? woken = null;
         Task? ready = wait != SessionWait.Keys ? null
             : _session.Routing.Pending is { } call ? call.Reply
             : _session.Ticket.WhenReady().AsTask();
@@ -399,12 +422,18 @@ internal sealed class ConnectionLoop
 
         while (true)
         {
-            if (await ReadOnAsync())
+            if (woken is not null)
+            {
+                await Task.WhenAny(woken, Task.Delay(ReadAheadRetry, _session.Clients.Time));
+            }
+            else if (await ReadOnAsync())
             {
                 await Task.Yield();
                 _turn.Renew();
             }
 
+            // Before the reasons for a wake are checked, so that none is missed.
+            woken = _input.Length > QueuedBytesFree && !_session.Clients.Memory.MayReadAhead(_session) ? _session.WhenWoken() : null;
             if (_input.HasEnded || _session.IsClosing || IsTooMuch(_input.Length) || !await SendAsync())
             {
                 return false;
@@ -475,12 +504,14 @@ internal sealed class ConnectionLoop
     {
         if (_session.TakeLateReply() is { } late)
         {
+            CountBuffers();
             byte[] reply = await late;
             _session.Writer.Raw(reply);
         }
 
         if (_session.Writer.Length == 0 && _session.Pushes.Bytes == 0)
         {
+            CountBuffers();
             return !_session.IsKilled;
         }
 
@@ -509,6 +540,7 @@ internal sealed class ConnectionLoop
     private async ValueTask<bool> TrySyncAsync(Keyspace keyspace)
     {
         long position = _session.Ticket.JournalPosition;
+        CountBuffers();
         try
         {
             await keyspace.WhenSynced(position);
@@ -527,15 +559,10 @@ internal sealed class ConnectionLoop
     {
         RespWriter writer = _session.Writer;
         int length = writer.Length;
-        bool isTaken = (length <= ClientOutput.PartBytes || _session.Clients.KeepsHardLimit(_session, length)) &&
+        bool isTaken = (length <= Limits.ReplyPartBytes || _session.Clients.KeepsHardLimit(_session, length)) &&
             _output.Send(writer.Written, writer);
         writer.Clear();
-        if (length > ClientMemory.StepBytes && Math.Min(length, Limits.ScratchBytesKept) > _session.Clients.Memory.IdleBufferBytesMax)
-        {
-            writer.Reset(ClientMemory.StepBytes);
-            _session.Clients.Memory.Room.Pace(length);
-        }
-
+        CountBuffers();
         return isTaken && KeepsHardLimit();
     }
 
@@ -581,7 +608,7 @@ internal sealed class ConnectionLoop
         taken.GetAwaiter().UnsafeOnCompleted(_session.Wake);
         while (!taken.IsCompleted)
         {
-            memory.CountStalledInput(_session, _input.Length + Limits.ConnectionBytes);
+            CountBuffers();
             _session.IsHeldBack = !_input.HasEnded &&
                 !(_isTrusted && _input.Length < Limits.CommandBytesAheadMax && memory.MayReadAhead(_session) && HasRoomFor(_input.Length));
             if (_session.IsHeldBack || _input.HasEnded)
@@ -596,8 +623,40 @@ internal sealed class ConnectionLoop
         }
 
         _session.IsHeldBack = false;
-        memory.CountStalledInput(_session, 0);
         return !_session.IsKilled;
+    }
+
+    /// <summary>Reports what the connection holds, and releases a reply buffer that it may not keep. This precedes every wait, so only
+    /// connections that have a thread hold more than the budget knows.</summary>
+    private void CountBuffers()
+    {
+        (RespWriter writer, BufferAccount account, ClientMemory memory) = (_session.Writer, _session.Buffers, _session.Clients.Memory);
+        long before = account.Bytes;
+
+        // A command that was rolled back may have left a large buffer with nothing in it.
+        int grown = writer.Capacity - Session.WriterBytesMin;
+        if (account.TryKeep(grown))
+        {
+            grown = 0;
+        }
+        else if (writer.Length == 0)
+        {
+            writer.Reset(Session.WriterBytesMin);
+            memory.Room.Pace(grown);
+            grown = 0;
+        }
+
+        account.SetReply(grown + _session.Ticket.StreamBytes);
+        account.SetInput(_input.Length + _reader.BufferBytes);
+        account.IsInputStuck = _reader.IsInCommand || (_session.Wait == SessionWait.Keys && _input.Length > QueuedBytesFree);
+        account.HasReclaimed &= _unfinished != Step.Next;
+        memory.NoteGrowth(before, account.Bytes);
+
+        // A deferred read keeps its turn while its data is loaded.
+        if (_unfinished != Step.Parked)
+        {
+            memory.Budget.EndTurn(account);
+        }
     }
 
     private void CountInput(long bytes)

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Marekvs.Abstractions;
 
 namespace Marekvs.Host.Connections;
 
@@ -102,14 +103,14 @@ internal sealed class PushQueue
     {
         while (!bytes.IsEmpty)
         {
-            if (_filling is [] or [.., { Count: ClientOutput.PartBytes }])
+            if (_filling is [] or [.., { Count: Limits.ReplyPartBytes }])
             {
-                _filling.Add(new(ArrayPool<byte>.Shared.Rent(_filling.Count == 0 ? ChunkBytesMin : ClientOutput.PartBytes), 0, 0));
+                _filling.Add(new(ArrayPool<byte>.Shared.Rent(_filling.Count == 0 ? ChunkBytesMin : Limits.ReplyPartBytes), 0, 0));
             }
 
             ArraySegment<byte> last = _filling[^1];
             byte[] chunk = last.Array!;
-            int count = Math.Min(bytes.Length, ClientOutput.PartBytes - last.Count);
+            int count = Math.Min(bytes.Length, Limits.ReplyPartBytes - last.Count);
             if (last.Count + count > chunk.Length)
             {
                 chunk = ArrayPool<byte>.Shared.Rent(last.Count + count);

@@ -22,6 +22,9 @@ namespace Marekvs.Host.Connections;
 /// </summary>
 internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkItem
 {
+    /// <summary>The reply buffer of a new connection.</summary>
+    public const int WriterBytesMin = 4096;
+
     private const int SetByOthers = (int)(SessionFlags.Restricted | SessionFlags.Killed);
 
     private readonly ConnectionContext _connection;
@@ -30,6 +33,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     private int _wait;
     private int _wakeQueued;
     private volatile TaskCompletionSource? _replica;
+    private volatile TaskCompletionSource? _woken;
     private volatile bool _isKilled;
     private volatile bool _isAborted;
     private bool _isEvicted;
@@ -48,6 +52,8 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
         Guard = new CallGuard(Ticket);
         Routing = new ClientRouting(this);
         Clients = clients;
+        Buffers = new BufferAccount(clients.Memory.Budget);
+        Writer.Reserving = Ticket.Reserving = ReserveReply;
         Output = new ClientOutput(this, connection.Transport.Output);
         Tally = new CommandTally(clients.CallTimes);
         CreatedAt = clients.Time.GetTimestamp();
@@ -170,7 +176,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     public ClientTraffic Traffic { get; } = new();
 
     /// <summary>Replies not yet sent.</summary>
-    public RespWriter Writer { get; } = new();
+    public RespWriter Writer { get; } = new(WriterBytesMin);
 
     /// <summary>What the keyspace keeps of the running call.</summary>
     public CallTicket Ticket { get; } = new();
@@ -196,8 +202,14 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     /// <summary>Bytes received that have not been run.</summary>
     public int QueryBytes { get; set; }
 
-    /// <summary>The memory of its input while its commands wait for it to read; else 0.</summary>
-    public long StalledInputBytes { get; set; }
+    /// <summary>The memory of its input and output.</summary>
+    public BufferAccount Buffers { get; }
+
+    /// <summary>Whether <see cref="LastCommand"/> is being executed. The dispatcher sets it.</summary>
+    public bool IsExecuting { get; set; }
+
+    /// <summary>Whether that execution was aborted to wait for memory for its reply.</summary>
+    public bool IsDeferred { get; set; }
 
     /// <summary>Sends replies and pushes; only its own loop does.</summary>
     public ClientOutput Output { get; }
@@ -331,6 +343,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     public void CloseWhenIdle()
     {
         _isClosing = true;
+        Clients.Memory.Budget.CancelWait(Buffers);
         Wake();
     }
 
@@ -369,7 +382,26 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
         Interlocked.Or(ref _flags, (int)SessionFlags.Killed);
         Ticket.Revoke();
         Pushes.Close();
+        Clients.Memory.Budget.CancelWait(Buffers);
         Wake();
+    }
+
+    /// <summary>Aborts a command whose reply does not fit into the budget. A plain read is run again later; any other gets an error.
+    /// A reply from elsewhere, whose command has had its effect, counts only once it is sent.</summary>
+    private void ReserveReply(long bytes)
+    {
+        if (!IsExecuting || Ticket.IsSliced)
+        {
+            return;
+        }
+
+        const CommandFlags Decisive = CommandFlags.ReadOnly | CommandFlags.Blocking | CommandFlags.RunsCommands;
+        bool canWait = (LastCommand!.Spec.Flags & Decisive) == CommandFlags.ReadOnly && !InTransaction && !Routing.IsInBatch;
+        if (!Clients.Memory.Budget.TryReserve(Buffers, bytes, canWait))
+        {
+            IsDeferred = canWait;
+            throw new InsufficientMemoryException("The buffers of other clients leave no room for the reply.");
+        }
     }
 
     /// <inheritdoc/>
@@ -447,6 +479,9 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
         }
     }
 
+    /// <summary>Completes at the next <see cref="Wake"/>, for a loop that is not reading.</summary>
+    public Task WhenWoken() => (_woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+
     /// <summary>Begins a wait.</summary>
     /// <param name="wait">For what.</param>
     public void BeginWait(SessionWait wait) => Interlocked.Exchange(ref _wait, (int)wait);
@@ -497,6 +532,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
         }
 
         _connection.Transport.Input.CancelPendingRead();
+        _woken?.TrySetResult();
     }
 
     /// <summary>Whether an address is this machine's own.</summary>
@@ -534,6 +570,9 @@ internal enum SessionWait
 
     /// <summary>The end of CLIENT PAUSE.</summary>
     Pause,
+
+    /// <summary>Memory for its reply.</summary>
+    Memory,
 
     /// <summary>It waited for keys, and CLIENT UNBLOCK asked for an error.</summary>
     Unblocked,

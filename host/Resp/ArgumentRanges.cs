@@ -1,3 +1,4 @@
+using System.Buffers;
 using Marekvs.Abstractions.Commands;
 
 namespace Marekvs.Host.Resp;
@@ -6,15 +7,23 @@ namespace Marekvs.Host.Resp;
 internal sealed class ArgumentRanges
 {
     private const int First = 16;
-    private const int Kept = 4096;
 
-    private ArgumentRange[] _items = new ArgumentRange[First];
+    // A longer array is not worth keeping for the next command.
+    private const int RentedMax = 4096;
+
+    private readonly ArgumentRange[] _first = new ArgumentRange[First];
+    private ArgumentRange[] _items;
+
+    public ArgumentRanges() => _items = _first;
 
     /// <summary>How many ranges there are.</summary>
     public int Count { get; private set; }
 
     /// <summary>Ranges that fit without growing.</summary>
     public int Capacity => _items.Length;
+
+    /// <summary>The capacity that <see cref="Clear"/> gives back.</summary>
+    public int GrownCapacity => _items == _first ? 0 : _items.Length;
 
     /// <summary>The ranges.</summary>
     public Span<ArgumentRange> Items => _items.AsSpan(0, Count);
@@ -33,7 +42,7 @@ internal sealed class ArgumentRanges
     }
 
     /// <summary>Doubles the capacity.</summary>
-    public void Grow() => Array.Resize(ref _items, _items.Length * 2);
+    public void Grow() => Resize(_items.Length * 2);
 
     /// <summary>Makes the list this long.</summary>
     /// <param name="count">How long.</param>
@@ -42,20 +51,37 @@ internal sealed class ArgumentRanges
     {
         if (count > _items.Length)
         {
-            _items = new ArgumentRange[Math.Max(count, _items.Length * 2)];
+            Resize(Math.Max(count, _items.Length * 2));
         }
 
         Count = count;
         return _items.AsSpan(0, count);
     }
 
-    /// <summary>Empties the list; what one huge command made of it is given back.</summary>
+    /// <summary>Empties the list, and gives back what it has grown by: an idle connection keeps nothing of its longest command.</summary>
     public void Clear()
     {
         Count = 0;
-        if (_items.Length > Kept)
+        if (_items != _first)
         {
-            _items = new ArgumentRange[First];
+            Replace(_first);
         }
+    }
+
+    private void Resize(int capacity)
+    {
+        ArgumentRange[] larger = capacity > RentedMax ? new ArgumentRange[capacity] : ArrayPool<ArgumentRange>.Shared.Rent(capacity);
+        Items.CopyTo(larger);
+        Replace(larger);
+    }
+
+    private void Replace(ArgumentRange[] items)
+    {
+        if (GrownCapacity is > 0 and <= RentedMax)
+        {
+            ArrayPool<ArgumentRange>.Shared.Return(_items);
+        }
+
+        _items = items;
     }
 }

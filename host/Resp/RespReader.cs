@@ -20,13 +20,16 @@ internal sealed class RespReader
     // The shortest argument, "$0\r\n\r\n".
     private const int ArgumentBytesMin = 6;
     private const int RangeBytes = 8;
-    private const int RentedMin = 4096;
+    private const int RentedMin = 512;
 
     // Room for the length line that follows an argument.
     private const int LengthLineBytes = 16;
 
     // A smaller buffer is granted whatever the state of the heap.
     private const int CheckedMin = 64 * 1024;
+
+    // A buffer up to this size is granted whatever other clients hold.
+    private const int UnaskedMax = 4096;
 
     // A longer buffer is not worth keeping for the next command.
     private const int RentedMax = 4 * 1024 * 1024;
@@ -59,11 +62,20 @@ internal sealed class RespReader
     /// <summary>Asked before much is collected.</summary>
     public HeapRoom Room { get; init; } = HeapRoom.OfProcess;
 
+    /// <summary>Asked before more than a few kilobytes are collected. A command that is refused is dropped.</summary>
+    public Func<bool>? MayGrow { get; init; }
+
     /// <summary>What to answer after <see cref="ReadStatus.ProtocolError"/>.</summary>
     public ReadOnlySpan<byte> Error => _error;
 
     /// <summary>Bytes collected of a command that is not whole yet.</summary>
     public int HeldBytes => _heldLength;
+
+    /// <summary>The memory that it holds for the current command.</summary>
+    public long BufferBytes => _held.Length + ((long)_ranges.GrownCapacity * RangeBytes);
+
+    /// <summary>Whether it has read the beginning of a command, and needs the rest.</summary>
+    public bool IsInCommand => _state != State.Idle;
 
     /// <summary>Bytes one command may take while it is collected, where its arguments lie included.</summary>
     public long HeldBytesMax
@@ -462,6 +474,11 @@ internal sealed class RespReader
     {
         int size = bytes > _held.Length - _heldLength ? SizeFor(_heldLength + bytes) : 0;
         long rangeBytes = _ranges.Count == _ranges.Capacity ? 2L * _ranges.Capacity * RangeBytes : 0;
+        if (size + rangeBytes > UnaskedMax && MayGrow?.Invoke() == false)
+        {
+            return false;
+        }
+
         if (size + rangeBytes >= CheckedMin && !(size + rangeBytes >= HeapRoom.AskFrom ? Room.Has(size + rangeBytes) : Room.HasSome))
         {
             return false;

@@ -6,11 +6,15 @@ namespace Marekvs.Host.Sockets;
 /// so those of one thread take turns with one array, which stays in the processor's cache.</summary>
 internal sealed class ReceivedBytes
 {
+    private const int SegmentBytesMin = 1024;
     private const int SegmentBytesMax = 16 * 1024;
 
     private Segment _first = new(0);
     private Segment _last;
     private int _consumed;
+
+    // Stays small until an array is filled, so that a small command that has to wait does not hold a large one.
+    private int _segmentBytes = SegmentBytesMin;
 
     public ReceivedBytes() => _last = _first;
 
@@ -23,7 +27,7 @@ internal sealed class ReceivedBytes
     public Span<byte> GetRoom()
     {
         _last = _last.IsFull ? _last.Append() : _last;
-        return _last.GetRoom(Math.Min(SegmentBytesMax, SegmentLimit?.Invoke() ?? SegmentBytesMax));
+        return _last.GetRoom(Math.Min(_segmentBytes, SegmentLimit?.Invoke() ?? SegmentBytesMax));
     }
 
     /// <summary>So much was put there.</summary>
@@ -32,6 +36,10 @@ internal sealed class ReceivedBytes
         if ((_last.Filled += bytes) == 0)
         {
             _last.Return();
+        }
+        else if (_last.IsFull)
+        {
+            _segmentBytes = SegmentBytesMax;
         }
     }
 

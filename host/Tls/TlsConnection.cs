@@ -20,7 +20,7 @@ namespace Marekvs.Host.Tls;
 internal sealed class TlsConnection : SocketConnection
 {
     private const int RecordBytes = 16 * 1024;
-    private const int UnreadBytesMax = 1024 * 1024;
+    private const int UnreadBytesMax = 2 * RecordBytes;
 
     private static readonly TimeSpan ClosedWithin = TimeSpan.FromSeconds(1);
 

@@ -55,6 +55,44 @@ public sealed class ShortMemoryTests
         Assert.AreEqual($":{Elements + 1}\r\n", client.Run("BAG.COUNT copy"));
     }
 
+    /// <summary>Each may be small, but thousands of calls can hold them at once.</summary>
+    [TestMethod]
+    public async Task PagesAndStreams_OfAPagedCollection_AreAccountedFor()
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule()]);
+        (SortedStore store, FakeTimeProvider time) = (new(), new());
+        var options = new KeyspaceOptions
+        {
+            JournalDirectory = directory.Path,
+            SegmentBytes = 8 * 1024 * 1024,
+            ResidentElementsMax = 100,
+            Room = new HeapRoom(HeapBytes, () => _used, () => { }, time),
+        };
+        Keyspace open() => Keyspace.Open(options, store, modules.Types, time, new Random(1), NullLogger.Instance);
+        await using (Keyspace first = open())
+        {
+            var writer = new KeyspaceConnection(1, first, modules);
+            for (int i = 0; i < 1000; i++)
+            {
+                writer.Run($"BAG.PUT b n{i} v");
+            }
+        }
+
+        await using Keyspace keyspace = open();
+        var client = new KeyspaceConnection(1, keyspace, modules);
+        _used = HeapBytes;
+        Assert.StartsWith("*2\r\n", client.Run("BAG.FROM b n 2"));
+        Assert.ThrowsExactly<InsufficientMemoryException>(() => client.Run("BAG.NAMES b"));
+
+        _used = 0;
+        long reserved = 0;
+        client.Ticket.Reserving = bytes => reserved = bytes;
+        client.Run("BAG.PUT b changed " + new string('v', HeapRoom.AskFrom));
+        client.Run("BAG.ALL b");
+        Assert.IsGreaterThan(HeapRoom.AskFrom, reserved);
+    }
+
     [TestMethod]
     public async Task StoreReader_NoMemoryEvenForLogging_FailsTheCallAndGoesOn()
     {

@@ -140,9 +140,9 @@ internal sealed class NodeRunner : IAsyncDisposable
             {
                 connection.Leave();
             }
-
-            await served.WaitAsync(Patience);
         }
+
+        await Task.WhenAll(_served.Values).WaitAsync(Patience);
 
         Coordinators.Dispose();
         HotKeys.Dispose();

@@ -42,7 +42,7 @@ internal sealed class ProbeModule : IModule
         new CommandSpec("PROBE.SIZE", 2, CommandFlags.ReadOnly, KeySpec.One, Size),
         new CommandSpec("PROBE.BREAK", 1, CommandFlags.None, KeySpec.None, Break),
         new CommandSpec("PROBE.THROW", 1, CommandFlags.None, KeySpec.None, Throw),
-        new CommandSpec("PROBE.GROW", 1, CommandFlags.None, KeySpec.None, Grow),
+        new CommandSpec("PROBE.GROW", -1, CommandFlags.None, KeySpec.None, Grow),
         new CommandSpec("PROBE.STORE", 1, CommandFlags.None, KeySpec.None, FailStore),
         new CommandSpec("PROBE.FILL", 2, CommandFlags.None, KeySpec.None, Fill),
         new CommandSpec("PROBE.TAKE", 2, CommandFlags.None, KeySpec.None, Take),
@@ -80,9 +80,10 @@ internal sealed class ProbeModule : IModule
 
     private static Reply Throw(in CommandCall call) => throw new ArgumentOutOfRangeException(nameof(call));
 
+    /// <summary>Runs out of memory in the middle of its reply: <c>PROBE.GROW [bytes]</c>.</summary>
     private static Reply Grow(in CommandCall call)
     {
-        call.Writer.Simple("half an answer"u8);
+        call.Writer.Bulk(new byte[call.Args.Count > 1 && RedisNumber.TryParseInt64(call.Args[1], out long length) ? length : 10]);
         throw new InsufficientMemoryException();
     }
 

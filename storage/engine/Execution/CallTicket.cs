@@ -1,4 +1,5 @@
 using System.Threading.Tasks.Sources;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
@@ -38,6 +39,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     private const int Idle = 0;
     private const int Armed = 1;
     private const int Signalled = 2;
+    private const int KeyIndexesKept = 1024;
 
     private readonly List<WaitQueue> _waits = [];
     private readonly List<WaitQueue> _turns = [];
@@ -178,13 +180,20 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether a reply comes in parts and some are left.</summary>
     public bool IsStreaming => _stream is not null;
 
+    /// <summary>The memory held for the rest of that reply.</summary>
+    public long StreamBytes => _stream?.Stream.Bytes ?? 0;
+
+    /// <summary>Called with that size while it is being allocated. It refuses by throwing <see cref="InsufficientMemoryException"/>.
+    /// </summary>
+    public Action<long>? Reserving { get; set; }
+
     /// <summary>Writes the next part of a reply that comes in parts.</summary>
     /// <param name="writer">Receives it; what came before has been sent.</param>
     /// <param name="partBytes">The length at which the part ends.</param>
     /// <returns>False when no part is left.</returns>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed; the reply cannot be completed.
     /// </exception>
-    public async ValueTask<bool> WritePartAsync(RespWriter writer, int partBytes = ElementStream.UsualPartBytes)
+    public async ValueTask<bool> WritePartAsync(RespWriter writer, int partBytes = Limits.ReplyPartBytes)
     {
         if (_stream is not var (reader, stream))
         {
@@ -462,6 +471,12 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         if (Glances?.EndCall() == false)
         {
             ForgetGlances();
+        }
+
+        if (KeyIndexes.Capacity > KeyIndexesKept)
+        {
+            KeyIndexes.Clear();
+            KeyIndexes.Capacity = 0;
         }
 
         Retry = CallRetry.None;

@@ -883,7 +883,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
             return false;
         }
 
-        _stream = _reader.OpenStream(entry, kind, first, range, answer);
+        _stream = _reader.OpenStream(entry, kind, first, range, answer, _ticket?.Reserving);
         return true;
     }
 

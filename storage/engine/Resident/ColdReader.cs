@@ -113,16 +113,30 @@ internal sealed class ColdReader : IDisposable
     /// <param name="first">The suffix of the first element; null for an end of the collection.</param>
     /// <param name="range">How many follow it, and in which direction.</param>
     /// <param name="answer">Writes one element.</param>
+    /// <param name="reserving">Is told how much the stream holds, as that grows.</param>
     /// <exception cref="StorageException">The store failed.</exception>
+    /// <exception cref="InsufficientMemoryException">There is no room for the changed elements.</exception>
     public ElementStream OpenStream(
-        KeyEntry entry, RecordKind kind, byte[]? first, ElementRange range, ElementAnswer answer)
+        KeyEntry entry, RecordKind kind, byte[]? first, ElementRange range, ElementAnswer answer, Action<long>? reserving)
     {
         byte[] low = first is null || range.Reverse ? [kind.Tag] : first;
         byte[] high = first is null || !range.Reverse ? [(byte)(kind.Tag + 1)] : [.. first, 0];
-        List<StoredElement> changed =
-            entry.Elements!.Changed(low, high, range.Reverse, range.Count, entry.IsFlushing);
+        (long bytes, long reserved) = (ElementStream.ScanBytes, ElementStream.ScanBytes);
+        reserving?.Invoke(reserved);
+        List<StoredElement> changed = [];
+        foreach (StoredElement element in entry.Elements!.Changed(low, high, range.Reverse, range.Count, entry.IsFlushing))
+        {
+            changed.Add(element);
+            bytes += ElementStream.BytesOf(element);
+            if (bytes - reserved >= HeapRoom.AskFrom)
+            {
+                reserving?.Invoke(reserved = bytes);
+                _data.Room.Take(HeapRoom.AskFrom);
+            }
+        }
+
         IStoreScan scan = _elements.Open(entry, low, high, range.Reverse, out int prefix);
-        var stream = new ElementStream(kind, scan, prefix, changed, range, answer);
+        var stream = new ElementStream(kind, scan, prefix, changed, range, answer) { Bytes = bytes };
         lock (_streams)
         {
             _streams.Add(stream);
@@ -475,6 +489,12 @@ internal sealed class ColdReader : IDisposable
         {
             if (!request.Supplies.ElementPages.Answers(request.ElementPages[i]))
             {
+                // Thousands of calls may be parked, each with pages that are too small to ask for.
+                if (request.ElementPages[i].Bytes > ElementPageCache.BytesAtLeast && !_data.Room.HasSome)
+                {
+                    throw new InsufficientMemoryException("The heap has no room for more pages of a collection.");
+                }
+
                 request.Supplies.Add(request.ElementPages[i], _elements.Read(request.ElementPages[i]));
             }
         }

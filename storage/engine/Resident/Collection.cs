@@ -423,23 +423,20 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <param name="reverse">From the last down.</param>
     /// <param name="atMost">How many visible ones are wanted at most.</param>
     /// <param name="isFlushing">A batch with changes of this collection is on its way to the store.</param>
-    public List<StoredElement> Changed(byte[] low, byte[] high, bool reverse, long atMost, bool isFlushing)
+    public IEnumerable<StoredElement> Changed(byte[] low, byte[] high, bool reverse, long atMost, bool isFlushing)
     {
-        var changed = new List<StoredElement>();
         ElementTree.Position at = reverse ? Tree.SeekBefore(high) : Tree.Seek(low);
         byte[] end = reverse ? low : high;
         while (at.IsValid && atMost > 0 && (at.SuffixBytes.SequenceCompareTo(end) < 0) != reverse)
         {
             if (at.Has(ElementMarks.Dirty) || (isFlushing && at.Has(ElementMarks.Written)))
             {
-                changed.Add(new StoredElement(at.Suffix, at.State));
+                yield return new StoredElement(at.Suffix, at.State);
                 atMost -= at.IsVisible ? 1 : 0;
             }
 
             at = reverse ? at.Previous() : at.Next();
         }
-
-        return changed;
     }
 
     /// <summary>Hands to a checkpoint whether the store's rows go as a range.</summary>

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
@@ -8,8 +10,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// The rest of an answer that lists elements of a collection larger than memory, as it was at one moment: a scan over what the
 /// store had then, merged with the elements of which memory knew better. Nobody waits for it but its client.
 /// </summary>
-/// <remarks>The moment of the call is a snapshot of the store, with the changed elements beside it. Parts of 64 KiB
-/// follow at the pace of the client; no shard is locked, and no memory grows with the collection.</remarks>
+/// <remarks>The moment of the call is a snapshot of the store, with the changed elements beside it. Parts follow at
+/// the pace of the client; no shard is locked, and only the changed elements are held in memory.</remarks>
 /// <param name="kind">The elements' kind.</param>
 /// <param name="scan">The store's elements, in the direction of the range; disposed with the stream.</param>
 /// <param name="prefix">How much of a row's key comes before the suffix.</param>
@@ -24,7 +26,10 @@ internal sealed class ElementStream(
     ElementRange range,
     ElementAnswer answer) : IDisposable
 {
-    public const int UsualPartBytes = 64 * 1024;
+    /// <summary>An estimate of what the store holds for an open scan.</summary>
+    public const int ScanBytes = 64 * 1024;
+
+    private const int ArrayHeaderBytes = 24;
 
     private readonly Lock _lock = new();
     private long _left = range.Count;
@@ -34,7 +39,14 @@ internal sealed class ElementStream(
     private bool _isDisposed;
 
     /// <summary>The length at which the next part is full.</summary>
-    public int PartBytes { get; set; } = UsualPartBytes;
+    public int PartBytes { get; set; } = Limits.ReplyPartBytes;
+
+    /// <summary>An estimate of the memory that it holds until it is disposed.</summary>
+    public required long Bytes { get; init; }
+
+    /// <summary>The memory of a changed element: its place in a list that grows by doubling, and its two arrays.</summary>
+    public static long BytesOf(in StoredElement element) =>
+        (2 * (Unsafe.SizeOf<StoredElement>() + ArrayHeaderBytes)) + element.Suffix.Length + (element.State.Payload?.Length ?? 0);
 
     /// <summary>Writes elements until a part is full.</summary>
     /// <returns>False when that was the last part.</returns>

@@ -141,7 +141,7 @@ public sealed class ClientEvictionTests
     private NodeRunner SmallNode()
     {
         NodeRunner node = new();
-        node.Clients.Memory.Room = new HeapRoom(HeapBytes, () => _used, static () => { }, node.Time);
+        node.Clients.Memory.Budget.Room = new HeapRoom(HeapBytes, () => _used, static () => { }, node.Time);
         return node;
     }
 

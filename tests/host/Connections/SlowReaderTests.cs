@@ -72,7 +72,7 @@ public sealed class SlowReaderTests
         }
 
         Assert.AreEqual(0, node.Statistics.EvictedClients);
-        Assert.IsFalse(node.Clients.Memory.IsBacklogFull);
+        Assert.IsFalse(node.Clients.Memory.Budget.IsBacklogFull);
     }
 
     /// <summary>Unread replies may fill the heap before their clients can be evicted, and connections would then exhaust its reserve.</summary>
@@ -81,7 +81,7 @@ public sealed class SlowReaderTests
     {
         await using NodeRunner node = new();
         long used = 64 * Megabyte;
-        node.Clients.Memory.Room = new HeapRoom(64 * Megabyte, () => used, static () => { }, node.Time);
+        node.Clients.Memory.Budget.Room = new HeapRoom(64 * Megabyte, () => used, static () => { }, node.Time);
         MemoryConnection[] clients = [.. Enumerable.Range(0, 100).Select(_ => node.Connect())];
 
         Assert.AreEqual("+PONG\r\n", await clients[0].AskAsync("PING", "+PONG\r\n"));
@@ -100,7 +100,7 @@ public sealed class SlowReaderTests
         MemoryConnection second = node.Connect(new MemoryConnection(StalledBytes));
         (Session large, Session small) = (node.Clients.Sessions[0], node.Clients.Sessions[1]);
         await first.SendAsync($"PROBE.FILL {2 * Megabyte}\r\nPING\r\n");
-        await Eventually.HoldsAsync("the first is stalled", () => large.StalledInputBytes > 0);
+        await Eventually.HoldsAsync("the first is stalled", () => large.Buffers is { InputBytes: > 0, OutputBytes: > Megabyte });
         await second.SendAsync("PROBE.FILL 100000\r\nPING\r\n");
         await Eventually.HoldsAsync("the second is kept from sending", () => small.IsHeldBack);
         Assert.IsFalse(large.IsHeldBack);
@@ -151,7 +151,7 @@ public sealed class SlowReaderTests
     private static NodeRunner SmallNode()
     {
         NodeRunner node = new();
-        node.Clients.Memory.Room = new HeapRoom(4 * Megabyte, static () => 0, static () => { }, node.Time);
+        node.Clients.Memory.Budget.Room = new HeapRoom(4 * Megabyte, static () => 0, static () => { }, node.Time);
         return node;
     }
 }

@@ -1,0 +1,225 @@
+using Marekvs.Abstractions;
+using Marekvs.Host.Connections;
+using Marekvs.Testing;
+
+namespace Marekvs.Host.Tests.Connections;
+
+/// <summary>The buffers of all clients stay within one budget: readers wait, and stalled clients are evicted.</summary>
+[TestClass]
+public sealed class BufferBudgetTests : IAsyncDisposable
+{
+    private const int Limit = 2_000_000;
+    private const int HeapBytes = 4 * Limit;
+    private const int Clients = 40;
+    private const string Read = "BAG.GET k large\r\n";
+
+    private static readonly string Value = new('v', 600_000);
+    private static readonly string Reply = $"${Value.Length}\r\n{Value}\r\n";
+
+    private readonly NodeRunner _node = new();
+    private long _used;
+
+    private BufferBudget Budget => _node.Clients.Memory.Budget;
+
+    [TestInitialize]
+    public async Task StartAsync()
+    {
+        await _node.ConverseAsync($"*4\r\n$7\r\nBAG.PUT\r\n$1\r\nk\r\n$5\r\nlarge\r\n{Reply}");
+        Budget.Room = new HeapRoom(HeapBytes, () => _used, static () => { }, _node.Time);
+        _node.Clients.Memory.Enforce();
+    }
+
+    public ValueTask DisposeAsync() => _node.DisposeAsync();
+
+    [TestMethod]
+    public async Task LargeReads_BeyondTheBudget_WaitAndAreAnsweredInOrder()
+    {
+        MemoryConnection[] clients = await ConnectAsync(Clients, $"PING\r\n{Read}{Read}PING\r\n");
+        await Eventually.HoldsAsync("most wait", () => Budget.WaitingCount >= Clients - 2);
+        Assert.IsLessThan(Limit, _node.Clients.Sessions.Sum(static session => session.OutputBytes));
+
+        string expected = $"+PONG\r\n{Reply}{Reply}+PONG\r\n";
+        string[] replies = await Task.WhenAll(clients.Select(client => client.ReceiveAsync(expected.Length)));
+
+        Assert.IsTrue(replies.All(reply => reply == expected));
+        Assert.AreEqual(0, _node.Statistics.EvictedClients);
+        await Eventually.HoldsAsync("nothing is left in the budget", () => Budget.Bytes == 0);
+    }
+
+    [TestMethod]
+    public async Task LargeRead_BehindStalledClients_IsServedBeforeMostOfThemAreEvicted()
+    {
+        await ConnectAsync(Clients, Read);
+        await Eventually.HoldsAsync("most wait", () => Budget.WaitingCount == Clients - 2);
+        MemoryConnection healthy = _node.Connect();
+        Assert.AreEqual("+PONG\r\n", await healthy.AskAsync("PING", "+PONG\r\n"));
+        await healthy.SendAsync(Read);
+        await ConnectAsync(Clients, Read);
+        await Eventually.HoldsAsync("it waits among them", () => Budget.WaitingCount == (2 * Clients) - 1);
+
+        _node.Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.IsTrue(Reply == await healthy.ReceiveAsync(Reply.Length));
+        Assert.AreEqual(2, _node.Statistics.EvictedClients);
+    }
+
+    [TestMethod]
+    public async Task OneLargeReply_DoesNotHoldUpMediumRequestsAndReplies()
+    {
+        await ConnectAsync(1, $"PROBE.FILL {2 * Limit}\r\n");
+        await Eventually.HoldsAsync("the reply waits", () => Budget.Bytes > 2 * Limit);
+        string medium = $"$100000\r\n{Value[..100_000]}\r\n";
+
+        string replies = await _node.ConverseAsync($"*4\r\n$7\r\nBAG.PUT\r\n$1\r\nk\r\n$1\r\nm\r\n{medium}BAG.GET k m\r\n");
+
+        Assert.IsTrue(replies == $":1\r\n{medium}");
+    }
+
+    [TestMethod]
+    public async Task LargeRead_DoesNotWaitForClientsThatCannotBeEvicted()
+    {
+        await ConnectAsync(1, $"CLIENT NO-EVICT on\r\nPROBE.FILL {Limit}\r\n");
+        await Eventually.HoldsAsync("the reply waits", () => Budget.Bytes > Limit);
+        _node.Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.IsTrue(Reply == await _node.ConverseAsync(Read));
+        Assert.AreEqual(0, _node.Statistics.EvictedClients);
+    }
+
+    [TestMethod]
+    [DataRow(true)]
+    [DataRow(false)]
+    public async Task WaitingRead_OfAClientThatIsClosed_EndsAndFreesItsPlace(bool isKilled)
+    {
+        MemoryConnection[] clients = await ConnectAsync(3, Read);
+        await Eventually.HoldsAsync("one waits", () => Budget.WaitingCount == 1);
+        int index = _node.Clients.Sessions.ToList().FindIndex(static session => session.Wait == SessionWait.Memory);
+        Session waiting = _node.Clients.Sessions[index];
+
+        (isKilled ? (Action)waiting.Kill : waiting.CloseWhenIdle)();
+
+        await _node.EndOf(clients[index]);
+        Assert.AreEqual((0, 0), (Budget.WaitingCount, waiting.Buffers.Bytes));
+    }
+
+    [TestMethod]
+    public async Task RepliesThatCannotWait_BeyondTheBudget_EvictTheLongestStalledAtOnce()
+    {
+        List<Session> sessions = [];
+        for (int i = 0; i < Clients; i++)
+        {
+            await ConnectAsync(1, "PROBE.FILL 60000\r\n");
+            sessions.Add(_node.Clients.Sessions[^1]);
+            await Eventually.HoldsAsync("the reply waits", () => sessions[^1].OutputBytes > 0);
+            _node.Time.Advance(TimeSpan.FromMilliseconds(1));
+            await Eventually.HoldsAsync("the total is near the limit", () => Budget.Bytes < Limit + (Limit / 8));
+        }
+
+        int evicted = sessions.Count(static session => session.IsEvicted);
+        Assert.IsInRange(1, Clients / 2, evicted);
+        Assert.IsTrue(sessions[..evicted].TrueForAll(static session => session.IsEvicted));
+        Assert.EndsWith("+PONG\r\n", await _node.ConverseAsync("PROBE.FILL 100000\r\nPING\r\n"));
+    }
+
+    [TestMethod]
+    public async Task UnfinishedCommands_BeyondTheBudget_AreEvictedUnlessTheyProgress()
+    {
+        MemoryConnection[] clients = await ConnectAsync(Clients, $"*2\r\n$4\r\nECHO\r\n${Value.Length}\r\n{Value[..100_000]}");
+        await Eventually.HoldsAsync("they are counted, or dropped", () => Budget.Bytes is > Limit + (Limit / 4) and < Limit * 7 / 4);
+        Session active = _node.Clients.Sessions[0];
+        _node.Time.Advance(TimeSpan.FromMilliseconds(500));
+        await clients[0].SendAsync("v");
+        Assert.AreEqual(0, _node.Statistics.EvictedClients);
+
+        _node.Time.Advance(TimeSpan.FromMilliseconds(500));
+
+        await Eventually.HoldsAsync("the stalled ones are within the limit", () => Budget.Bytes - active.Buffers.Bytes <= Limit);
+        Assert.IsFalse(active.IsEvicted);
+    }
+
+    [TestMethod]
+    public async Task UnfinishedCommands_OnAFullHeap_AreEvictedAtOnce()
+    {
+        _used = HeapBytes;
+
+        await ConnectAsync(Clients, $"*2\r\n$4\r\nECHO\r\n$60000\r\n{Value[..30_000]}");
+
+        await Eventually.HoldsAsync("they fit into the heap's reserve", () => Budget.Bytes < HeapBytes / 16);
+        Assert.IsGreaterThan(0, _node.Statistics.EvictedClients);
+    }
+
+    [TestMethod]
+    public async Task LargeRead_WithoutRoomInTheHeap_WaitsUntilStalledClientsAreEvicted()
+    {
+        await ConnectAsync(10, "PROBE.FILL 50000\r\n");
+        await Eventually.HoldsAsync("all are stalled", () => _node.Clients.Sessions.All(static session => session.OutputBytes > 0));
+        _node.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.AreEqual(0, _node.Statistics.EvictedClients);
+        _used = HeapBytes * 7L / 8;
+        MemoryConnection healthy = _node.Connect();
+        await healthy.SendAsync(Read);
+        await Eventually.HoldsAsync("it waits", () => Budget.WaitingCount == 1);
+
+        _node.Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.IsTrue(Reply == await healthy.ReceiveAsync(Reply.Length));
+        Assert.AreEqual(9, _node.Statistics.EvictedClients);
+    }
+
+    [TestMethod]
+    public async Task LargeReplyOfATransaction_BeyondTheBudget_IsRefusedAndUndone()
+    {
+        await ConnectAsync(1, $"PROBE.FILL {2 * Limit}\r\n");
+        await Eventually.HoldsAsync("the reply waits", () => Budget.Bytes > 2 * Limit);
+
+        string replies = await _node.ConverseAsync($"MULTI\r\nBAG.PUT k small v\r\n{Read}EXEC\r\nBAG.COUNT k\r\n");
+
+        Assert.MatchesRegex(@"QUEUED\r\n-OOM [^\r]*\r\n:1\r\n$", replies);
+    }
+
+    [TestMethod]
+    public async Task CommandsBehindABlockedOne_BeyondTheBudget_AreReceivedOnlyWhenItEnds()
+    {
+        await ConnectAsync(1, $"PROBE.FILL {Limit / 2}\r\n");
+        await Eventually.HoldsAsync("the reply waits", () => Budget.Bytes > Limit / 2);
+        MemoryConnection blocked = _node.Connect();
+        Session session = _node.Clients.Sessions[^1];
+        string pings = string.Concat(Enumerable.Repeat("PING\r\n", 1000));
+        await blocked.SendAsync("PROBE.WAIT other 0\r\n");
+        await Eventually.HoldsAsync("it is blocked", () => session.Wait == SessionWait.Keys);
+        await blocked.SendAsync(pings);
+        await Eventually.HoldsAsync("the first are received", () => session.Buffers.IsInputStuck);
+        await blocked.SendAsync(pings);
+        Assert.IsLessThan(2 * pings.Length, session.Buffers.InputBytes);
+
+        await _node.ConverseAsync("BAG.PUT other a v\r\n");
+
+        string expected = ":1\r\n" + string.Concat(Enumerable.Repeat("+PONG\r\n", 2000));
+        Assert.AreEqual(expected, await blocked.ReceiveAsync(expected.Length));
+    }
+
+    /// <summary>The reply is an error of a few bytes, so its length does not show how far the buffer has grown.</summary>
+    [TestMethod]
+    public async Task RefusedReplies_DoNotLeaveTheirBuffersWithTheConnections()
+    {
+        MemoryConnection[] clients = await ConnectAsync(Clients, "PROBE.GROW 200000\r\n");
+        foreach (MemoryConnection client in clients)
+        {
+            Assert.StartsWith("-OOM", await client.ReceiveUntilAsync("\r\n"));
+        }
+
+        await Eventually.HoldsAsync("few buffers are kept", () =>
+            _node.Clients.Sessions.Sum(static session => session.Writer.Capacity - Session.WriterBytesMin) <= Budget.IdleBytesMax);
+    }
+
+    private async Task<MemoryConnection[]> ConnectAsync(int count, string sent)
+    {
+        MemoryConnection[] clients = [.. Enumerable.Range(0, count).Select(_ => _node.Connect(new MemoryConnection(stalledBytesMax: 1000)))];
+        foreach (MemoryConnection client in clients)
+        {
+            await client.SendAsync(sent);
+        }
+
+        return clients;
+    }
+}
