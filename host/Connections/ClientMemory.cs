@@ -161,15 +161,16 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
     {
         Holder[] holders = RankHolders();
         IEnumerable<Holder> limited = holders.Where(static holder => !holder.Session.NoEvict);
-        long total = EvictDownTo(limit, limited.Select(static holder => (holder.Session, holder.Session.Output.WaitingBytes > 0 ? holder.Weight : holder.Unread)));
+        long total = EvictDownTo(limit, limited.Select(static holder => (holder.Session, holder.Session.Output.WaitingBytes > 0 ? holder.Weight : holder.Unread)),
+            sparesReaders: true);
         IEnumerable<Session> overdue = limited.Where(static holder => holder.IsOverdue).Select(static holder => holder.Session);
         if (Budget.IsReclaimDue)
         {
-            EvictDownTo(Budget.Share, overdue.Select(static session => (session, session.Buffers.Bytes)));
+            EvictDownTo(Budget.Share, overdue.Select(static session => (session, session.Buffers.Bytes)), sparesReaders: true);
         }
         else if (Budget.WaitingCount > 0)
         {
-            EvictDownTo(Budget.OutputBytesMax / 2, overdue.Select(static session => (session, session.Buffers.OutputBytes)));
+            EvictDownTo(Budget.OutputBytesMax / 2, overdue.Select(static session => (session, session.Buffers.OutputBytes)), sparesReaders: true);
         }
 
         // Small allocations are never refused, so they must stop before they exhaust the heap's reserve.
@@ -203,15 +204,18 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
         : session.Buffers.IsInputStuck ? clients.Time.GetElapsedTime(session.LastInteraction)
         : -StallMin;
 
-    /// <summary>Evicts clients in the given order.</summary>
+    /// <summary>Evicts clients in the given order. A reader only looks stalled because the node has been too busy to send it more.</summary>
     /// <returns>What the remaining clients hold.</returns>
-    private long EvictDownTo(long limit, IEnumerable<(Session Session, long Bytes)> candidates)
+    private long EvictDownTo(long limit, IEnumerable<(Session Session, long Bytes)> candidates, bool sparesReaders = false)
     {
         (Session Session, long Bytes)[] sizes = [.. candidates.Where(static client => client.Bytes > 0 && !client.Session.IsKilled)];
         long total = sizes.Sum(static client => client.Bytes);
         for (int i = 0; total > limit; total -= sizes[i++].Bytes)
         {
-            Evict(sizes[i].Session);
+            if (!sparesReaders || !sizes[i].Session.HasReadSinceLastSend)
+            {
+                Evict(sizes[i].Session);
+            }
         }
 
         return total;

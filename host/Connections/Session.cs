@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using System.Net.Sockets;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Messaging;
@@ -115,6 +116,23 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
 
     /// <summary>The descriptor of the socket, -1 without one.</summary>
     public long Descriptor => _connection.Features.Get<IConnectionSocketFeature>()?.Socket.Handle ?? -1;
+
+    /// <summary>Whether replies, and no pushes, wait although the socket has room for them. It takes a system call.</summary>
+    public bool HasReadSinceLastSend
+    {
+        get
+        {
+            try
+            {
+                return Output.WaitingBytes > 0 && Pushes.Bytes + Output.WaitingPushBytes == 0 &&
+                    _connection.Features.Get<IConnectionSocketFeature>()?.Socket.Poll(0, SelectMode.SelectWrite) == true;
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                return false;
+            }
+        }
+    }
 
     /// <summary>When it connected, as a timestamp of the clock.</summary>
     public long CreatedAt { get; }
