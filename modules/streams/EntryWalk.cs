@@ -128,9 +128,9 @@ internal sealed class EntryWalk
         ElementCursor end = key.Scan(StreamRecords.Entry, reverse: true);
         uint last = end.MoveNext() ? StreamRecords.OriginOf(end.Element) : origin;
         origins.Add(origin);
-        Span<byte> name = stackalloc byte[StreamRecords.EntryNameBytes];
         while (origin < last)
         {
+            byte[] name = new byte[StreamRecords.EntryNameBytes];
             ElementCursor next = key.Scan(StreamRecords.Entry, StreamRecords.EntryName(name, origin + 1, StreamId.Zero));
             if (!next.MoveNext())
             {

@@ -52,9 +52,6 @@ internal sealed class ProcessMemory : IProcessMemory
         }
     }
 
-    /// <summary>The oldest generation that <see cref="CollectYoung"/> collects.</summary>
-    public int YoungGeneration { get; init; }
-
     public long HeapBytes => GC.GetTotalMemory(forceFullCollection: false);
 
     public long CommittedBytes => GC.GetGCMemoryInfo().TotalCommittedBytes;
@@ -64,7 +61,7 @@ internal sealed class ProcessMemory : IProcessMemory
     {
         if (GC.CollectionCount(0) == _collections && GC.GetTotalAllocatedBytes() - _allocated >= budgetBytes)
         {
-            GC.Collect(YoungGeneration, GCCollectionMode.Forced, blocking: false);
+            GC.Collect(0, GCCollectionMode.Forced, blocking: false);
         }
 
         if (GC.CollectionCount(0) != _collections)

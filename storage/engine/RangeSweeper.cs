@@ -1,3 +1,4 @@
+using System.Runtime;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Execution;
@@ -17,8 +18,8 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
     private const int RetryMilliseconds = 1000;
 
-    /// <summary>A sweep replaces leaves all the time. Collected this often, few survive at once, so the pauses stay short.</summary>
-    private const long YoungBytes = 4 * 1024 * 1024;
+    /// <summary>A sweep replaces leaves all the time. Collected whenever it has allocated this much, few survive at once, so the pauses stay short.</summary>
+    private const long YoungBytes = 384 * 1024;
 
     /// <summary>The memory budget for each empty record that may await a checkpoint; they then take about a sixteenth.</summary>
     private const int BudgetPerEmptied = 4096;
@@ -30,14 +31,14 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
     private static readonly byte[] Stalled = [.. "TRYAGAIN removing a trimmed range of this key has failed and will be retried; see the log"u8];
 
+    private static readonly GCLatencyMode UsualLatency = GCSettings.LatencyMode;
+
     // Held for a slice, and acquired before any shard lock.
     private readonly Lock _sweeping = new();
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new(initialState: false, spinCount: 0);
     private readonly List<(KeyEntry Entry, byte[] Suffix)> _emptied = [];
-
-    // Survivors would otherwise pile up in generation 1, and be promoted in one long pause.
-    private readonly ProcessMemory _process = new() { YoungGeneration = 1 };
+    private long _allocated;
     private Task? _thread;
     private bool _hasBegun;
 
@@ -115,8 +116,10 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
         _stopped.Dispose();
     }
 
+    /// <remarks>A sweep fragments the old generation, which the runtime would otherwise compact with all threads stopped.</remarks>
     private void Run()
     {
+        GCSettings.LatencyMode = UsualLatency == GCLatencyMode.Interactive ? GCLatencyMode.SustainedLowLatency : UsualLatency;
         for (int turn = 0; Next(ref turn) is { } sweep; turn++)
         {
             try
@@ -148,6 +151,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
                 return all[turn %= all.Count];
             }
 
+            GCSettings.LatencyMode = UsualLatency;
             _thread = null;
             return null;
         }
@@ -213,7 +217,15 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     {
         if (_hasBegun && options.BackgroundWork)
         {
-            _process.CollectYoung(YoungBytes);
+            // The difference is negative on a new thread.
+            long allocated = GC.GetAllocatedBytesForCurrentThread();
+            if (Math.Abs(allocated - _allocated) >= YoungBytes)
+            {
+                // Survivors would otherwise pile up in generation 1, and be promoted in one long pause.
+                GC.Collect(1, GCCollectionMode.Forced);
+                _allocated = allocated;
+            }
+
             _stopped.Wait(PauseMilliseconds);
         }
     }

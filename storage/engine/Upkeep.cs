@@ -29,6 +29,7 @@ internal sealed class Upkeep : IDisposable
     private readonly BackgroundRounds _checkpoints;
     private readonly BackgroundRounds _flushes;
     private readonly QuietCollection _collection;
+    private readonly GrowthCollection _growth = new();
     private ITimer? _tick;
     private long _tickedEnd;
     private bool _isQuiet;
@@ -101,6 +102,7 @@ internal sealed class Upkeep : IDisposable
     {
         SetPace();
         _collection.Look();
+        _growth.Look(_data.EntryBytes);
         _ = _flushes.RunAsync();
         _ = _upkeep.RunAsync();
         _ = CheckpointIfDueAsync();

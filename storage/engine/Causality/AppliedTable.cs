@@ -631,6 +631,11 @@ internal sealed class AppliedTable
             vector.Join(ahead);
         }
 
+        if (_gaps.Count == 0)
+        {
+            return vector;
+        }
+
         foreach (Origin origin in _gaps.Keys)
         {
             if (vector[origin] > Stamp.Zero)

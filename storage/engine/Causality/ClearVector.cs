@@ -22,7 +22,8 @@ internal sealed class ClearVector(VersionVector common)
 {
     private const int HasSpace = 0x8000;
 
-    private readonly SortedDictionary<ushort, VersionVector> _own = [];
+    // Null while it is empty. Its methods are not precompiled, so the first flush would wait for the JIT with all shards locked.
+    private SortedDictionary<ushort, VersionVector>? _own;
 
     /// <summary>The vector of all partitions that have no other, and of a key.</summary>
     public VersionVector Common => common;
@@ -32,7 +33,7 @@ internal sealed class ClearVector(VersionVector common)
 
     /// <summary>All vectors, each with its partition, or that which stands for all.</summary>
     public IEnumerable<(ushort Partition, VersionVector Vector)> All =>
-        _own.Select(own => (own.Key, own.Value)).Prepend((JournalEntry.EveryPartition, common));
+        (_own?.Select(own => (own.Key, own.Value)) ?? []).Prepend((JournalEntry.EveryPartition, common));
 
     /// <summary>What any of the vectors covers.</summary>
     public VersionVector Largest
@@ -40,7 +41,7 @@ internal sealed class ClearVector(VersionVector common)
         get
         {
             VersionVector largest = common.Clone();
-            foreach (VersionVector vector in _own.Values)
+            foreach (VersionVector vector in _own?.Values ?? (IEnumerable<VersionVector>)[])
             {
                 largest.Join(vector);
             }
@@ -50,35 +51,23 @@ internal sealed class ClearVector(VersionVector common)
     }
 
     /// <summary>The newest stamp in it.</summary>
-    public Stamp Newest => All.Max(of => of.Vector.Newest);
+    public Stamp Newest => _own is null ? common.Newest : All.Max(of => of.Vector.Newest);
 
     public bool Reaches(ReadOnlySpan<byte> stored) => Space is null || Space == StoredName.SpaceOf(stored);
 
-    public VersionVector In(ushort partition) => _own.GetValueOrDefault(partition, common);
+    public VersionVector In(ushort partition) => _own is null ? common : _own.GetValueOrDefault(partition, common);
 
     /// <summary>Gives a partition a vector that says more than the common one.</summary>
-    public void Put(ushort partition, VersionVector vector) => _own[partition] = vector;
+    public void Put(ushort partition, VersionVector vector) => (_own ??= [])[partition] = vector;
 
     /// <summary>Whether it deletes all that another does.</summary>
     public bool Includes(ClearVector other) => (Space is null || Space == other.Space) &&
-        Includes(common, other.Common) && other._own.All(own => Includes(In(own.Key), own.Value));
+        Includes(common, other.Common) && other._own?.All(own => Includes(In(own.Key), own.Value)) != false;
 
     public void Write(RecordWriter writer)
     {
         common.Write(writer.Reserve(common.EncodedLength));
-        var groups = new OrderedDictionary<byte[], List<ushort>>(SuffixComparer.Instance);
-        foreach ((ushort partition, VersionVector vector) in _own)
-        {
-            byte[] bytes = new byte[vector.EncodedLength];
-            vector.Write(bytes);
-            if (!groups.TryGetValue(bytes, out List<ushort>? group))
-            {
-                groups.Add(bytes, group = []);
-            }
-
-            group.Add(partition);
-        }
-
+        OrderedDictionary<byte[], List<ushort>> groups = _own is null ? [] : GroupByVector(_own);
         writer.WriteUInt16((ushort)(groups.Count | (Space is null ? 0 : HasSpace)));
         if (Space is { } space)
         {
@@ -109,7 +98,7 @@ internal sealed class ClearVector(VersionVector common)
             {
                 ushort partition = reader.ReadUInt16();
                 RecordFormat.Require(partition < Limits.Partitions, "partition out of range");
-                RecordFormat.Require(clear._own.TryAdd(partition, vector), "a partition has two clear vectors");
+                RecordFormat.Require((clear._own ??= []).TryAdd(partition, vector), "a partition has two clear vectors");
             }
         }
 
@@ -128,4 +117,22 @@ internal sealed class ClearVector(VersionVector common)
 
     public static bool Includes(VersionVector vector, VersionVector other) =>
         other.Entries.All(entry => vector.Covers(new Dot(entry.Value, entry.Key)));
+
+    private static OrderedDictionary<byte[], List<ushort>> GroupByVector(SortedDictionary<ushort, VersionVector> own)
+    {
+        var groups = new OrderedDictionary<byte[], List<ushort>>(SuffixComparer.Instance);
+        foreach ((ushort partition, VersionVector vector) in own)
+        {
+            byte[] bytes = new byte[vector.EncodedLength];
+            vector.Write(bytes);
+            if (!groups.TryGetValue(bytes, out List<ushort>? group))
+            {
+                groups.Add(bytes, group = []);
+            }
+
+            group.Add(partition);
+        }
+
+        return groups;
+    }
 }

@@ -21,7 +21,8 @@ internal sealed class PendingClears
 
     /// <summary>By partition: every record that is joined looks through those of its own, and there may be thousands.
     /// </summary>
-    private readonly SortedDictionary<ushort, List<PendingClear>> _clears = [];
+    /// <remarks>The runtime has precompiled code for these types. With others, the first flush would wait for the JIT under its locks.</remarks>
+    private readonly Dictionary<int, List<PendingClear>> _clears = [];
 
     private volatile bool _isEmpty = true;
     private volatile bool _mayHaveRanges;
@@ -209,7 +210,7 @@ internal sealed class PendingClears
         {
             lock (_lock)
             {
-                return IsEmpty ? [] : [.. _clears.Keys.Where(partition => partition != JournalEntry.EveryPartition)];
+                return IsEmpty ? [] : [.. SortedKeys().Where(partition => partition != JournalEntry.EveryPartition).Select(partition => (ushort)partition)];
             }
         }
     }
@@ -231,11 +232,13 @@ internal sealed class PendingClears
 
         lock (_lock)
         {
-            foreach ((ushort partition, List<PendingClear> clears) in
-                _clears.Where(of => of.Key == JournalEntry.EveryPartition ? unswept.IsEmpty : isHeld(of.Key)).ToArray())
+            foreach (int key in SortedKeys())
             {
-                clears.RemoveAll(clear => !clear.IsUnswept && clear.SaysNothing(isApplied, stable, isActive));
-                Tidy(partition, clears);
+                if (key == JournalEntry.EveryPartition ? unswept.IsEmpty : isHeld((ushort)key))
+                {
+                    _clears[key].RemoveAll(clear => !clear.IsUnswept && clear.SaysNothing(isApplied, stable, isActive));
+                    Tidy((ushort)key, _clears[key]);
+                }
             }
         }
     }
@@ -296,7 +299,14 @@ internal sealed class PendingClears
         return clears;
     }
 
-    private IEnumerable<PendingClear> All => _clears.Values.SelectMany(clears => clears);
+    private IEnumerable<PendingClear> All => SortedKeys().SelectMany(partition => _clears[partition]);
+
+    private List<int> SortedKeys()
+    {
+        var partitions = new List<int>(_clears.Keys);
+        partitions.Sort();
+        return partitions;
+    }
 
     private List<PendingClear> Of(ushort partition) => _clears.GetValueOrDefault(partition) ?? None;
 

@@ -94,7 +94,11 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
         }
 
         effects.Touched.RemoveAll(Deletes);
-        effects.Tombstones.RemoveAll(record => Deletes(record.Entry));
+        if (effects.Tombstones.Count > 0)
+        {
+            effects.Tombstones.RemoveAll(record => Deletes(record.Entry));
+        }
+
         call.Expired.RemoveAll(Deletes);
         _flushes.ForEach(flush => apply(flush.Clear));
         foreach (KeyEntry entry in effects.Touched.Where(entry => HasEmptied(StoredName.SpaceOf(entry.Name))))

@@ -21,9 +21,9 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
         ClearVector vector = flush.Vector;
         data.Unswept.LatestFlush++;
         List<int> emptied = [];
-        foreach (int space in data.Partitions.Spaces.Where(space => (vector.Space ?? space) == space))
+        foreach (int space in data.Partitions.Spaces)
         {
-            if (Apply(space, vector, isOwn))
+            if ((vector.Space ?? space) == space && Apply(space, vector, isOwn))
             {
                 emptied.Add(space);
             }
@@ -52,14 +52,14 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
     [MethodImpl(MethodImplOptions.NoOptimization)]
     private bool Apply(int space, ClearVector vector, bool isOwn)
     {
+        bool isWhole = true;
         bool[] isDropped = new bool[Limits.Partitions];
         Stamp common = CoveredThrough(context.Applied.Base, vector.Common);
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
-            isDropped[partition] = isOwn || IsCovered(space, partition, vector.In(partition), common);
+            isWhole &= isDropped[partition] = isOwn || IsCovered(space, partition, vector.In(partition), common);
         }
 
-        bool isWhole = !isDropped.Contains(false);
         for (ushort partition = 0; partition < Limits.Partitions; partition++)
         {
             // No command makes a Redis replica drop a slice, so it is sent the deletes of the sweep.

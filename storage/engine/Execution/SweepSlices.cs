@@ -13,11 +13,15 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
     private const int PageBytes = 64 * 1024;
 
+    private const int LengthMax = 256;
+
+    // Reused, so that a sweep causes few collections. Methods of a list of these would also be compiled under the lock.
+    private readonly StoredElement[] _records = new StoredElement[LengthMax];
     private readonly CallTicket _ticket = new();
     private readonly RecordWriter _suffix = new(64);
 
     /// <summary>The elements that are visited while a lock is held.</summary>
-    public int Length { get; } = Math.Max(1, data.RangeSweeps.Threshold / 8);
+    public int Length { get; } = Math.Clamp(data.RangeSweeps.Threshold / 8, 1, LengthMax);
 
     /// <summary>Runs one slice, and completes the sweep after its last.</summary>
     /// <param name="sweep">The sweep.</param>
@@ -35,6 +39,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         finally
         {
             _ticket.Finish();
+            Array.Clear(_records);
         }
     }
 
@@ -68,9 +73,13 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     private void Sweep(RangeSweep sweep, KeyEntry entry, Collection elements, List<(KeyEntry, byte[])> emptied)
     {
         (byte[] from, byte[] to) = sweep.Rest;
-        List<StoredElement> records = Read(entry, from, to, out byte[]? next);
+        int count = Read(entry, from, to, out byte[]? next);
         bool isByIndex = from[0] != sweep.Kind.Tag;
-        records = isByIndex ? Resolve(entry, sweep.Kind, records) : records;
+        for (int i = 0; isByIndex && i < count; i++)
+        {
+            _records[i] = Resolve(entry, sweep.Kind, _records[i].Suffix);
+        }
+
         if (!call.Needs.IsEmpty)
         {
             return;
@@ -79,9 +88,9 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         // A sweep that is not hidden may remove the elements of those that are.
         HiddenRanges? hidden = elements.Hidden?.Sweeps.Contains(sweep) == true ? elements.Hidden : null;
         elements.Hidden = null;
-        int removed = Remove(sweep, entry, records, emptied);
+        int removed = Remove(sweep, entry, count, emptied);
         (elements.Hidden, sweep.Remaining, sweep.Refusal) = (hidden, sweep.Remaining - removed, null);
-        if (elements.IsPaged && removed == records.Count)
+        if (elements.IsPaged && removed == count)
         {
             elements.ResidentRanges.Add(from, next ?? to);
         }
@@ -105,14 +114,15 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
     }
 
     /// <summary>Reads the records of a slice, which ends with its page at the latest.</summary>
-    private List<StoredElement> Read(KeyEntry entry, byte[] from, byte[] to, out byte[]? next)
+    /// <returns>Their number.</returns>
+    private int Read(KeyEntry entry, byte[] from, byte[] to, out byte[]? next)
     {
-        List<StoredElement> records = [];
+        int count = 0;
         next = null;
         ElementPage? page = entry.Elements!.IsPaged ? PagedCursor.FindPage(call, entry, from[0], from, reverse: false, PageBytes) : null;
         if (!call.Needs.IsEmpty)
         {
-            return records;
+            return count;
         }
 
         next = page is not null && page.High.AsSpan().SequenceCompareTo(to) < 0 ? page.High : null;
@@ -127,21 +137,21 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
 
             if (walk.State is { IsEmpty: false } state)
             {
-                records.Add(new StoredElement(suffix, state));
+                _records[count++] = new StoredElement(suffix, state);
                 bytes += suffix.Length + state.Cost;
             }
         }
 
         // The walk may have asked for the page after this one.
         call.Needs.Clear();
-        return records;
+        return count;
     }
 
-    /// <summary>Finds the elements of index entries.</summary>
-    private List<StoredElement> Resolve(KeyEntry entry, RecordKind kind, List<StoredElement> entries) => entries.ConvertAll(indexed =>
+    /// <summary>Finds the element of an index entry.</summary>
+    private StoredElement Resolve(KeyEntry entry, RecordKind kind, byte[] indexed)
     {
         Collection elements = entry.Elements!;
-        ElementSuffix.Write(_suffix, kind, indexed.Suffix.AsSpan(1 + kind.Index!.NameOffset!.Value));
+        ElementSuffix.Write(_suffix, kind, indexed.AsSpan(1 + kind.Index!.NameOffset!.Value));
         byte[] suffix = _suffix.ToArray();
         ElementTree.Position at = elements.Tree.Find(suffix);
         if (!elements.Knows(at, suffix))
@@ -150,16 +160,17 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         }
 
         return new StoredElement(suffix, at.IsValid ? at.State : default);
-    });
+    }
 
     /// <returns>The number of elements that are gone.</returns>
-    private int Remove(RangeSweep sweep, KeyEntry entry, List<StoredElement> records, List<(KeyEntry, byte[])> emptied)
+    private int Remove(RangeSweep sweep, KeyEntry entry, int count, List<(KeyEntry, byte[])> emptied)
     {
         (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
         try
         {
-            foreach ((byte[] suffix, RecordState state) in records)
+            for (int i = 0; i < count; i++)
             {
+                (byte[] suffix, RecordState state) = _records[i];
                 if (sweep.Tombstone.TryRemove(sweep.Kind, suffix, state, out RecordState left))
                 {
                     ElementTree.Position at = elements.Tree.Find(suffix);

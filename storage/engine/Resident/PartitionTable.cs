@@ -34,7 +34,23 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     }
 
     /// <summary>The spaces that have slices.</summary>
-    public int[] Spaces => [.. Enumerable.Range(0, _slices.Length).Where(space => _slices[space] is not null)];
+    /// <remarks>A flush asks with all shards locked, and a query over integers would first have to be compiled.</remarks>
+    public int[] Spaces
+    {
+        get
+        {
+            List<int> spaces = [];
+            for (int space = 0; space < _slices.Length; space++)
+            {
+                if (_slices[space] is not null)
+                {
+                    spaces.Add(space);
+                }
+            }
+
+            return spaces.ToArray();
+        }
+    }
 
     /// <summary>The slices of a space by partition; empty if it has none.</summary>
     public Slice?[] SlicesIn(int space) => (_slices is var slices && space < slices.Length ? slices[space] : null) ?? [];

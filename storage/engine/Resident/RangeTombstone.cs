@@ -18,6 +18,9 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
     /// <summary>Its tag in the journal and in <see cref="KindsInUse"/>.</summary>
     public const byte Tag = 26;
 
+    [ThreadStatic]
+    private static RecordWriter? _indexEntry;
+
     private volatile bool _isSwept;
 
     public byte[] From => from;
@@ -91,7 +94,8 @@ internal sealed class RangeTombstone(byte[] from, byte[] to, VersionVector vecto
             return kind.Tag == OrderTag && name.SequenceCompareTo(from.AsSpan(1)) >= 0 && name.SequenceCompareTo(to.AsSpan(1)) < 0;
         }
 
-        var entry = new RecordWriter(name.Length + 16);
+        RecordWriter entry = _indexEntry ??= new RecordWriter(64);
+        entry.Clear();
         entry.WriteByte(OrderTag);
         kind.Index.WriteEntry(name, value, entry);
         return Contains(entry.Written);
