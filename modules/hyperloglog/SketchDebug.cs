@@ -22,7 +22,7 @@ internal static class SketchDebug
 
         try
         {
-            return Answer(call, key, key.Copy());
+            return Answer(call, key);
         }
         catch (RecordFormatException)
         {
@@ -30,23 +30,24 @@ internal static class SketchDebug
         }
     }
 
-    private static Reply Answer(in CommandCall call, SketchKey key, HyperLogLog sketch)
+    private static Reply Answer(in CommandCall call, SketchKey key)
     {
         string subcommand = Encoding.UTF8.GetString(call.Args[1]);
         switch (subcommand.ToUpperInvariant())
         {
             case "GETREG":
+                HyperLogLog sketch = key.Copy();
                 MakeDense(key, sketch);
                 WriteRegisters(call, sketch);
                 return Reply.Written;
             case "DECODE":
-                return sketch.IsDense
+                return key.Sketch.IsDense
                     ? Reply.Error("ERR HLL encoding is not sparse"u8)
-                    : Reply.Bulk(Encoding.ASCII.GetBytes(sketch.View.DescribeRuns()));
+                    : Reply.Bulk(Encoding.ASCII.GetBytes(key.DescribeRuns()));
             case "ENCODING":
-                return Reply.Simple(sketch.IsDense ? "dense"u8 : "sparse"u8);
+                return Reply.Simple(key.Sketch.IsDense ? "dense"u8 : "sparse"u8);
             case "TODENSE":
-                return Reply.Boolean(MakeDense(key, sketch));
+                return Reply.Boolean(MakeDense(key, key.Copy()));
             default:
                 return Reply.Error($"ERR Unknown PFDEBUG subcommand '{subcommand}'");
         }

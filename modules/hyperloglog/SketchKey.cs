@@ -13,15 +13,18 @@ namespace Marekvs.Modules.HyperLogLogs;
 /// </summary>
 internal readonly ref struct SketchKey
 {
-    private const int HeaderBytes = HyperLogLog.CountAt + sizeof(long);
+    /// <summary>No valid sketch is as long. So many bytes of a longer string answer every read as all of it would.</summary>
+    private const int PrefixBytes = Limits.LoadedValueBytesMax;
 
     private readonly Key _key;
     private readonly RecordKind _kind;
+    private readonly bool _isOverlong;
 
-    private SketchKey(Key key, RecordKind kind, bool exists, HyperLogLogView sketch)
+    private SketchKey(Key key, RecordKind kind, bool exists, HyperLogLogView sketch, bool isOverlong)
     {
         _key = key;
         _kind = kind;
+        _isOverlong = isOverlong;
         Exists = exists;
         Sketch = sketch;
     }
@@ -59,19 +62,26 @@ internal readonly ref struct SketchKey
         }
 
         HyperLogLogView sketch = default;
-        bool exists = key.Exists;
-        if (exists && !TryRead(key, strings.Kind, out sketch))
+        (bool exists, bool isOverlong) = (key.Exists, false);
+        if (exists && !TryRead(key, strings.Kind, out sketch, out isOverlong))
         {
             error = Reply.Error("WRONGTYPE Key is not a valid HyperLogLog string value."u8);
             return false;
         }
 
-        opened = new SketchKey(key, strings.Kind, exists, sketch);
+        opened = new SketchKey(key, strings.Kind, exists, sketch, isOverlong);
         return true;
     }
 
     /// <summary>The sketch to change; an empty one when the key does not exist.</summary>
-    internal HyperLogLog Copy() => Exists ? Sketch.Copy() : HyperLogLog.Create();
+    /// <exception cref="RecordFormatException">The string is too long for a sketch.</exception>
+    internal HyperLogLog Copy() => !Exists ? HyperLogLog.Create()
+        : _isOverlong ? throw new RecordFormatException("a HyperLogLog has more registers than it must")
+        : Sketch.Copy();
+
+    /// <summary>Describes the runs of a sparse sketch, of any length.</summary>
+    internal string DescribeRuns() =>
+        _key.TryGet(_kind, default, out ElementValue value) && HyperLogLogView.TryOpen(value.Payload, out HyperLogLogView whole) ? whole.DescribeRuns() : "";
 
     /// <summary>Keeps the count of the registers with them, until they change.</summary>
     internal void Keep(long count)
@@ -93,16 +103,30 @@ internal readonly ref struct SketchKey
         call.Keyspace.Notify(KeyspaceEvents.String, "pfadd", _key.Name);
     }
 
-    /// <summary>A string that is longer than a dense sketch is loaded only if it has the header of a sparse one.</summary>
-    private static bool TryRead(Key key, RecordKind kind, out HyperLogLogView sketch)
+    private static bool TryRead(Key key, RecordKind kind, out HyperLogLogView sketch, out bool isOverlong)
     {
         sketch = default;
-        if (key.PagedLength(kind) > Limits.LoadedValueBytesMax && !HyperLogLogView.TryOpen(key.ReadPart(kind, 0, HeaderBytes), out _))
+        isOverlong = key.PagedLength(kind) > PrefixBytes;
+        if (isOverlong)
         {
-            return false;
+            return HyperLogLogView.TryOpen(ReadPrefix(key, kind), out sketch);
         }
 
-        return key.TryGet(kind, default, out ElementValue value) && !value.HasCounter && HyperLogLogView.TryOpen(value.Payload, out sketch);
+        bool isValid = key.TryGet(kind, default, out ElementValue value) && !value.HasCounter && HyperLogLogView.TryOpen(value.Payload, out sketch);
+        isOverlong = value.Payload.Length > PrefixBytes;
+        return isValid;
+    }
+
+    /// <remarks>After a miss the rest is zeros, and the command runs again.</remarks>
+    private static byte[] ReadPrefix(Key key, RecordKind kind)
+    {
+        byte[] prefix = new byte[PrefixBytes];
+        for (int at = 0; at < prefix.Length && key.ReadPart(kind, at, prefix.Length) is { IsEmpty: false } part; at += part.Length)
+        {
+            part.CopyTo(prefix.AsSpan(at));
+        }
+
+        return prefix;
     }
 
     private static KeyType? StringsOf(KeyspaceCall keyspace)

@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
-using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Strings;
@@ -13,8 +12,9 @@ internal static class StringLcs
     {
         Span<byte> firstScratch = stackalloc byte[CountedValue.ScratchBytes];
         Span<byte> secondScratch = stackalloc byte[CountedValue.ScratchBytes];
-        if (!TryRead(call, 1, firstScratch, out ReadOnlySpan<byte> first) ||
-            !TryRead(call, 2, secondScratch, out ReadOnlySpan<byte> second))
+        var first = StringView.Of(call.Open(call.Args[1]), firstScratch, out bool isFirstOther);
+        var second = StringView.Of(call.Open(call.Args[2]), secondScratch, out bool isSecondOther);
+        if (isFirstOther || isSecondOther)
         {
             return Reply.Error("ERR The specified keys must contain string values"u8);
         }
@@ -35,40 +35,48 @@ internal static class StringLcs
                 "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"u8);
         }
 
-        var common = new CommonSubsequence(first, second);
+        // Within that limit, the shorter string has at most 12 KB.
+        bool isLongerFirst = first.Length >= second.Length;
+        ReadOnlySpan<byte> shorter = isLongerFirst ? second.Whole() : first.Whole();
+        var common = new CommonSubsequence(isLongerFirst ? first : second, shorter);
         if (options.LengthOnly)
         {
             return Reply.Integer(common.Length);
         }
 
+        List<SharedRun> runs = common.Runs(isLongerFirst);
+        if (common.IsIncomplete)
+        {
+            return Reply.None;
+        }
+
         if (options.Indexes)
         {
-            WriteIndexes(call.Writer, common, options);
+            WriteIndexes(call.Writer, runs, common.Length, isLongerFirst, options);
         }
         else
         {
-            WriteText(call.Writer, common, first);
+            WriteText(call.Writer, runs, common.Length, shorter);
         }
 
         return Reply.Written;
     }
 
-    private static void WriteText(RespWriter writer, CommonSubsequence common, ReadOnlySpan<byte> first)
+    private static void WriteText(RespWriter writer, List<SharedRun> runs, int length, ReadOnlySpan<byte> shorter)
     {
-        var text = new byte[common.Length];
+        var text = new byte[length];
         int end = text.Length;
-        foreach (SharedRun run in common.Runs())
+        foreach (SharedRun run in runs)
         {
             end -= run.Length;
-            first.Slice(run.FirstStart, run.Length).CopyTo(text.AsSpan(end));
+            shorter.Slice(run.ShorterStart, run.Length).CopyTo(text.AsSpan(end));
         }
 
         writer.Bulk(text);
     }
 
-    private static void WriteIndexes(RespWriter writer, CommonSubsequence common, Options options)
+    private static void WriteIndexes(RespWriter writer, List<SharedRun> runs, int length, bool isLongerFirst, Options options)
     {
-        List<SharedRun> runs = common.Runs();
         runs.RemoveAll(run => run.Length < options.LengthMin);
         writer.Map(2);
         writer.Bulk("matches"u8);
@@ -76,8 +84,8 @@ internal static class StringLcs
         foreach (SharedRun run in runs)
         {
             writer.Array(options.WithLength ? 3 : 2);
-            WriteRange(writer, run.FirstStart, run.Length);
-            WriteRange(writer, run.SecondStart, run.Length);
+            WriteRange(writer, isLongerFirst ? run.LongerStart : run.ShorterStart, run.Length);
+            WriteRange(writer, isLongerFirst ? run.ShorterStart : run.LongerStart, run.Length);
             if (options.WithLength)
             {
                 writer.Integer(run.Length);
@@ -85,7 +93,7 @@ internal static class StringLcs
         }
 
         writer.Bulk("len"u8);
-        writer.Integer(common.Length);
+        writer.Integer(length);
     }
 
     private static void WriteRange(RespWriter writer, int start, int length)
@@ -93,19 +101,6 @@ internal static class StringLcs
         writer.Array(2);
         writer.Integer(start);
         writer.Integer(start + length - 1);
-    }
-
-    private static bool TryRead(in CommandCall call, int index, Span<byte> scratch, out ReadOnlySpan<byte> text)
-    {
-        Key key = call.Open(call.Args[index]);
-        if (key.TryGet(StringRecord.Kind, default, out ElementValue value))
-        {
-            text = CountedValue.Read(value, scratch);
-            return true;
-        }
-
-        text = default;
-        return !key.Exists;
     }
 
     private struct Options

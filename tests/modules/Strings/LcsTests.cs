@@ -42,6 +42,45 @@ public sealed class LcsTests : CommandTests
     }
 
     [TestMethod]
+    public void Lcs_RandomStrings_MatchTheFullTable()
+    {
+        var random = new Random(1);
+        for (int round = 0; round < 300; round++)
+        {
+            string letters = "abcdef"[..random.Next(2, 7)];
+            (string a, string b) = (random.GetString(letters, random.Next(1, 200)), random.GetString(letters, random.Next(1, 200)));
+            Given($"MSET a {a} b {b}");
+            int[,] table = new int[a.Length + 1, b.Length + 1];
+            foreach ((int i, int j) in Enumerable.Range(0, a.Length).SelectMany(i => Enumerable.Range(0, b.Length).Select(j => (i, j))))
+            {
+                table[i + 1, j + 1] = a[i] == b[j] ? table[i, j] + 1 : Math.Max(table[i, j + 1], table[i + 1, j]);
+            }
+
+            (List<string> runs, string text) = ([], "");
+            for (int i = a.Length, j = b.Length; i > 0 && j > 0;)
+            {
+                int length = 0;
+                for (; i > 0 && j > 0 && a[i - 1] == b[j - 1]; length++)
+                {
+                    (i, j, text) = (i - 1, j - 1, a[i - 1] + text);
+                }
+
+                if (length > 0)
+                {
+                    runs.Add(Resp.Array(Range(i, i + length - 1), Range(j, j + length - 1)));
+                }
+                else
+                {
+                    (i, j) = table[i - 1, j] > table[i, j - 1] ? (i - 1, j) : (i, j - 1);
+                }
+            }
+
+            Expect(Resp.Bulk(text), "LCS a b");
+            Expect(Flat(Resp.Array([.. runs]), text.Length), "LCS a b IDX");
+        }
+    }
+
+    [TestMethod]
     public void Lcs_KeyAbsent_CountsAsEmpty()
     {
         Given("SET a x");
