@@ -17,14 +17,18 @@ internal readonly ref struct Receipts(Key key, IdempotencyDefaults defaults)
     internal StreamId? Find(byte[] name) =>
         _key.TryGet(StreamRecords.Receipt, name, out ElementValue value) ? StreamId.FromBytes(value.Payload) : null;
 
-    internal void Add(byte[] name, StreamId id)
+    /// <param name="name">The receipt.</param>
+    /// <param name="id">Its entry.</param>
+    /// <param name="isSliced">Whether counts lack the new receipt.</param>
+    internal void Add(byte[] name, StreamId id, bool isSliced = false)
     {
         ProducerWindow window = Window;
         _key.Put(StreamRecords.Receipt, name, id.ToBytes(), new PutOptions(window.DeadlineOf(id)));
         (window with { Added = window.Added + 1 }).Save(_key);
-        if (_key.CountOf(StreamRecords.Receipt) > window.IdsMax)
+        long kept = window.IdsMax - (isSliced ? 1 : 0);
+        if (_key.CountOf(StreamRecords.Receipt) > kept)
         {
-            ForgetOldest(StreamRecords.ProducerPrefix(StreamRecords.ProducerIn(name)), window.IdsMax);
+            ForgetOldest(StreamRecords.ProducerPrefix(StreamRecords.ProducerIn(name)), kept);
         }
     }
 

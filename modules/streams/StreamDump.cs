@@ -143,11 +143,12 @@ internal static class StreamDump
         writer.WriteString(group.Name);
         WriteId(writer, group.LastId);
         writer.WriteLength((ulong)group.EntriesRead);
-        writer.WriteLength((ulong)PendingOf(group, group.ScanPending(key, StreamId.Zero)).LongCount());
+        writer.WriteLength((ulong)PendingOf(group, group.ScanPending(key, StreamId.Zero), repeats: null).LongCount());
         List<StreamConsumer> consumers = group.Consumers(key);
-        var owned = consumers.ToDictionary(static consumer => consumer.Name, static _ => new List<StreamId>(), BytesComparer.Instance);
+        var owners = consumers.Select(static consumer => consumer.Name).ToHashSet(BytesComparer.Instance);
+        HashSet<(StreamId, uint)> repeats = [];
         List<(long Order, StreamId Id)> released = [];
-        foreach ((StreamId id, PendingEntry pending, byte[] owner) in PendingOf(group, group.ScanPending(key, StreamId.Zero)))
+        foreach ((StreamId id, PendingEntry pending, byte[] owner) in PendingOf(group, group.ScanPending(key, StreamId.Zero), repeats))
         {
             writer.WriteBytes(id.ToBytes());
             writer.WriteInt64(pending.ShownTime);
@@ -156,14 +157,9 @@ internal static class StreamDump
             {
                 released.Add((pending.DeliveredAt, id));
             }
-            else if (owned.TryGetValue(owner, out List<StreamId>? ids))
-            {
-                ids.Add(id);
-            }
-            else
+            else if (owners.Add(owner))
             {
                 // Its consumer was deleted on another node meanwhile; in Redis it has to have one.
-                owned[owner] = [id];
                 consumers.Add(StreamConsumer.New(group, owner));
             }
         }
@@ -178,7 +174,7 @@ internal static class StreamDump
                 writer.WriteInt64(consumer.ActiveAt);
             }
 
-            WriteIds(writer, owned[consumer.Name]);
+            WriteOwned(writer, key, consumer, repeats);
         }
 
         if (isExtended)
@@ -187,8 +183,28 @@ internal static class StreamDump
         }
     }
 
-    /// <summary>What is pending, each id once.</summary>
-    private static IEnumerable<(StreamId Id, PendingEntry Entry, byte[] Consumer)> PendingOf(StreamGroup group, ElementCursor walk)
+    /// <summary>Writes the IDs that are pending with a consumer, from the index. Their number comes first, so it takes two passes.</summary>
+    private static void WriteOwned(RdbWriter writer, Key key, StreamConsumer consumer, HashSet<(StreamId, uint)> repeats)
+    {
+        ulong count = 0;
+        for (ElementCursor walk = consumer.ScanPending(key, StreamId.Zero); consumer.TryNextPending(key, walk, StreamId.Max, out var next);)
+        {
+            count += repeats.Contains(next) ? 0UL : 1;
+        }
+
+        writer.WriteLength(count);
+        for (ElementCursor walk = consumer.ScanPending(key, StreamId.Zero); consumer.TryNextPending(key, walk, StreamId.Max, out var next);)
+        {
+            if (!repeats.Contains(next))
+            {
+                writer.WriteBytes(next.Id.ToBytes());
+            }
+        }
+    }
+
+    /// <summary>What is pending, each id once. The entries of further origins with that id go to <paramref name="repeats"/>.</summary>
+    private static IEnumerable<(StreamId Id, PendingEntry Entry, byte[] Consumer)> PendingOf(
+        StreamGroup group, ElementCursor walk, HashSet<(StreamId, uint)>? repeats)
     {
         for (StreamId? last = null; walk.MoveNext() && group.IsPending(walk);)
         {
@@ -197,6 +213,10 @@ internal static class StreamDump
             {
                 last = id;
                 yield return (id, PendingEntry.Decode(walk.Value.Payload), PendingEntry.ConsumerIn(walk.Value.Payload).ToArray());
+            }
+            else
+            {
+                repeats?.Add((id, StreamRecords.PendingOrigin(walk.Element)));
             }
         }
     }

@@ -51,11 +51,14 @@ internal static class StreamEntries
         stream.Append(id, EntryFields.From(call.Args, options.FirstField));
         if (receipt is not null)
         {
-            receipts.Add(receipt, id);
+            receipts.Add(receipt, id, call.Keyspace.IsSliced);
         }
 
         call.Keyspace.Notify(KeyspaceEvents.Stream, "xadd", stream.Key.Name);
-        NotifyTrim(call, stream, stream.Trim(options.Trim));
+
+        // In a cluster, readers could pass a generated ID while the slices are prepared.
+        bool mayRunInSlices = call.Keyspace.IsAlone || options.Id.HasMilliseconds;
+        NotifyTrim(call, stream, stream.Trim(options.Trim, mayRunInSlices, unseen: call.Keyspace.IsSliced ? id : null));
         EntryFields.Answer(call.Writer, id);
         return Reply.Written;
     }

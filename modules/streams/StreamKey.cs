@@ -135,17 +135,19 @@ internal readonly ref struct StreamKey
 
     /// <summary>Removes the oldest entries as a trim asks.</summary>
     /// <param name="trim">The options.</param>
-    /// <param name="mayRunInSlices">Whether the command writes nothing else, and may be deferred by a <see cref="WriteMeter"/>.</param>
+    /// <param name="mayRunInSlices">Whether the command may be deferred by a <see cref="WriteMeter"/>.</param>
+    /// <param name="unseen">The entry that a sliced run has appended, and that its reads do not see.</param>
     /// <returns>How many went; 0 if it is deferred.</returns>
-    internal long Trim(in TrimOptions trim, bool mayRunInSlices = false)
+    internal long Trim(in TrimOptions trim, bool mayRunInSlices, StreamId? unseen = null)
     {
+        long length = Length + (unseen is null ? 0 : 1);
         long excess = trim.Strategy switch
         {
-            TrimStrategy.MaxLength => Length - trim.MaxLength,
-            TrimStrategy.MinId when Exists => OldestEntries.CountBelow(Key, trim.MinId),
+            TrimStrategy.MaxLength => length - trim.MaxLength,
+            TrimStrategy.MinId when Exists => OldestEntries.CountBelow(Key, trim.MinId) + (unseen < trim.MinId ? 1 : 0),
             _ => 0,
         };
-        long count = trim.Allowed(excess, Length);
+        long count = trim.Allowed(excess, length);
         if (count <= 0)
         {
             return 0;
@@ -153,10 +155,10 @@ internal readonly ref struct StreamKey
 
         var references = new EntryReferences(_call.Keyspace, Key, trim.Policy);
         StreamHead head = Head;
-        StreamId last = LastIdOf(head);
-        long removed = references.IsEmpty && OldestEntries.TryRemove(Key, count)
+        StreamId last = unseen ?? LastIdOf(head);
+        long removed = references.IsEmpty && unseen is null && OldestEntries.TryRemove(Key, count)
             ? count
-            : RemoveUnreferenced(trim, references, count, mayRunInSlices && !references.IsEmpty);
+            : RemoveUnreferenced(trim, references, count, mayRunInSlices && !references.IsEmpty, unseen);
         if (removed > 0)
         {
             SetHead(head with { LastId = last, Removed = head.Removed + removed });
@@ -165,10 +167,10 @@ internal readonly ref struct StreamKey
         return removed;
     }
 
-    private long RemoveUnreferenced(in TrimOptions trim, EntryReferences references, long count, bool mayRunInSlices)
+    private long RemoveUnreferenced(in TrimOptions trim, EntryReferences references, long count, bool mayRunInSlices, StreamId? unseen)
     {
         var meter = new WriteMeter(_call.Keyspace);
-        long removed = 0;
+        (long removed, long unseenCount) = (0, unseen is null ? 0 : 1);
         EntryWalk walk = EntryWalk.Forward(Key, StreamId.Zero, references.LastRemovable);
         List<(uint Origin, StreamId Id)> going = [];
         while (removed + going.Count < count && walk.MoveNext() && (trim.Strategy != TrimStrategy.MinId || walk.Id < trim.MinId))
@@ -183,7 +185,7 @@ internal readonly ref struct StreamKey
                 return 0;
             }
 
-            if (_call.Keyspace.IsSliced && trim.Strategy == TrimStrategy.MaxLength && Length - removed <= trim.MaxLength)
+            if (_call.Keyspace.IsSliced && trim.Strategy == TrimStrategy.MaxLength && Length + unseenCount - removed <= trim.MaxLength)
             {
                 // A peer has trimmed the stream meanwhile.
                 break;
@@ -197,6 +199,12 @@ internal readonly ref struct StreamKey
                 removed += RemoveAll(going);
                 going.Clear();
             }
+        }
+
+        if (unseen is { } newest && removed < count && newest <= references.LastRemovable && !references.Hold(_call.Keyspace.Origin.Value, newest) &&
+            (trim.Strategy == TrimStrategy.MinId ? newest < trim.MinId : Length + 1 - removed > trim.MaxLength))
+        {
+            going.Add((_call.Keyspace.Origin.Value, newest));
         }
 
         foreach ((_, StreamId id) in going)
