@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Eviction;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Redo;
 using Marekvs.Storage.Engine.Resident;
 using Microsoft.Extensions.Logging;
 
@@ -9,23 +10,27 @@ namespace Marekvs.Storage.Engine;
 
 /// <summary>Switches eviction on and off, and runs evictor and census when they are asked for. They run side by side: a
 /// census may take minutes, and writes wait for the evictor.</summary>
-internal sealed class EvictionRounds
+internal sealed class EvictionRounds : IDisposable
 {
     private readonly KeyspaceData _data;
     private readonly CausalContext _context;
     private readonly Evictor _evictor;
     private readonly BackgroundRounds _evictions;
     private readonly BackgroundRounds _censuses;
+    private readonly CancellationTokenSource _ending = new();
     private int _isAsked;
 
     public EvictionRounds(
-        KeyspaceData data, CausalContext context, CallRunner runner, ColdReader reader, Random random, ILogger logger)
+        KeyspaceData data, CausalContext context, CallRunner runner, SlicedCommands sliced, ColdReader reader, Random random, ILogger logger)
     {
         (_data, _context) = (data, context);
         var sampler = new KeySampler(data, reader, random);
         var stored = new LedgerReader(data, reader);
         Usage = new SharedUsage(data, stored, random);
-        _evictor = new Evictor(data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random));
+        CancellationToken ending = _ending.Token;
+        _evictor = new Evictor(
+            data, context, runner, new VictimChoice(sampler, stored, random), Usage, new LedgerTrimmer(data, sampler, stored, random),
+            (database, name) => SlicedEviction.RunAsync(sliced, database, name, ending));
         var census = new KeyCensus(data, reader, context.Times);
         _evictions = new BackgroundRounds(logger, EvictAsync);
         _censuses = new BackgroundRounds(logger, () => Schedule(() => TakeCensus(census)));
@@ -63,6 +68,13 @@ internal sealed class EvictionRounds
         _data.Ledger = null;
         await _evictions.EndAsync().ConfigureAwait(false);
         await _censuses.EndAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>From now on the evictor waits for no sliced command.</summary>
+    public void Dispose()
+    {
+        _ending.Cancel();
+        _ending.Dispose();
     }
 
     private void Follow(EvictionOptions options)

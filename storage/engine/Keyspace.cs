@@ -141,7 +141,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _sliced = new SlicedCommands(
             new SliceServices(_data, _context, _runner, journal, _waits.Backlog, _notifications, time, logger, options.RunsInline),
             options.JournalDirectory);
-        _eviction = new EvictionRounds(_data, _context, _runner, _reader, new Random((int)hashSeed), logger);
+        _eviction = new EvictionRounds(_data, _context, _runner, _sliced, _reader, new Random((int)hashSeed), logger);
         var reaper = new Reaper(_data, _context, _reader, expiry, calls, commit, counts);
         var sweeping = new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random);
         _data.RangeSweeps.Sweeper = _trims = new RangeSweeper(_data, new SweepSlices(_data, _reader, _changes, sweeping), options, logger);
@@ -616,6 +616,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _disposed = true;
         _upkeep.Dispose();
         await _modules.DisposeAsync().ConfigureAwait(false);
+        _eviction.Dispose();
         await _sliced.DisposeAsync().ConfigureAwait(false);
 
         await using (_rounds.EndWithin(_options.CloseWithin).ConfigureAwait(false))

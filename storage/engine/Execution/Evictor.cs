@@ -9,14 +9,17 @@ namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Deletes keys while the data is beyond its bound, and tells the writes that wait whether there is room. It
 /// deletes as DEL does, so journal, peers, watches and tracking need know nothing of eviction.</summary>
+/// <remarks><c>evictInSlices</c> takes the database and name of a key that is too costly to delete in one call.</remarks>
 internal sealed class Evictor(
-    KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage, LedgerTrimmer trimmer)
+    KeyspaceData data, CausalContext context, CallRunner runner, VictimChoice choice, SharedUsage usage, LedgerTrimmer trimmer,
+    Func<int, byte[], Task<bool>> evictInSlices)
 {
     private readonly EvictionPlan _plan =
         new(context.Presence.IsHere, partition => usage.IsInEvictingRegion && context.Cluster.Leads(partition));
 
     private readonly List<Action<bool>> _waiting = [];
     private readonly List<Victim> _victims = [];
+    private readonly List<(int Database, byte[] Name)> _costly = [];
     private readonly CallTicket _ticket = new();
     private readonly RespWriter _reply = new(capacity: 256);
     private readonly NodeSession _session = new() { IsEvictor = true };
@@ -94,11 +97,19 @@ internal sealed class Evictor(
             await _ticket.WhenReady().ConfigureAwait(false);
         }
 
-        return _reply.Written is not [(byte)'-', ..];
+        bool succeeded = _reply.Written is not [(byte)'-', ..];
+        for (int i = 0; succeeded && i < _costly.Count; i++)
+        {
+            succeeded = await evictInSlices(_costly[i].Database, _costly[i].Name).ConfigureAwait(false);
+            Interlocked.Add(ref _evicted, succeeded ? 1 : 0);
+        }
+
+        return succeeded;
     }
 
     private Reply Delete(EngineCall call, KeyLedger ledger, UsageMarks marks)
     {
+        _costly.Clear();
         if (data.Ledger?.Marks != marks)
         {
             // They were chosen under other settings.
@@ -109,9 +120,18 @@ internal sealed class Evictor(
         _victims.RemoveAll(victim => ledger[victim.Partition].Find(victim.Row.Hash) is var row &&
             (row.IsEmpty || row.Mark != victim.Row.Mark || row.IsVolatile != victim.Row.IsVolatile));
         int evicted = 0;
+        List<Victim> deleted = [];
         foreach (Victim victim in _victims)
         {
-            if (call.Delete(call.OpenStored(victim.Name)))
+            Key key = call.OpenStored(victim.Name);
+            if (key.Exists && call.IsCostlyToDiscard(key) && data.Databases.NumberOf(StoredName.SpaceOf(victim.Name)) is >= 0 and int database)
+            {
+                _costly.Add((database, key.Name.ToArray()));
+                continue;
+            }
+
+            deleted.Add(victim);
+            if (call.Delete(key))
             {
                 call.Notices.Add(KeyspaceEvents.Evicted, "evicted", victim.Name);
                 evicted++;
@@ -121,10 +141,10 @@ internal sealed class Evictor(
         call.AfterCommit(() =>
         {
             Interlocked.Add(ref _evicted, evicted);
-            _victims.ForEach(victim => ledger.Remove(victim.Partition, victim.Row.Hash));
+            deleted.ForEach(victim => ledger.Remove(victim.Partition, victim.Row.Hash));
 
             // Where there is far too much, as after the bound was lowered, writes go on with half of what is freed.
-            data.Allowance.Extend(_victims.Sum(static victim => victim.Row.Bytes) / 2);
+            data.Allowance.Extend(deleted.Sum(static victim => victim.Row.Bytes) / 2);
         });
         return Reply.Ok;
     }

@@ -15,7 +15,7 @@ internal sealed partial class Dataset(string name, int count, int width)
 
     private readonly string _padding = new(new Random(1).GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), width - 7));
 
-    public static IReadOnlyList<Dataset> All { get; } = [new("small", 8000, 800), new("large", Repeats, 21_000)];
+    public static IReadOnlyList<Dataset> All { get; } = [new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7)];
 
     public string Name => name;
 
@@ -31,7 +31,13 @@ internal sealed partial class Dataset(string name, int count, int width)
         [.. CommandLine.Split(Evaluate(line)).SelectMany(word => word.Contains('%') ? Expand(word, Enumerable.Range(0, Repeats)) : [Pad(word)])];
 
     /// <summary>The commands that create the data.</summary>
-    public IEnumerable<string[]> Commands()
+    public IEnumerable<string[]> Commands() => name == "pending" ? PendingCommands() : AllCommands();
+
+    /// <summary>Only a stream, whose pending IDs alone exceed the bound.</summary>
+    private IEnumerable<string[]> PendingCommands() => Enumerable.Range(0, count).Select(static number => (string[])["XADD", "stream", $"{number}-1", "f", "v"])
+        .Append(Arguments("XGROUP CREATE stream group 0")).Append(Arguments("XREADGROUP GROUP group alice STREAMS stream >"));
+
+    private IEnumerable<string[]> AllCommands()
     {
         (string Command, string Each)[] collections =
         [

@@ -1,4 +1,5 @@
 using Marekvs.Simulation.Tests.Reads;
+using Marekvs.Storage.Engine;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
@@ -39,6 +40,7 @@ public sealed class SlicedDeleteTests
     [DataRow("MSET % z new", true)]
     [DataRow("RENAME small z", true)]
     [DataRow("SUNIONSTORE z none", false)]
+    [DataRow("BITOP OR z small", true)]
     [DataRow("PEXPIREAT z 1", false)]
     [DataRow("DEL % z", true)]
     public void Replacement_InSlices_ResetsEveryCounter(string command, bool losesPower)
@@ -52,6 +54,42 @@ public sealed class SlicedDeleteTests
         cluster.Agree();
         cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "8 1");
         cluster.Check();
+    }
+
+    [TestMethod]
+    public void Eviction_RunsInSlices_AndResetsEveryCounter()
+    {
+        using ScenarioCluster cluster = WithCounters();
+        Keyspace keyspace = cluster.A.Keyspace;
+        long entries = keyspace.Statistics.JournalEntries;
+        var work = new Queue<Task>();
+        keyspace.Context.Cluster.Leads = static _ => true;
+        keyspace.EvictionRounds.Schedule = action =>
+        {
+            var task = new Task(action);
+            work.Enqueue(task);
+            return task;
+        };
+        keyspace.Eviction = new EvictionOptions { Policy = EvictionPolicy.Named("allkeys-lru"), BytesMax = 1000 };
+        cluster.WaitUntil(
+            () =>
+            {
+                while (work.TryDequeue(out Task? task))
+                {
+                    task.RunSynchronously();
+                }
+
+                return keyspace.Statistics.EvictedKeys == 1;
+            },
+            "the eviction");
+
+        Assert.IsGreaterThan(entries + 10, keyspace.Statistics.JournalEntries);
+        keyspace.Eviction = new EvictionOptions();
+        work.ToList().ForEach(static task => task.RunSynchronously());
+        cluster.Agree();
+        cluster.Run(cluster.B, "ZINCRBY z 1 8");
+        cluster.Agree();
+        cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "8 1");
     }
 
     /// <summary>The peer's removals shift the ranks, and its other writes move members into and out of the range.</summary>
