@@ -63,7 +63,7 @@ public interface IRdbSaver
     bool TryCancel();
 }
 
-/// <summary>What INFO and LASTSAVE tell of saving.</summary>
+/// <summary>What INFO and LASTSAVE report about saving.</summary>
 /// <param name="IsRunning">Whether a save runs.</param>
 /// <param name="SavedAt">When the last ended well, in unix seconds.</param>
 /// <param name="Seconds">How long the last took.</param>

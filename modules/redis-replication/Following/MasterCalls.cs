@@ -23,7 +23,7 @@ internal sealed class MasterCalls(IReplicatedWrites writes, LinkMonitor monitor,
         set => _calls.Waiting = value;
     }
 
-    /// <summary>Whether an error tells of the state of a node, and not of the command.</summary>
+    /// <summary>Whether an error reports the state of a node, and not a fault of the command.</summary>
     public static bool IsPassing(string error) =>
         error.Split(' ') is ["OOM" or "MISCONF" or "CLUSTERDOWN" or "TRYAGAIN" or "LOADING", ..] or ["ERR", "node", ..];
 
