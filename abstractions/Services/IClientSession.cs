@@ -32,6 +32,9 @@ public interface IClientSession : ISession
     /// <summary>Closes the connection once it has no command in progress.</summary>
     void CloseWhenIdle();
 
+    /// <summary>Closes the connection after the running command, without running later ones.</summary>
+    void CloseAfterReply();
+
     /// <summary>Hides arguments of the running command from <c>MONITOR</c> and the logs.</summary>
     /// <param name="arguments">Bit i stands for argument i, and the last bit for all later ones too.</param>
     void Redact(ulong arguments);

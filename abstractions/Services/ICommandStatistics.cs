@@ -25,7 +25,11 @@ public interface ICommandStatistics
 /// <param name="Seconds">Their total duration.</param>
 /// <param name="Failed">Calls that returned an error.</param>
 /// <param name="Rejected">Calls that were refused before they ran.</param>
-public sealed record CommandCounters(string Name, long Calls, double Seconds, long Failed, long Rejected);
+public sealed record CommandCounters(string Name, long Calls, double Seconds, long Failed, long Rejected)
+{
+    /// <summary>The calls above the threshold of the slow log.</summary>
+    public SlowCalls Slow { get; init; } = SlowCalls.None;
+}
 
 /// <summary>A snapshot of a latency histogram.</summary>
 public interface ILatencyProfile

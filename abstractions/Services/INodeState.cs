@@ -15,6 +15,9 @@ public interface INodeState
     /// <summary>Forty hexadecimal digits, new at each start.</summary>
     string RunId { get; }
 
+    /// <summary>The time of the start.</summary>
+    DateTimeOffset StartedAt { get; }
+
     /// <summary>The time since the start.</summary>
     TimeSpan Uptime { get; }
 
@@ -23,6 +26,9 @@ public interface INodeState
 
     /// <summary>Whether the data is open.</summary>
     bool IsOpen { get; }
+
+    /// <summary>The journal bytes to replay, and those replayed so far; both are 0 once the data is open.</summary>
+    (long TotalBytes, long DoneBytes) Recovery { get; }
 
     /// <summary>Whether clients get <c>LOADING</c>.</summary>
     bool IsLoading { get; }

@@ -9,6 +9,9 @@ public interface INodeStatistics
     /// <summary>The highest heap usage that was sampled, in bytes.</summary>
     long MemoryPeak { get; }
 
+    /// <summary>When that was sampled.</summary>
+    DateTimeOffset MemoryPeakAt { get; }
+
     /// <summary>The memory that all clients use, and the part of it that is unsent output.</summary>
     (long Bytes, long OutputBytes) ReadClientMemory();
 
@@ -17,6 +20,9 @@ public interface INodeStatistics
 
     /// <summary>One statistic, by its <see cref="NodeStatistic.Name"/>, as a whole number.</summary>
     long Read(string name);
+
+    /// <summary>Resets the statistics of clients, commands and slots. The counters of the keyspace keep their values.</summary>
+    void Reset();
 }
 
 /// <summary>One counter or gauge.</summary>
@@ -25,4 +31,8 @@ public interface INodeStatistics
 /// <param name="Meaning">One sentence.</param>
 /// <param name="IsCounter">Whether it only grows, until <c>CONFIG RESETSTAT</c>.</param>
 /// <param name="Value">The current value.</param>
-public sealed record NodeStatistic(string Name, string Path, string Meaning, bool IsCounter, double Value);
+public sealed record NodeStatistic(string Name, string Path, string Meaning, bool IsCounter, double Value)
+{
+    /// <summary>The section of <c>INFO</c> that shows it under its name, or null.</summary>
+    public string? Section { get; init; }
+}

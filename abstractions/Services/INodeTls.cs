@@ -5,6 +5,9 @@ namespace Marekvs.Abstractions.Services;
 /// <summary>The node's current certificates.</summary>
 public interface INodeTls
 {
+    /// <summary>When the certificate for clients expires; null without one.</summary>
+    DateTimeOffset? ExpiresAt { get; }
+
     /// <summary>Server options that ask for no client certificate. It requires <c>tls.http</c>.</summary>
     SslServerAuthenticationOptions ForHttp();
 

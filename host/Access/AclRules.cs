@@ -48,6 +48,9 @@ internal sealed class AclRules
     /// <summary>Whether commands need not be checked at all.</summary>
     public bool IsUnrestricted => _selectors.Exists(selector => selector.IsUnrestricted);
 
+    /// <summary>Whether every command is allowed, also one that the node lacks.</summary>
+    public bool AllowsEveryCommand => _selectors.Exists(selector => selector.AllowsEveryCommand);
+
     /// <summary>Whether every key may be read.</summary>
     public bool ReadsEveryKey => _selectors.Exists(selector => selector.ReadsEveryKey);
 

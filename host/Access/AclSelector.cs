@@ -43,6 +43,8 @@ internal sealed class AclSelector
     /// <summary>Whether it allows every command on everything.</summary>
     public bool IsUnrestricted => _commands.IsEverything && _allKeys && _allChannels && _databases is null;
 
+    public bool AllowsEveryCommand => _commands.IsEverything;
+
     /// <summary>Whether it allows every key to be read.</summary>
     public bool ReadsEveryKey =>
         _allKeys || _keys.Exists(pattern => pattern.Pattern == "*" && (pattern.Rights & KeyRights.Read) != 0);

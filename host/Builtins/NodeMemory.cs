@@ -1,5 +1,4 @@
 using Marekvs.Abstractions;
-using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
@@ -56,19 +55,6 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
         {
             Apply(Budget with { GivenKeyBytes = bytes > 0 ? bytes : settings.GivenMemoryMax });
         }
-    }
-
-    public void WriteInfo(InfoText text)
-    {
-        MemoryBudget budget = Budget;
-        text.AddBytes("memory_limit", budget.LimitBytes);
-        text.Add("budget_process", budget.TargetBytes);
-        text.Add("budget_runtime", MemoryBudget.RuntimeBytes);
-        text.Add("budget_block_cache", budget.Store.CacheBytes);
-        text.Add("budget_write_buffers", budget.Store.WriteBufferBytes);
-        text.Add("budget_heap", HeapRoom.OfProcess.Capacity);
-        text.Add("budget_keys", Math.Min(budget.KeyBytes, Governor.KeyCeiling));
-        text.Add("budget_collections", Governor.Collections);
     }
 
     private static void LimitHeap(long bytes)

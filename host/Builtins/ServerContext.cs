@@ -9,6 +9,7 @@ using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Parameters;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Sharing;
 using Marekvs.Host.Tls;
@@ -55,7 +56,7 @@ internal sealed class ServerContext
     public required string RunId { get; init; }
 
     /// <summary>The plugin that replicates with Redis servers.</summary>
-    public IRedisReplication Replication { get; set; } = new NoReplication();
+    public IRedisReplication? Replication { get; set; }
 
     public required RdbModuleCatalog RdbModules { get; init; }
 
@@ -157,7 +158,7 @@ internal sealed class ServerContext
         // Whoever has looked last has the last word.
         lock (_refusing)
         {
-            Clients.Scripts.Bans = Replication.Bans;
+            Clients.Scripts.Bans = Replication?.Bans ?? ReplicaBans.None;
             string? refusal = Cluster.Refusal ?? RefusalOf(Clients.Scripts.Bans);
             string? writeRefusal = Cluster.WriteRefusal;
             Lifetime.IsRefusing = refusal is not null || writeRefusal is not null;

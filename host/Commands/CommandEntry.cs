@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Diagnostics;
 
 namespace Marekvs.Host.Commands;

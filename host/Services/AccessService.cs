@@ -22,13 +22,15 @@ internal sealed class AccessService(ClientRegistry clients) : IAccessControl
     private bool MayRun(AclUser user, string command, string client)
     {
         byte[] name = Encoding.ASCII.GetBytes(command);
-        CommandEntry entry = clients.Users.Table.Find(name)!;
-        if (user.Rules.Check(entry, new CommandArgs(name, [new ArgumentRange(0, name.Length)]), database: 0).IsNone)
+        CommandEntry? entry = clients.Users.Table.Find(name);
+        if (entry is null
+            ? user.Rules.AllowsEveryCommand
+            : user.Rules.Check(entry, new CommandArgs(name, [new ArgumentRange(0, name.Length)]), database: 0).IsNone)
         {
             return true;
         }
 
-        clients.Users.Log.Add(clients, client, user.Name, AclReason.Command, Encoding.ASCII.GetBytes(entry.DisplayName));
+        clients.Users.Log.Add(clients, client, user.Name, AclReason.Command, Encoding.ASCII.GetBytes(command.ToLowerInvariant()));
         return false;
     }
 }

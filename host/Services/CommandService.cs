@@ -1,6 +1,8 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Services;
+using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.Commands;
 using Marekvs.Host.Diagnostics;
 
 namespace Marekvs.Host.Services;
@@ -9,7 +11,11 @@ internal sealed class CommandService(ServerContext server) : ICommandCatalog, IC
 {
     public IReadOnlyList<double> Percentiles => server.Clients.CallTimes.Percentiles;
 
+    public IReadOnlyList<IRegisteredCommand> Commands => Describe(server.Table.Commands);
+
     private long TicksPerSecond => server.Time.TimestampFrequency;
+
+    public IRegisteredCommand? Describe(string name) => server.Table.FindByName(name) is { } entry ? new RegisteredCommand(entry) : null;
 
     public CommandSpec? Find(string name) => server.Table.FindByName(name)?.Spec;
 
@@ -18,7 +24,10 @@ internal sealed class CommandService(ServerContext server) : ICommandCatalog, IC
     public IEnumerable<CommandCounters> ReadCommands() =>
         from entry in server.Table.All
         let counted = entry.Figures
-        select new CommandCounters(entry.DisplayName, counted.Calls, (double)counted.Ticks / TicksPerSecond, counted.Failed, counted.Rejected);
+        select new CommandCounters(entry.DisplayName, counted.Calls, (double)counted.Ticks / TicksPerSecond, counted.Failed, counted.Rejected)
+        {
+            Slow = entry.Slow,
+        };
 
     public IEnumerable<(string Code, long Count)> ReadErrors()
     {
@@ -33,4 +42,19 @@ internal sealed class CommandService(ServerContext server) : ICommandCatalog, IC
         : (server.Table.FindByName(command)?.Durations ?? new LatencyHistogram()).Read(TicksPerSecond);
 
     public CallCost? ReadSlotCost(int slot) => server.Clients.Accounts.Slots?[slot];
+
+    private static IRegisteredCommand[] Describe(IReadOnlyList<CommandEntry> entries) => [.. entries.Select(static entry => new RegisteredCommand(entry))];
+
+    private sealed class RegisteredCommand(CommandEntry entry) : IRegisteredCommand
+    {
+        public CommandSpec Spec => entry.Spec;
+
+        public string Module => entry.Module;
+
+        public string DisplayName => entry.DisplayName;
+
+        public IReadOnlyList<string> Categories => AclCategories.Of(entry);
+
+        public IReadOnlyList<IRegisteredCommand> Subcommands => Describe(entry.Subcommands);
+    }
 }

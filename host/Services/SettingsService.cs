@@ -9,6 +9,10 @@ internal sealed class SettingsService(NodeSettings settings) : INodeSettings
 
     public bool HasRedisDirectives => settings.AllDirectives.Count > 0;
 
+    public string File => settings.RedisFile ?? settings.File;
+
+    public (string Storage, string Cluster) Providers => (settings.Storage.Name, settings.Cluster.Name);
+
     public T Read<T>(string name) => (T)ValueOf(ByName[name])!;
 
     public (string Variable, string Default) Describe(string name) => (ByName[name].Variable, ByName[name].Default);

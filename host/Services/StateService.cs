@@ -3,7 +3,7 @@ using Marekvs.Host.Builtins;
 
 namespace Marekvs.Host.Services;
 
-internal sealed class StateService(ServerContext server) : INodeState, INodeDrain
+internal sealed class StateService(ServerContext server) : INodeState, INodeDrain, INodeShutdown
 {
     public event Action? Changed;
 
@@ -13,13 +13,17 @@ internal sealed class StateService(ServerContext server) : INodeState, INodeDrai
 
     public string RunId => server.RunId;
 
+    public DateTimeOffset StartedAt => server.StartedAt;
+
     public TimeSpan Uptime => server.Uptime;
 
     public int Restarts { get; set; }
 
     public bool IsOpen => server.IsOpen;
 
-    public bool IsLoading => LoadingInfo.IsLoading(server);
+    public (long TotalBytes, long DoneBytes) Recovery => IsOpen ? (0, 0) : (server.Opening.TotalBytes, server.Opening.DoneBytes);
+
+    public bool IsLoading => server.Clients.Refusal.StartsWith("LOADING"u8);
 
     public bool IsReady => server.Lifetime.IsReady;
 
@@ -36,6 +40,16 @@ internal sealed class StateService(ServerContext server) : INodeState, INodeDrai
     public string Checkpoint => server.Drain.Checkpoint;
 
     public void Begin() => server.Drain.Begin(server.LeaveClusterAsync, () => server.Keyspace.CheckpointAsync());
+
+    public void RequestStop(bool waitsForReplicas)
+    {
+        if (!waitsForReplicas)
+        {
+            server.Live.ShutdownSeconds = 0;
+        }
+
+        server.Lifetime.RequestStop();
+    }
 
     public void RaiseChanged() => Changed?.Invoke();
 }

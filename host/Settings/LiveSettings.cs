@@ -64,9 +64,6 @@ internal sealed class LiveSettings
         ? unbounded with { BytesMax = MaxMemory }
         : Eviction;
 
-    /// <summary>Whether replies have the elements that Redis 8 and Valkey appended to them.</summary>
-    public bool HasLongReplies { get; set; }
-
     /// <summary>Memory that all connections together may take (<c>maxmemory-clients</c>).</summary>
     public MemorySize ClientMemoryMax
     {

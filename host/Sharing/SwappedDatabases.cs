@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Services;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 
@@ -7,7 +8,7 @@ namespace Marekvs.Host.Sharing;
 /// <summary>
 /// Which space of keys each database stands for, the same on all nodes: what SWAPDB changes. See <see cref="SwapLog"/>.
 /// </summary>
-internal sealed class SwappedDatabases
+internal sealed class SwappedDatabases : IDatabaseSwaps
 {
     public const string MapName = "databases";
 
@@ -40,7 +41,7 @@ internal sealed class SwappedDatabases
 
     /// <summary>As <see cref="Swap"/>, for a transaction that has happened: when the disk refuses, the databases are
     /// swapped on this node until it stops or the next swap comes.</summary>
-    public Task SwapAtLast(int first, int second)
+    public Task SwapCommitted(int first, int second)
     {
         try
         {

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.Parameters;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Settings.RedisConf;
 using Marekvs.Host.Startup.Help;

@@ -9,9 +9,11 @@ using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Parameters;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Services;
 using Marekvs.Host.Settings;
@@ -29,8 +31,6 @@ namespace Marekvs.Host.Startup;
 /// </summary>
 internal sealed class NodeBlueprint : IAsyncDisposable
 {
-    private ConfigRewrite? _rewrite;
-
     private NodeBlueprint(NodeSettings settings, ILoggerFactory logs, ServerContext server)
     {
         Settings = settings;
@@ -143,7 +143,6 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             AclLogLength = settings.Get(SettingTable.AclLogLength),
             OutputLimits = settings.Get(SettingTable.OutputBytesMax),
             ClientMemoryMax = settings.Get(SettingTable.ClientMemoryMax),
-            HasLongReplies = settings.Get(SettingTable.HasLongReplies),
             MaxMemory = settings.GivenMemoryMax,
             Eviction = settings.Eviction,
             LogFrom = settings.Get(SettingTable.LogFrom),
@@ -222,9 +221,10 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Plugins = PluginCatalog.Load(Settings.PluginRoots, compiledIn, selection, services, mistakes);
         observers.All = [.. Plugins.Extensions.OfType<IStoreObserver>()];
         extensions.All = Plugins.Extensions;
+        extensions.Modules = [.. Plugins.Modules.Select(static module => (module, CodeFile.Of(module.GetType())))];
         Server.Clients.CallTimes.Observers = Server.Clients.Accounts.Observers = [.. extensions.OfType<ICommandObserver>()];
         Server.Clients.Tracking.Tracker = AtMostOne<IClientTracker>(mistakes);
-        Server.Replication = AtMostOne<IRedisReplication>(mistakes) ?? Server.Replication;
+        Server.Replication = AtMostOne<IRedisReplication>(mistakes);
         Server.InfoFields = [.. extensions.OfType<IInfoFields>()];
         Server.Modules = Plugins.Modules;
         Server.Cluster = new AwaitedCluster((ushort)Settings.Get(SettingTable.NodeId), Plugins.Cluster is { IsDistributed: true });
@@ -246,21 +246,30 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         var commands = new CommandService(Server);
         var keyspace = new KeyspaceService(Server, OpenStore);
         var clients = new ClientService(Server.Clients);
+        var rewrite = new ConfigRewrite(Settings, Server.Clients.Users, Server.Config, Logs.CreateLogger("config"));
         services
             .AddSingleton<INodeSettings>(new SettingsService(Settings))
             .AddSingleton<INodeState>(State)
             .AddSingleton<INodeDrain>(State)
+            .AddSingleton<INodeShutdown>(State)
             .AddSingleton<INodePorts>(Ports)
             .AddSingleton<INodeTls>(Server.Tls)
             .AddSingleton<INodeStatistics>(new StatisticsService(Server, Sampler))
+            .AddSingleton<IClientStatistics>(new ClientStatisticsService(Server.Clients, Sampler))
+            .AddSingleton<IMemoryBudget>(new BudgetService(Server.Memory, Server.Live))
+            .AddSingleton<ICheckpoints>(new CheckpointService(Server, Sampler))
+            .AddSingleton<IWriteProgress>(new WriteProgressService(Server, Server.Time))
+            .AddSingleton<IDatabaseSwaps>(Server.Swapped)
             .AddSingleton<IClusterTopology>(new TopologyService(Server))
             .AddSingleton<IAccessControl>(new AccessService(Server.Clients))
             .AddSingleton<IClientGateway>(Gateway)
             .AddSingleton<ICommandCatalog>(commands)
             .AddSingleton<ICommandStatistics>(commands)
             .AddSingleton<IKeyspaceCalls>(keyspace)
+            .AddSingleton<IKeyspaceStatistics>(keyspace)
             .AddSingleton<IBackupSource>(keyspace)
             .AddSingleton<IRuntimeConfig>(Server.Config)
+            .AddSingleton<IConfigEditor>(new ConfigEditor(Server.Config, rewrite, Server.Tls, Server.FollowEviction))
             .AddSingleton<IKeyCostFeed>(Server.Clients.Accounts)
             .AddSingleton<IClientDirectory>(clients)
             .AddSingleton<IReplicaConnections>(clients)
@@ -269,7 +278,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<IDataExport>(Replication)
             .AddSingleton<IRedisDataFiles>(new RedisDataFiles(Settings))
             .AddSingleton<IBackgroundTasks>(Server.Jobs)
-            .AddSingleton<IDebugHooks>(new DebugHooks(Server, (in call) => _rewrite!.WriteAll(call)));
+            .AddSingleton<IDebugHooks>(new DebugHooks(Server, rewrite));
     }
 
     private void Register(List<string> mistakes)
@@ -277,10 +286,10 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(Server);
         Directives.Apply(parameters, mistakes);
         Server.Config.Open(parameters);
-        _rewrite = new ConfigRewrite(Server, parameters, Logs.CreateLogger("config"));
         var providers = new ProviderVariables(Settings, mistakes);
         var moduleSettings = new ModuleSettings(Settings, providers);
-        foreach (IModule module in BuiltinModules.All(this, parameters, _rewrite).Concat(Plugins.Features).Concat(Plugins.Modules))
+        IModule[] builtin = [new ConnectionModule(), new AclModule(Server.Clients), new TransactionModule()];
+        foreach (IModule module in builtin.Concat(Plugins.Features).Concat(Plugins.Modules))
         {
             try
             {

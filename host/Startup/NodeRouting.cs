@@ -20,7 +20,7 @@ internal static class NodeRouting
             AllowsGlobalCoordinator = settings.Get(SettingTable.LeadsAsOne),
             GlobalPrefixes = [.. settings.Get(SettingTable.GlobalPrefixes).Select(Encoding.UTF8.GetBytes)],
         });
-        var host = new RoutingHost(server.Table, server.Clients, () => server.Replication.Acknowledgements is not null);
+        var host = new RoutingHost(server.Table, server.Clients, () => server.Replication?.Acknowledgements is not null);
         var context = new RoutingContext(keyspace, host, rules, server.Time, blueprint.Logs.CreateLogger("routing"));
         return new PeerExecutor(context, blueprint.Shared, blueprint.Lookups);
     }

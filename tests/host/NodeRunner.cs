@@ -5,6 +5,7 @@ using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
+using Marekvs.Host.Parameters;
 using Marekvs.Host.Services;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Tests.Routing;

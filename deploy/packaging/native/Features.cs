@@ -10,6 +10,7 @@ using Marekvs.Modules.RedisReplication.Following;
 using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Modules.RedisReplication.Replicas;
 using Marekvs.Modules.Sentinel;
+using Marekvs.Modules.Server;
 using Marekvs.Modules.Tracking;
 
 // The content of plugins/features, for the native build, the embedded package and the host's tests. FeatureTests compares the two.
@@ -27,5 +28,7 @@ using Marekvs.Modules.Tracking;
 [assembly: CompiledIn("features", "redis-replication", typeof(MasterModule))]
 [assembly: CompiledIn("features", "redis-replication", typeof(ImportCommands))]
 [assembly: CompiledIn("features", "sentinel", typeof(SentinelService))]
+[assembly: CompiledIn("features", "server", typeof(InfoModule))]
+[assembly: CompiledIn("features", "server", typeof(ServerModule))]
 [assembly: CompiledIn("features", "tracking", typeof(TrackingModule))]
 [assembly: CompiledIn("features", "tracking", typeof(ClientTracking))]

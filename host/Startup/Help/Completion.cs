@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.Parameters;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Settings.RedisConf;
 

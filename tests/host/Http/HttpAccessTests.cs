@@ -56,6 +56,19 @@ public sealed class HttpAccessTests
     }
 
     [TestMethod]
+    [DataRow("+@all", null)]
+    [DataRow("+@all -@dangerous", 403)]
+    [DataRow("+@read", 403)]
+    public async Task Change_WithoutTheServerFeature_TakesAUserWhoMayRunEverything(string rules, int? status)
+    {
+        await using TestNode node = TestNode.Draw(
+            AclNode.Modules, [.. Open, ("MAREKVS_DISABLED_FEATURES", "server"), ("MAREKVS_USERS", $"default on nopass {rules}")]);
+
+        Assert.IsEmpty(node.Mistakes);
+        Assert.AreEqual(status, Access(node).CheckChange(Request("10.0.0.3"), "SHUTDOWN")?.Status);
+    }
+
+    [TestMethod]
     public async Task Change_DefaultUserMayNot_IsRefused()
     {
         await using TestNode node = TestNode.Draw(

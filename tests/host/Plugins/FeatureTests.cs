@@ -14,6 +14,7 @@ public sealed class FeatureTests
     private const string Disabled = "MAREKVS_DISABLED_FEATURES";
 
     private static readonly (string, string) NoFeatures = (Disabled, string.Join(',', TestNode.Features.Select(feature => feature.Name).Distinct()));
+    private static readonly (string, string) OnlyServer = (Disabled, string.Join(',', TestNode.Features.Select(feature => feature.Name).Except(["server"])));
 
     [TestMethod]
     public async Task Host_WithoutModulesAndFeatures_AnswersPing()
@@ -23,7 +24,7 @@ public sealed class FeatureTests
 
         Assert.IsEmpty(node.Blueprint.Plugins.Extensions);
         Assert.AreEqual("+PONG\r\n", client.Run("PING"));
-        Assert.Contains("redis_version:", client.Run("INFO everything"));
+        Assert.StartsWith("-ERR unknown ", client.Run("INFO"));
         Assert.IsNull(node.Server.HttpEndPoint);
         Assert.AreEqual(0, node.Server.Ports.Own.Sentinel);
     }
@@ -52,10 +53,10 @@ public sealed class FeatureTests
     }
 
     [TestMethod]
-    public async Task ServerCommands_WithoutFeatures_AnswerAsOnAnIdleNode()
+    public async Task ServerCommands_WithoutOtherFeatures_AnswerAsOnAnIdleNode()
     {
         await using TestNode with = await TestNode.StartAsync(["strings"]);
-        await using TestNode without = await TestNode.StartAsync(["strings"], NoFeatures);
+        await using TestNode without = await TestNode.StartAsync(["strings"], OnlyServer);
         using RedisConnection one = with.Connect();
         using RedisConnection other = without.Connect();
         string[] commands =
@@ -69,6 +70,7 @@ public sealed class FeatureTests
             Assert.AreEqual(one.Run(command), other.Run(command), command);
         }
 
+        Assert.Contains("redis_version:", other.Run("INFO everything"));
         Assert.Contains("role:master\r\n", other.Run("INFO replication"));
         Assert.Contains("sync_full:0\r\n", other.Run("INFO stats"));
     }

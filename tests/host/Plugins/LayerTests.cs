@@ -26,7 +26,7 @@ public sealed class LayerTests
     private static readonly string[][] Host =
     [
         ["Extensions",  "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
-        ["Access", "Builtins", "Commands", "Connections", "Diagnostics", "Sharing"],
+        ["Access", "Builtins", "Commands", "Connections", "Diagnostics", "Parameters", "Sharing"],
         ["Services"], ["Startup"], [""],
     ];
 

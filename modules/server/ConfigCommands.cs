@@ -1,0 +1,74 @@
+using System.Text;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Services;
+
+namespace Marekvs.Modules.Server;
+
+/// <summary>CONFIG and its subcommands.</summary>
+internal sealed class ConfigCommands(IRuntimeConfig config, IConfigEditor editor, Action resetStatistics)
+{
+    public Reply Get(in CommandCall call)
+    {
+        List<string> found = [];
+        foreach (string name in config.Names)
+        {
+            for (int i = 2; i < call.Args.Count; i++)
+            {
+                if (GlobPattern.Matches(call.Args[i], Encoding.ASCII.GetBytes(name), ignoreCase: true))
+                {
+                    found.Add(name);
+                    break;
+                }
+            }
+        }
+
+        call.Writer.Map(found.Count);
+        foreach (string name in found)
+        {
+            call.Writer.Bulk(name);
+            call.Writer.Bulk(config.Read(name));
+        }
+
+        return Reply.Written;
+    }
+
+    /// <summary>Changes all of the given parameters or none.</summary>
+    public Reply Set(in CommandCall call)
+    {
+        if (call.Args.Count % 2 != 0)
+        {
+            return Reply.Error("ERR wrong number of arguments for 'config|set' command"u8);
+        }
+
+        Redact(call);
+        List<(string Name, byte[] Value)> values = [];
+        for (int i = 2; i < call.Args.Count; i += 2)
+        {
+            values.Add((Encoding.UTF8.GetString(call.Args[i]), call.Args[i + 1].ToArray()));
+        }
+
+        return Answer(editor.Set(values));
+    }
+
+    public Reply Rewrite(in CommandCall call) => Answer(editor.Rewrite());
+
+    public Reply ResetStatistics(in CommandCall call)
+    {
+        resetStatistics();
+        return Reply.Ok;
+    }
+
+    private static Reply Answer(string? error) => error is null ? Reply.Ok : Reply.Error($"ERR {error}");
+
+    /// <summary>Keeps secrets from monitors and logs, whatever becomes of the command.</summary>
+    private void Redact(in CommandCall call)
+    {
+        for (int i = 2; i < call.Args.Count - 1; i += 2)
+        {
+            if (call.Session is IClientSession session && config.IsSecret(Encoding.UTF8.GetString(call.Args[i])))
+            {
+                session.Redact(Caller.BitOf(i + 1));
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Messaging;
+using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Scripts;
+using Marekvs.Abstractions.Services;
+using static Marekvs.Abstractions.Commands.CommandFlags;
+using static Marekvs.Abstractions.Commands.CommandRows;
+
+namespace Marekvs.Modules.Server;
+
+/// <summary>INFO. It has the name of <see cref="ServerModule"/>, which <c>COMMAND LIST FILTERBY MODULE</c> shows.</summary>
+public sealed class InfoModule(
+    INodeState state, INodeSettings settings, IRuntimeConfig config, INodePorts ports, INodeTls tls, IClusterTopology cluster,
+    INodeStatistics statistics, IClientStatistics clients, IClientDirectory directory, ICommandStatistics commands, IKeyspaceStatistics keyspace,
+    IMemoryBudget budget, ICheckpoints checkpoints, ScriptStatus scripts, MessageHub messages, ILoadedExtensions extensions, TimeProvider time)
+    : IModule
+{
+    private readonly ResetCounters _counters = new(statistics, scripts);
+
+    public string Name => "server";
+
+    public void Register(IModuleRegistry registry) => registry.AddCommands(
+        "server",
+        Row("INFO", -1, Loading | Stale | Dangerous, new InfoCommand(ModuleInfoSections.Append(CreateSections(), extensions.OfType<IInfoSection>())).Run,
+            "1.0.0", "O(1)", "Returns the node's status and metrics.", "nondeterministic_output", "request_policy:all_shards", "response_policy:special"));
+
+    internal void ResetStatistics()
+    {
+        statistics.Reset();
+        _counters.Reset();
+        extensions.OfType<IInfoFields>().ToList().ForEach(static fields => fields.ResetStatistics());
+    }
+
+    /// <summary>The sections in Redis's order. A field has Redis's name where it means the same.</summary>
+    private IReadOnlyList<InfoSection> CreateSections()
+    {
+        var node = new NodeInfo(state, settings, config, ports, tls, cluster, extensions, time);
+        var client = new ClientInfo(clients, directory, statistics, _counters, commands, scripts, messages, extensions);
+        var memory = new MemoryInfo(statistics, budget, config, cluster, scripts, extensions);
+        var data = new DataInfo(state, keyspace, checkpoints, extensions.FindReplication());
+        var calls = new CommandInfo(commands, settings.Read<bool>("diagnostics.longReplies"));
+        return
+        [
+            new("server", true, node.WriteServer),
+            WithStatistics("clients", (text, values) => client.WriteClients(text, values, data.CountKeysOfClients(), cluster.Links.Count)),
+            WithStatistics("memory", memory.WriteMemory),
+            WithStatistics("persistence", data.WritePersistence),
+            WithStatistics("stats", client.WriteStatistics),
+            new("replication", true, node.WriteReplication),
+            new("cpu", true, NodeInfo.WriteProcessor),
+            new("hotkeys", true, node.WriteHotKeys),
+            new("modules", true, node.WriteModules),
+            new("commandstats", false, calls.WriteCommands),
+            new("errorstats", true, calls.WriteErrors),
+            new("latencystats", false, calls.WriteLatencies),
+            new("cluster", true, node.WriteCluster),
+            new("keyspace", true, data.WriteKeyspace),
+        ];
+    }
+
+    /// <summary>A section that reads the node's statistics by name, and ends with those that have no name in Redis.</summary>
+    private InfoSection WithStatistics(string name, Action<InfoText, Dictionary<string, long>> write) => new(name, IsDefault: true, text =>
+    {
+        IReadOnlyList<NodeStatistic> all = statistics.ReadAll();
+        write(text, all.ToDictionary(static one => one.Name, static one => (long)one.Value));
+        foreach (NodeStatistic one in all.Where(one => one.Section == name))
+        {
+            _counters.Write(text, one.Name, (long)one.Value);
+        }
+    });
+}
