@@ -40,7 +40,7 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
     using ILoggerFactory logs = logging.Factory;
     await using NodeBlueprint blueprint = NodeBlueprint.Draw(settings, logs, time, mistakes);
     blueprint.State.Restarts = restarts;
-    logging.Follow(blueprint.Server.Live);
+    logging.Follow(blueprint.Live);
     if (mistakes.Count > 0)
     {
         return CommandLine.ReportErrors(mistakes, Console.Error);
@@ -63,8 +63,8 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
     {
         SocketEngine.Tune(environment, settings.SocketThreads);
         PoolThreads.AddForBackground();
-        blueprint.Server.Memory.OwnsProcess = true;
-        blueprint.Server.Lifetime.ListenForSignals(time);
+        blueprint.Memory.OwnsProcess = true;
+        blueprint.Lifetime.ListenForSignals(time);
         await using (Node node = await Node.StartAsync(blueprint, options.RepairJournal))
         {
             supervision.Ready();
@@ -81,9 +81,9 @@ async Task<int?> LaunchAsync(LaunchOptions options, int restarts)
             supervision.Stopping();
         }
 
-        return blueprint.Server.Keyspace.HasJournalFailed ? JournalFailed : Fine;
+        return blueprint.Data.Keyspace.HasJournalFailed ? JournalFailed : Fine;
     }
-    catch (OperationCanceledException) when (blueprint.Server.Lifetime.IsStopping)
+    catch (OperationCanceledException) when (blueprint.Lifetime.IsStopping)
     {
         logs.CreateLogger("Marekvs").LogInformation("Stopped before the data was open; the next start repeats the recovery");
         return Fine;

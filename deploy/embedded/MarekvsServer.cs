@@ -1,6 +1,5 @@
 using System.Collections.ObjectModel;
 using System.Net;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Startup;
 using Microsoft.Extensions.Hosting;
@@ -19,30 +18,30 @@ public sealed class MarekvsServer : IHostedService, IAsyncDisposable, IDisposabl
 
     private readonly MarekvsOptions _options;
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<ServerContext> _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<NodeBlueprint> _listening = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task? _life;
 
     internal MarekvsServer(MarekvsOptions options) => _options = options;
 
     /// <summary>The address for Redis clients.</summary>
     /// <exception cref="InvalidOperationException">The server has not started, or has no plaintext port.</exception>
-    public IPEndPoint EndPoint => Server.RespEndPoint ?? throw new InvalidOperationException("The server has no plaintext port.");
+    public IPEndPoint EndPoint => Blueprint.Addresses.RespEndPoint ?? throw new InvalidOperationException("The server has no plaintext port.");
 
     /// <summary><c>host:port</c>, as most .NET clients take it.</summary>
     public string ConnectionString => EndPoint.ToString();
 
     /// <summary>The address of the console, <c>/metrics</c> and <c>/status</c>.</summary>
     /// <exception cref="InvalidOperationException">The server has not started, or its feature <c>http</c> is disabled.</exception>
-    public IPEndPoint HttpEndPoint => Server.HttpEndPoint ?? throw new InvalidOperationException("The feature http is disabled.");
+    public IPEndPoint HttpEndPoint => Blueprint.Addresses.HttpEndPoint ?? throw new InvalidOperationException("The feature http is disabled.");
 
     /// <summary>Completes when the node has stopped, also after <c>SHUTDOWN</c> or a failure of its disk.</summary>
     public Task Stopped => _life ?? throw NotStarted();
 
-    internal string? GossipAddress => _life is { IsCompleted: false } && _listening.Task.IsCompleted && Server.Cluster.IsDistributed
-        ? $"{Server.Cluster.View.Self.Host}:{Server.Cluster.View.Self.GossipPort}"
+    internal string? GossipAddress => _life is { IsCompleted: false } && _listening.Task.IsCompleted && Blueprint.Cluster.Current.IsDistributed
+        ? $"{Blueprint.Cluster.Current.View.Self.Host}:{Blueprint.Cluster.Current.View.Self.GossipPort}"
         : null;
 
-    private ServerContext Server => _listening.Task.IsCompleted ? _listening.Task.Result : throw NotStarted();
+    private NodeBlueprint Blueprint => _listening.Task.IsCompleted ? _listening.Task.Result : throw NotStarted();
 
     /// <summary>Starts a node, and waits until it serves. In a cluster that includes catching up.</summary>
     /// <param name="options">By default a standalone node on a free port, with temporary data.</param>
@@ -75,7 +74,7 @@ public sealed class MarekvsServer : IHostedService, IAsyncDisposable, IDisposabl
         _life ??= Task.Run(LiveAsync, CancellationToken.None);
         try
         {
-            while (!_listening.Task.IsCompleted || !Server.Lifetime.IsReady)
+            while (!_listening.Task.IsCompleted || !Blueprint.Lifetime.IsReady)
             {
                 if (await Task.WhenAny(_life, Task.Delay(ReadyPollInterval, TimeProvider.System, cancellationToken)).ConfigureAwait(false) == _life)
                 {
@@ -129,14 +128,14 @@ public sealed class MarekvsServer : IHostedService, IAsyncDisposable, IDisposabl
 
         Task life = RunAsync(blueprint);
         await Task.WhenAny(life, _stop.Task);
-        blueprint.Server.Lifetime.RequestStop();
+        blueprint.Lifetime.RequestStop();
         await life;
     }
 
     private async Task RunAsync(NodeBlueprint blueprint)
     {
         await using Node node = await Node.StartAsync(blueprint, repairJournal: false);
-        _listening.SetResult(blueprint.Server);
+        _listening.SetResult(blueprint);
         await node.RunAsync();
     }
 

@@ -1,7 +1,10 @@
 using System.Globalization;
 using Marekvs.Abstractions.Scripts;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
+using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.State;
+using Marekvs.Host.Tls;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 using static Marekvs.Host.Parameters.ConfigParameter;
@@ -15,11 +18,12 @@ namespace Marekvs.Host.Parameters;
 /// </summary>
 internal static class ConfigTable
 {
-    public static IReadOnlyList<ConfigParameter> Build(ServerContext server)
+    public static IReadOnlyList<ConfigParameter> Build(
+        NodeSettings settings, ClientRegistry clients, NodeKeyspace data, NodeMemory memory, NodeCluster cluster, NodeAddresses addresses, NodeTls tls,
+        LoadedExtensions extensions)
     {
-        NodeSettings settings = server.Settings;
-        LiveSettings live = server.Live;
-        ScriptStatus scripts = server.Clients.Scripts;
+        LiveSettings live = clients.Settings;
+        ScriptStatus scripts = clients.Scripts;
         List<ConfigParameter> parameters =
         [
             LimitClients(live) with { Kept = SettingTable.ClientsMax },
@@ -47,7 +51,7 @@ internal static class ConfigTable
                     return null;
                 })
             { Kept = SettingTable.Password, IsSecret = true },
-            .. ReplicaParameters.Of(server),
+            .. ReplicaParameters.Of(settings, extensions),
             UntilTheEnd("backupdirname", () => settings.Get(SettingTable.BackupDirectory)),
             new("aclfile", () => settings.AclFile),
             new("databases", () => $"{settings.Get(SettingTable.Databases)}"),
@@ -55,14 +59,14 @@ internal static class ConfigTable
             Number("acllog-max-len", () => live.AclLogLength, v => live.AclLogLength = v, 0, long.MaxValue)
                 with { Kept = SettingTable.AclLogLength },
             Choice("acl-pubsub-default", ["allchannels", "resetchannels"],
-                () => server.Clients.Users.AllowsChannelsAtFirst ? "allchannels" : "resetchannels",
-                v => server.Clients.Users.AllowsChannelsAtFirst = v == "allchannels")
+                () => clients.Users.AllowsChannelsAtFirst ? "allchannels" : "resetchannels",
+                v => clients.Users.AllowsChannelsAtFirst = v == "allchannels")
                 with { Kept = SettingTable.AllowsChannelsAtFirst },
-            .. EvictionParameters.Create(server),
+            .. EvictionParameters.Create(live, memory, data),
             .. ReplicaParameters.OfMaster(settings, live),
             new("notify-keyspace-events",
-                () => EventLetters.Format(server.EnabledEvents),
-                (string value, out Action change) => SetEvents(server, value, out change))
+                () => EventLetters.Format(data.EnabledEvents),
+                (string value, out Action change) => SetEvents(data, value, out change))
             { Kept = SettingTable.Events },
             Number("stream-idmp-duration", () => live.Idempotency.Seconds, v => live.Idempotency.Seconds = (int)v,
                 1, Abstractions.Limits.IdempotencySecondsMax)
@@ -73,27 +77,27 @@ internal static class ConfigTable
             Number("busy-reply-threshold",
                 () => scripts.BusyMilliseconds, v => scripts.BusyMilliseconds = v, 0, long.MaxValue)
                 with { Kept = SettingTable.BusyMilliseconds, Alias = "lua-time-limit" },
-            .. DiagnosticParameters.Of(live, server.Clients.CallTimes),
-            .. DiagnosticParameters.Of(live, server.Clients.Accounts),
+            .. DiagnosticParameters.Of(live, clients.CallTimes),
+            .. DiagnosticParameters.Of(live, clients.Accounts),
             Choice("loglevel", ["debug", "verbose", "notice", "warning", "nothing"],
                 () => RedisWordOf(live.LogFrom), v => live.LogFrom = LevelOf(v))
                 with { Kept = SettingTable.LogFrom, Spelling = () => WordOf(live.LogFrom) },
             new("enable-debug-command",
                 () => settings.Get(SettingTable.DebugCommand).ToString().ToLowerInvariant()),
             Choice("appendfsync", ["everysec", "always", "no"],
-                () => server.Sync == SyncMode.Interval ? "everysec" : WordOf(server.Sync),
-                v => server.Sync = v == "everysec" ? SyncMode.Interval : Enum.Parse<SyncMode>(v, ignoreCase: true))
-                with { Kept = SettingTable.Sync, Spelling = () => WordOf(server.Sync) },
-            UntilTheEnd("availability-zone", () => server.Cluster.View.Self.Zone),
+                () => data.Sync == SyncMode.Interval ? "everysec" : WordOf(data.Sync),
+                v => data.Sync = v == "everysec" ? SyncMode.Interval : Enum.Parse<SyncMode>(v, ignoreCase: true))
+                with { Kept = SettingTable.Sync, Spelling = () => WordOf(data.Sync) },
+            UntilTheEnd("availability-zone", () => cluster.Current.View.Self.Zone),
             UntilTheEnd("dir", () => settings.DataDirectory, "can't set protected config"),
             new("maxmemory-clients",
                 () => live.ClientMemoryMax.ToString(),
-                (string value, out Action change) => SetClientMemory(server, value, out change))
+                (string value, out Action change) => SetClientMemory(clients, value, out change))
             { Kept = SettingTable.ClientMemoryMax },
-            UntilTheEnd("port", () => Text(server.RespEndPoint?.Port ?? 0)),
+            UntilTheEnd("port", () => Text(addresses.RespEndPoint?.Port ?? 0)),
             UntilTheEnd("bind", () => string.Join(' ', settings.ClientAddresses.Select(address => address?.ToString() ?? "*"))),
-            UntilTheEnd("tls-port", () => Text(server.Ports.Own.Tls)),
-            .. new TlsParameters(server.Tls).Create(),
+            UntilTheEnd("tls-port", () => Text(addresses.Ports.Own.Tls)),
+            .. new TlsParameters(tls).Create(),
             new("logfile", () => settings.Get(SettingTable.LogFile)),
             new("pidfile", () => settings.Get(SettingTable.PidFile)),
             new("daemonize", () => settings.Get(SettingTable.Daemonizes) ? "yes" : "no"),
@@ -101,7 +105,7 @@ internal static class ConfigTable
             new("unixsocketperm", () => Convert.ToString((int)settings.Get(SettingTable.UnixSocketMode), 8)),
             new("tcp-backlog", () => Text(settings.Get(SettingTable.Backlog))),
             new("io-threads", () => Text(settings.SocketThreads)),
-            new("cluster-enabled", () => server.Cluster.IsDistributed ? "yes" : "no"),
+            new("cluster-enabled", () => cluster.Current.IsDistributed ? "yes" : "no"),
         ];
         parameters.AddRange(FixedParameters.All);
         parameters.AddRange(KeptParameters.Create().Select(parameter => parameter with { HasNoEffect = true }));
@@ -122,21 +126,21 @@ internal static class ConfigTable
         };
     }
 
-    private static string? SetClientMemory(ServerContext server, string value, out Action change)
+    private static string? SetClientMemory(ClientRegistry clients, string value, out Action change)
     {
         string? mistake = ClientMemoryText.TryParse(value, out MemorySize size);
         change = () =>
         {
-            server.Live.ClientMemoryMax = size;
-            server.Clients.Memory.Enforce();
+            clients.Settings.ClientMemoryMax = size;
+            clients.Memory.Enforce();
         };
         return mistake;
     }
 
-    private static string? SetEvents(ServerContext server, string value, out Action change)
+    private static string? SetEvents(NodeKeyspace data, string value, out Action change)
     {
         bool areLetters = EventLetters.TryParse(value, out Abstractions.Records.KeyspaceEvents events);
-        change = () => server.EnabledEvents = events;
+        change = () => data.EnabledEvents = events;
         return areLetters ? null : "Invalid event class character. Use 'Ag$lshzxeKEtmdnocaSTIV'.";
     }
 

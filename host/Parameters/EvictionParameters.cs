@@ -1,5 +1,5 @@
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.State;
 using Marekvs.Storage.Engine;
 using static Marekvs.Host.Parameters.ConfigParameter;
 
@@ -8,12 +8,11 @@ namespace Marekvs.Host.Parameters;
 /// <summary>The parameters that say how much data there may be, and what goes first.</summary>
 internal static class EvictionParameters
 {
-    public static IEnumerable<ConfigParameter> Create(ServerContext server)
+    public static IEnumerable<ConfigParameter> Create(LiveSettings live, NodeMemory memory, NodeKeyspace data)
     {
-        LiveSettings live = server.Live;
         return
         [
-            Bytes("maxmemory", () => live.MaxMemory, v => SetMemory(server, v), 0) with { Kept = SettingTable.MemoryMax },
+            Bytes("maxmemory", () => live.MaxMemory, v => SetMemory(live, memory, data, v), 0) with { Kept = SettingTable.MemoryMax },
             Bytes("maxdata", () => live.Eviction.BytesMax, v => live.Eviction = live.Eviction with { BytesMax = v }, 0)
                 with { Kept = SettingTable.DataMax },
             Choice("maxmemory-policy", [.. EvictionPolicy.All.Select(policy => policy.Name)],
@@ -32,10 +31,10 @@ internal static class EvictionParameters
     }
 
     /// <summary>0 is no bound for the data, and leaves that of memory to the settings.</summary>
-    private static void SetMemory(ServerContext server, long bytes)
+    private static void SetMemory(LiveSettings live, NodeMemory memory, NodeKeyspace data, long bytes)
     {
-        server.Live.MaxMemory = bytes;
-        server.Memory.SetKeyBytes(bytes);
-        server.MemoryMax = server.Memory.Budget.KeyBytes;
+        live.MaxMemory = bytes;
+        memory.SetKeyBytes(bytes);
+        data.MemoryMax = memory.Budget.KeyBytes;
     }
 }

@@ -1,4 +1,4 @@
-using Marekvs.Host.Builtins;
+using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using static Marekvs.Host.Parameters.ConfigParameter;
 
@@ -8,16 +8,15 @@ namespace Marekvs.Host.Parameters;
 internal static class ReplicaParameters
 {
     /// <summary>The node as a replica. Only the plugin for replication reads these, through <see cref="RuntimeConfig"/>.</summary>
-    public static IEnumerable<ConfigParameter> Of(ServerContext server)
+    public static IEnumerable<ConfigParameter> Of(NodeSettings settings, LoadedExtensions extensions)
     {
-        NodeSettings settings = server.Settings;
         (string user, string password) = (settings.Get(SettingTable.MasterUser), settings.Get(SettingTable.MasterPassword));
         (long database, long timeout, long priority) = (settings.Get(SettingTable.MasterDatabase), 60, 0);
         (bool isReadOnly, bool servesStaleData, bool isAnnounced) = (settings.Get(SettingTable.IsReplicaReadOnly), true, false);
         return
         [
-            new("replicaof", () => server.Replication?.Master ?? ""),
-            new("slaveof", () => server.Replication?.Master ?? ""),
+            new("replicaof", () => extensions.Replication?.Master ?? ""),
+            new("slaveof", () => extensions.Replication?.Master ?? ""),
             Secret("masterauth", () => password, v => password = v) with { Alias = "primaryauth", Kept = SettingTable.MasterPassword },
             Secret("masteruser", () => user, v => user = v) with { Alias = "primaryuser", Kept = SettingTable.MasterUser },
             Number("masterdb", () => database, v => database = v, -1, int.MaxValue) with { Kept = SettingTable.MasterDatabase },

@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.State;
 
 namespace Marekvs.Host.Services;
 

@@ -1,26 +1,26 @@
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.State;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Services;
 
-internal sealed class CheckpointService(ServerContext server, RateSampler sampler) : ICheckpoints
+internal sealed class CheckpointService(NodeKeyspace data, RateSampler sampler) : ICheckpoints
 {
     public SaveStatus Status
     {
         get
         {
-            KeyspaceStatistics keyspace = server.Figures;
+            KeyspaceStatistics keyspace = data.Figures;
             return new SaveStatus(
                 keyspace.CheckpointRunning, keyspace.LastCheckpointAt / 1000, keyspace.LastCheckpointMilliseconds / 1000,
                 keyspace.Checkpoints, sampler.CheckpointFailuresInRow);
         }
     }
 
-    public long LastMilliseconds => server.Figures.LastCheckpointMilliseconds;
+    public long LastMilliseconds => data.Figures.LastCheckpointMilliseconds;
 
-    public bool HasJournalFailed => server.Keyspace.HasJournalFailed;
+    public bool HasJournalFailed => data.Keyspace.HasJournalFailed;
 
-    public Task RunAsync() => server.Keyspace.CheckpointAsync();
+    public Task RunAsync() => data.Keyspace.CheckpointAsync();
 }

@@ -1,28 +1,31 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Services;
 using Marekvs.Host.Access;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
+using Marekvs.Host.Connections;
 using Marekvs.Host.Diagnostics;
 
 namespace Marekvs.Host.Services;
 
-internal sealed class CommandService(ServerContext server) : ICommandCatalog, ICommandStatistics
+internal sealed class CommandService(ClientRegistry clients) : ICommandCatalog, ICommandStatistics
 {
-    public IReadOnlyList<double> Percentiles => server.Clients.CallTimes.Percentiles;
+    /// <summary>Empty until all modules have registered.</summary>
+    public CommandTable Table { get; set; } = new([]);
 
-    public IReadOnlyList<IRegisteredCommand> Commands => Describe(server.Table.Commands);
+    public IReadOnlyList<double> Percentiles => clients.CallTimes.Percentiles;
 
-    private long TicksPerSecond => server.Time.TimestampFrequency;
+    public IReadOnlyList<IRegisteredCommand> Commands => Describe(Table.Commands);
 
-    public IRegisteredCommand? Describe(string name) => server.Table.FindByName(name) is { } entry ? new RegisteredCommand(entry) : null;
+    private long TicksPerSecond => clients.Time.TimestampFrequency;
 
-    public CommandSpec? Find(string name) => server.Table.FindByName(name)?.Spec;
+    public IRegisteredCommand? Describe(string name) => Table.FindByName(name) is { } entry ? new RegisteredCommand(entry) : null;
 
-    public CommandSpec? Find(CommandArgs args) => server.Table.Find(args, out _)?.Spec;
+    public CommandSpec? Find(string name) => Table.FindByName(name)?.Spec;
+
+    public CommandSpec? Find(CommandArgs args) => Table.Find(args, out _)?.Spec;
 
     public IEnumerable<CommandCounters> ReadCommands() =>
-        from entry in server.Table.All
+        from entry in Table.All
         let counted = entry.Figures
         select new CommandCounters(entry.DisplayName, counted.Calls, (double)counted.Ticks / TicksPerSecond, counted.Failed, counted.Rejected)
         {
@@ -31,17 +34,17 @@ internal sealed class CommandService(ServerContext server) : ICommandCatalog, IC
 
     public IEnumerable<(string Code, long Count)> ReadErrors()
     {
-        foreach ((string code, long count) in server.Statistics.Errors.Snapshot())
+        foreach ((string code, long count) in clients.Statistics.Errors.Snapshot())
         {
             yield return (code, count);
         }
     }
 
     public ILatencyProfile ReadLatency(string? command) => command is null
-        ? new LatencyProfile(LatencyHistogram.Sum(server.Table.All.Select(static entry => entry.Durations)), 1e9 / TicksPerSecond)
-        : (server.Table.FindByName(command)?.Durations ?? new LatencyHistogram()).Read(TicksPerSecond);
+        ? new LatencyProfile(LatencyHistogram.Sum(Table.All.Select(static entry => entry.Durations)), 1e9 / TicksPerSecond)
+        : (Table.FindByName(command)?.Durations ?? new LatencyHistogram()).Read(TicksPerSecond);
 
-    public CallCost? ReadSlotCost(int slot) => server.Clients.Accounts.Slots?[slot];
+    public CallCost? ReadSlotCost(int slot) => clients.Accounts.Slots?[slot];
 
     private static IRegisteredCommand[] Describe(IReadOnlyList<CommandEntry> entries) => [.. entries.Select(static entry => new RegisteredCommand(entry))];
 

@@ -1,5 +1,5 @@
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.State;
 
 namespace Marekvs.Host.Services;
 
@@ -10,19 +10,19 @@ internal static class PeerArrival
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Ends when the nodes that are connected have all that was written here so far.</summary>
-    public static async Task WaitAsync(ServerContext server, CancellationToken cancellation)
+    public static async Task WaitAsync(ICluster cluster, NodeKeyspace data, TimeProvider time, CancellationToken cancellation)
     {
-        if (server.Cluster is not IJournalWitnesses witnesses)
+        if (cluster is not IJournalWitnesses witnesses)
         {
             return;
         }
 
-        long position = server.Figures.JournalBytes;
+        long position = data.Figures.JournalBytes;
         for (Task grown = witnesses.WhenGrown();
-            witnesses.Count(position, partition: null).Having < CountPeers(server.Cluster);
+            witnesses.Count(position, partition: null).Having < CountPeers(cluster);
             grown = witnesses.WhenGrown())
         {
-            await await Task.WhenAny(grown, Task.Delay(LookEvery, server.Time, cancellation));
+            await await Task.WhenAny(grown, Task.Delay(LookEvery, time, cancellation));
         }
     }
 

@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Connections;
+using Marekvs.Host.State;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Services;
@@ -9,12 +9,11 @@ namespace Marekvs.Host.Services;
 /// Looks at the node every second, for what only shows over time: rates, the peak of memory, and how the last
 /// checkpoint ended.
 /// </summary>
-internal sealed class RateSampler : IDisposable
+internal sealed class RateSampler(ClientRegistry clients, NodeKeyspace data, TimeProvider time) : IDisposable
 {
     private const int SamplesMax = 4;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly ServerContext _server;
     private ITimer? _timer;
     private readonly Queue<Sample> _samples = new();
     private volatile Rates _rates = new(0, 0, 0);
@@ -23,8 +22,6 @@ internal sealed class RateSampler : IDisposable
     private long _checkpoints;
     private long _checkpointFailures;
     private long _failuresInRow;
-
-    public RateSampler(ServerContext server) => _server = server;
 
     /// <summary>Per second, over the last seconds.</summary>
     public Rates Rates => _rates;
@@ -40,7 +37,7 @@ internal sealed class RateSampler : IDisposable
     public void Start()
     {
         _samples.Enqueue(Measure());
-        _timer = _server.Time.CreateTimer(static s => ((RateSampler)s!).Look(), this, Interval, Interval);
+        _timer = time.CreateTimer(static s => ((RateSampler)s!).Look(), this, Interval, Interval);
     }
 
     public void Dispose() => _timer?.Dispose();
@@ -51,7 +48,7 @@ internal sealed class RateSampler : IDisposable
         {
             Sample now = Measure();
             Sample oldest = _samples.Peek();
-            double seconds = _server.Time.GetElapsedTime(oldest.At, now.At).TotalSeconds;
+            double seconds = time.GetElapsedTime(oldest.At, now.At).TotalSeconds;
             _rates = seconds <= 0 ? _rates : new Rates(
                 Rate(oldest.Commands, now.Commands, seconds),
                 Rate(oldest.InputBytes, now.InputBytes, seconds),
@@ -64,14 +61,14 @@ internal sealed class RateSampler : IDisposable
         }
 
         LookAtMemory();
-        KeyspaceStatistics keyspace = _server.Keyspace.Statistics;
+        KeyspaceStatistics keyspace = data.Keyspace.Statistics;
         if (keyspace.CheckpointFailures != _checkpointFailures || keyspace.Checkpoints != _checkpoints)
         {
             long before = keyspace.Checkpoints == _checkpoints ? _failuresInRow : 0;
             Volatile.Write(ref _failuresInRow, before + keyspace.CheckpointFailures - _checkpointFailures);
             if (keyspace.Checkpoints != _checkpoints)
             {
-                _server.Clients.CallTimes.AddEvent("checkpoint", keyspace.LastCheckpointMilliseconds);
+                clients.CallTimes.AddEvent("checkpoint", keyspace.LastCheckpointMilliseconds);
             }
 
             (_checkpoints, _checkpointFailures) = (keyspace.Checkpoints, keyspace.CheckpointFailures);
@@ -83,7 +80,7 @@ internal sealed class RateSampler : IDisposable
         long used = HeapRoom.OfProcess.Used;
         lock (_peakLock)
         {
-            return _peak = used > _peak.Bytes ? (used, _server.Time.GetUtcNow()) : _peak;
+            return _peak = used > _peak.Bytes ? (used, time.GetUtcNow()) : _peak;
         }
     }
 
@@ -92,9 +89,9 @@ internal sealed class RateSampler : IDisposable
 
     private Sample Measure()
     {
-        ServerStatistics statistics = _server.Statistics;
+        ServerStatistics statistics = clients.Statistics;
         return new Sample(
-            _server.Time.GetTimestamp(), statistics.CommandsProcessed, statistics.InputBytes, statistics.OutputBytes);
+            time.GetTimestamp(), statistics.CommandsProcessed, statistics.InputBytes, statistics.OutputBytes);
     }
 
     private readonly record struct Sample(long At, long Commands, long InputBytes, long OutputBytes);

@@ -2,37 +2,39 @@ using System.Text;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
 using Marekvs.Host.Resp;
+using Marekvs.Host.State;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Services;
 
 /// <summary>What replication with Redis servers needs of the keyspace.</summary>
-internal sealed class ReplicationService(ServerContext server) : IReplicaMode, IReplicatedWrites, IDataExport
+internal sealed class ReplicationService(NodeKeyspace data, NodeCluster cluster, ClientRegistry clients, ClientAdmission admission)
+    : IReplicaMode, IReplicatedWrites, IDataExport
 {
-    /// <summary>Set right after recovery, which is earlier than the server's own.</summary>
+    /// <summary>Set right after recovery, which is earlier than the keyspace counts as open.</summary>
     public Keyspace? Recovered { get; set; }
 
-    public bool HasAllData => server.Keyspace.Export.HasAllData;
+    public bool HasAllData => data.Keyspace.Export.HasAllData;
 
     public void SetMaster(bool hasMaster, bool isReadOnly)
     {
         Recovered?.FollowMaster(hasMaster, isReadOnly);
-        server.Clients.Role = hasMaster ? "replica" : "master";
+        clients.Role = hasMaster ? "replica" : "master";
     }
 
-    public void RefreshBans() => server.FollowCluster();
+    public void RefreshBans() => admission.FollowCluster();
 
     public ICommandParser CreateParser() => new Parser();
 
     public ICommandBatch CreateBatch() => new CommandBatch(new Transaction());
 
-    public IReplicatedCalls Begin(CancellationToken cancellation) => new ReplicatedCalls(server.Keyspace, cancellation);
+    public IReplicatedCalls Begin(CancellationToken cancellation) => new ReplicatedCalls(data.Keyspace, cancellation);
 
     public void Prefetch(int database, IReadOnlyList<byte[]> names)
     {
-        Keyspace keyspace = server.Keyspace;
+        Keyspace keyspace = data.Keyspace;
         foreach (byte[] name in names)
         {
             _ = keyspace.WhenCopied(keyspace.StoredNameOf(database, name));
@@ -41,17 +43,17 @@ internal sealed class ReplicationService(ServerContext server) : IReplicaMode, I
         _ = keyspace.ReadAheadAsync(database, [.. names]);
     }
 
-    public async Task WhenSyncedAsync() => await server.Keyspace.WhenSynced(server.Figures.JournalBytes);
+    public async Task WhenSyncedAsync() => await data.Keyspace.WhenSynced(data.Figures.JournalBytes);
 
-    public Task WhenOnPeersAsync(CancellationToken cancellation) => PeerArrival.WaitAsync(server, cancellation);
+    public Task WhenOnPeersAsync(CancellationToken cancellation) => PeerArrival.WaitAsync(cluster.Current, data, clients.Time, cancellation);
 
     public IReplicationBacklog CreateBacklog(long offset, byte[] placeholder) => new ReplicationBacklog(offset, placeholder, ReadBounds);
 
     public IDataSnapshot? TakeSnapshot(Func<IReplicationBacklog>? atMoment, CancellationToken cancellation) =>
-        server.Keyspace.Export.TakeSnapshot(atMoment is null ? null : () => (ReplicationBacklog)atMoment(), cancellation);
+        data.Keyspace.Export.TakeSnapshot(atMoment is null ? null : () => (ReplicationBacklog)atMoment(), cancellation);
 
     private (long Kept, long Lag) ReadBounds() =>
-        (server.Live.BacklogBytes, server.Live.OutputLimits.Replica.HardBytes is > 0 and long hard ? hard : long.MaxValue);
+        (clients.Settings.BacklogBytes, clients.Settings.OutputLimits.Replica.HardBytes is > 0 and long hard ? hard : long.MaxValue);
 
     private sealed class Parser : ICommandParser
     {

@@ -1,9 +1,12 @@
 using Marekvs.Abstractions.Services;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
+using Marekvs.Host.State;
 
 namespace Marekvs.Host.Services;
 
-internal sealed class StateService(ServerContext server) : INodeState, INodeDrain, INodeShutdown
+internal sealed class StateService(NodeRun run, NodeLifetime lifetime, NodeDrain drain, NodeKeyspace data, NodeCluster cluster, ClientRegistry clients)
+    : INodeState, INodeDrain, INodeShutdown
 {
     public event Action? Changed;
 
@@ -11,44 +14,44 @@ internal sealed class StateService(ServerContext server) : INodeState, INodeDrai
 
     public string RedisVersion => ConnectionAccess.RedisVersion;
 
-    public string RunId => server.RunId;
+    public string RunId => run.Id;
 
-    public DateTimeOffset StartedAt => server.StartedAt;
+    public DateTimeOffset StartedAt => run.StartedAt;
 
-    public TimeSpan Uptime => server.Uptime;
+    public TimeSpan Uptime => run.Uptime;
 
     public int Restarts { get; set; }
 
-    public bool IsOpen => server.IsOpen;
+    public bool IsOpen => data.IsOpen;
 
-    public (long TotalBytes, long DoneBytes) Recovery => IsOpen ? (0, 0) : (server.Opening.TotalBytes, server.Opening.DoneBytes);
+    public (long TotalBytes, long DoneBytes) Recovery => IsOpen ? (0, 0) : (data.Opening.TotalBytes, data.Opening.DoneBytes);
 
-    public bool IsLoading => server.Clients.Refusal.StartsWith("LOADING"u8);
+    public bool IsLoading => clients.Refusal.StartsWith("LOADING"u8);
 
-    public bool IsReady => server.Lifetime.IsReady;
+    public bool IsReady => lifetime.IsReady;
 
-    public bool IsDraining => server.Lifetime.IsDraining;
+    public bool IsDraining => lifetime.IsDraining;
 
-    public bool IsStopping => server.Lifetime.IsStopping;
+    public bool IsStopping => lifetime.IsStopping;
 
-    public CancellationToken StopRequested => server.Lifetime.StopRequested;
+    public CancellationToken StopRequested => lifetime.StopRequested;
 
-    public string Handover => server.Drain.Handover;
+    public string Handover => drain.Handover;
 
-    public bool IsConfirmed => server.Drain.IsConfirmed;
+    public bool IsConfirmed => drain.IsConfirmed;
 
-    public string Checkpoint => server.Drain.Checkpoint;
+    public string Checkpoint => drain.Checkpoint;
 
-    public void Begin() => server.Drain.Begin(server.LeaveClusterAsync, () => server.Keyspace.CheckpointAsync());
+    public void Begin() => drain.Begin(cluster.LeaveAsync, () => data.Keyspace.CheckpointAsync());
 
     public void RequestStop(bool waitsForReplicas)
     {
         if (!waitsForReplicas)
         {
-            server.Live.ShutdownSeconds = 0;
+            clients.Settings.ShutdownSeconds = 0;
         }
 
-        server.Lifetime.RequestStop();
+        lifetime.RequestStop();
     }
 
     public void RaiseChanged() => Changed?.Invoke();

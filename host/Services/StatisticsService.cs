@@ -1,10 +1,15 @@
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
+using Marekvs.Host.Connections;
+using Marekvs.Host.Plugins;
+using Marekvs.Host.State;
 
 namespace Marekvs.Host.Services;
 
-internal sealed class StatisticsService(ServerContext server, RateSampler sampler) : INodeStatistics
+internal sealed class StatisticsService(
+    ClientRegistry clients, NodeKeyspace data, NodeCluster cluster, NodeLifetime lifetime, CommandService commands, LoadedExtensions extensions,
+    RateSampler sampler)
+    : INodeStatistics
 {
     public double CommandsPerSecond => sampler.Rates.Commands;
 
@@ -13,7 +18,7 @@ internal sealed class StatisticsService(ServerContext server, RateSampler sample
     public DateTimeOffset MemoryPeakAt => sampler.MemoryPeakAt;
 
     public (long Bytes, long OutputBytes) ReadClientMemory() =>
-        (server.Clients.Sessions.Sum(static session => session.MemoryBytes), server.Clients.Sessions.Sum(static session => session.OutputBytes));
+        (clients.Sessions.Sum(static session => session.MemoryBytes), clients.Sessions.Sum(static session => session.OutputBytes));
 
     public IReadOnlyList<NodeStatistic> ReadAll()
     {
@@ -25,13 +30,13 @@ internal sealed class StatisticsService(ServerContext server, RateSampler sample
 
     public void Reset()
     {
-        server.Statistics.Reset();
-        server.Clients.Accounts.Slots?.Reset();
-        foreach (CommandEntry entry in server.Table.All)
+        clients.Statistics.Reset();
+        clients.Accounts.Slots?.Reset();
+        foreach (CommandEntry entry in commands.Table.All)
         {
             entry.ResetFigures();
         }
     }
 
-    private StatusSource ReadSource() => new(server, server.Figures, ClusterStatus.Of(server.Cluster));
+    private StatusSource ReadSource() => new(lifetime, clients, extensions, data.Figures, ClusterStatus.Of(cluster.Current));
 }

@@ -1,14 +1,19 @@
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.Connections;
+using Marekvs.Host.Plugins;
+using Marekvs.Host.State;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Services;
 
 /// <summary>Where facts are read.</summary>
-/// <param name="Server">The node.</param>
+/// <param name="Lifetime">Whether the node is ready.</param>
+/// <param name="Clients">Its clients.</param>
+/// <param name="Extensions">Its plugins.</param>
 /// <param name="Keyspace">Its data.</param>
 /// <param name="Cluster">Its cluster.</param>
-internal sealed record StatusSource(ServerContext Server, KeyspaceStatistics Keyspace, ClusterStatus Cluster);
+internal sealed record StatusSource(
+    NodeLifetime Lifetime, ClientRegistry Clients, LoadedExtensions Extensions, KeyspaceStatistics Keyspace, ClusterStatus Cluster);
 
 /// <summary>A number that the node tells of itself, everywhere under one name.</summary>
 /// <param name="Path">Where it stands in <c>/status</c>: a group and a name in it.</param>

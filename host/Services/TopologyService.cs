@@ -1,30 +1,31 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Connections;
+using Marekvs.Host.State;
 
 namespace Marekvs.Host.Services;
 
-internal sealed class TopologyService(ServerContext server) : IClusterTopology
+internal sealed class TopologyService(NodeCluster cluster, MemberPorts ports) : IClusterTopology
 {
-    public bool IsDistributed => server.Cluster.IsDistributed;
+    public bool IsDistributed => cluster.Current.IsDistributed;
 
-    public bool ShowsCluster => server.ShowsCluster;
+    public bool ShowsCluster => cluster.ShowsCluster;
 
-    public ClusterView View => server.Cluster.View;
+    public ClusterView View => cluster.Current.View;
 
-    public IReadOnlyList<ClusterLink> Links => server.Cluster.Links;
+    public IReadOnlyList<ClusterLink> Links => cluster.Current.Links;
 
     public ClusterView ViewFor(ISession client)
     {
         ClusterView view = View;
         return client is Session { IsEncrypted: true }
-            ? view with { Members = [.. view.Members.Select(m => m with { RespPort = server.Ports.For(m, isEncrypted: true) })] }
+            ? view with { Members = [.. view.Members.Select(m => m with { RespPort = ports.For(m, isEncrypted: true) })] }
             : view;
     }
 
-    public bool Owns(ushort partition) => server.Cluster.Owns(partition);
+    public bool Owns(ushort partition) => cluster.Current.Owns(partition);
 
-    public ClusterStatus ReadStatus() => ClusterStatus.Of(server.Cluster);
+    public ClusterStatus ReadStatus() => ClusterStatus.Of(cluster.Current);
 }

@@ -2,16 +2,16 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Services;
 using Marekvs.Cluster.Coordination;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Connections;
+using Marekvs.Host.State;
 using Marekvs.Storage.Engine;
 
 namespace Marekvs.Host.Services;
 
 /// <summary>The nodes that ran a client's forwarded writes have counted those already; the smallest number holds.</summary>
-internal sealed class WriteProgressService(ServerContext server, TimeProvider time) : IWriteProgress
+internal sealed class WriteProgressService(NodeKeyspace data, NodeCluster cluster, TimeProvider time) : IWriteProgress
 {
-    private IJournalWitnesses? Journals => server.Cluster as IJournalWitnesses;
+    private IJournalWitnesses? Journals => cluster.Current as IJournalWitnesses;
 
     public (long Having, long Synced, long Local) Count(in CommandCall call)
     {
@@ -23,7 +23,7 @@ internal sealed class WriteProgressService(ServerContext server, TimeProvider ti
         CallTicket? ticket = TicketOf(call.Session);
         long position = ticket?.JournalPosition ?? 0;
         (long having, long synced) = Journals?.Count(position, ticket?.LastPartition) ?? (0, 0);
-        long local = server.Keyspace.IsSynced(position) ? 1 : 0;
+        long local = data.Keyspace.IsSynced(position) ? 1 : 0;
         if (call.Session is not Session { Routing.Acknowledgements: { } elsewhere })
         {
             return (having, synced, local);
@@ -35,17 +35,17 @@ internal sealed class WriteProgressService(ServerContext server, TimeProvider ti
     }
 
     public long? PositionsOf(in CommandCall call) =>
-        call.Session is Session session && !CannotKnow(call) && session.Routing.Acknowledgements?.HaveArrived(server.Keyspace.Streams) != false
+        call.Session is Session session && !CannotKnow(call) && session.Routing.Acknowledgements?.HaveArrived(data.Keyspace.Streams) != false
             ? session.Ticket.JournalPosition + (session.Routing.Writes?.Values.Sum(static write => write.Position) ?? 0)
             : null;
 
     public Task? WhenAcknowledged() => Journals?.WhenGrown();
 
     public Task? Recount(ISession session) => session is Session { Routing.Acknowledgements: { WaitsHere: true } elsewhere }
-        ? elsewhere.Recount((ICommandRouter)server.Cluster, time)
+        ? elsewhere.Recount((ICommandRouter)cluster.Current, time)
         : null;
 
-    public Task? WhenSynced(ISession session) => TicketOf(session) is { } ticket ? server.Keyspace.WhenSynced(ticket.JournalPosition).AsTask() : null;
+    public Task? WhenSynced(ISession session) => TicketOf(session) is { } ticket ? data.Keyspace.WhenSynced(ticket.JournalPosition).AsTask() : null;
 
     public void RunAgainAfter(ISession session, Task? task)
     {

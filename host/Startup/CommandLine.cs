@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
-using Marekvs.Host.Parameters;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Settings.RedisConf;
 using Marekvs.Host.Startup.Help;
@@ -116,7 +115,7 @@ internal sealed class CommandLine
         parsed.GetValue(_list) ? node => SettingsDocument.Describe(node.Plugins.Storage!, node.Plugins.Cluster!)
         : parsed.GetValue(_check) ? Findings
         : parsed.GetValue(_manual) ? _ => Manual.Of(_program)
-        : parsed.GetValue(_completion) is { } shell ? node => Completion.For(shell, _program, ConfigTable.Build(node.Server))
+        : parsed.GetValue(_completion) is { } shell ? node => Completion.For(shell, _program, node.Config.Parameters)
         : null;
 
     private static string Findings(NodeBlueprint node)

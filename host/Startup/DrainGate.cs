@@ -1,5 +1,5 @@
 using System.Text;
-using Marekvs.Host.Builtins;
+using Marekvs.Host.State;
 using Microsoft.AspNetCore.Connections;
 
 namespace Marekvs.Host.Startup;

@@ -33,29 +33,28 @@ internal sealed class Listeners : IAsyncDisposable
     public static Listeners Build(NodeBlueprint blueprint)
     {
         NodeSettings settings = blueprint.Settings;
-        var server = blueprint.Server;
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(blueprint.Logs);
         builder.Services.AddSingleton<IHostLifetime, NoHostLifetime>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopWithin);
         var dispatcher = new Dispatcher(
-            keyspace: null, server.Table, server.Clients, blueprint.Logs.CreateLogger<Dispatcher>())
+            keyspace: null, blueprint.Table, blueprint.Clients, blueprint.Logs.CreateLogger<Dispatcher>())
         {
-            Opening = server.Opening,
+            Opening = blueprint.Data.Opening,
         };
         ConnectionDelegate serve = new RespConnectionHandler(
-            server.Clients, dispatcher, blueprint.Logs.CreateLogger<RespConnectionHandler>()).OnConnectedAsync;
+            blueprint.Clients, dispatcher, blueprint.Logs.CreateLogger<RespConnectionHandler>()).OnConnectedAsync;
         blueprint.Gateway.Handler = serve;
         ModulePort[] ofModules =
         [
             .. from listener in blueprint.Plugins.Extensions.OfType<IRespListener>()
                let options = listener.Options
                where options is not null
-               select new ModulePort(listener, options, server, blueprint.Logs),
+               select new ModulePort(listener, options, blueprint.Live.MaxClients, blueprint.Data.Opening, blueprint.Time, blueprint.Logs),
         ];
-        var ports = new NodePorts(server, blueprint.Logs.CreateLogger("tls"));
+        var ports = new NodePorts(settings, blueprint.Addresses, blueprint.Tls, blueprint.Time, blueprint.Logs.CreateLogger("tls"));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(
-            kestrel => ports.AddTo(kestrel, connection => DrainGate.AdmitAsync(server.Lifetime, connection, serve), ofModules));
+            kestrel => ports.AddTo(kestrel, connection => DrainGate.AdmitAsync(blueprint.Lifetime, connection, serve), ofModules));
 
         // The factory that was added last is asked first.
         builder.Services.AddSingleton<IConnectionListenerFactory>(_ => new ClientListenerFactory(blueprint.Ports, settings.SocketThreads, blueprint.Logs));
@@ -79,7 +78,7 @@ internal sealed class Listeners : IAsyncDisposable
     public void Open(NodeBlueprint blueprint, CallRouter? router)
     {
         _dispatcher.Router = router;
-        _dispatcher.Keyspace = blueprint.Server.Keyspace;
+        _dispatcher.Keyspace = blueprint.Data.Keyspace;
     }
 
     /// <summary>Stops listening, lets commands in flight end, closes every connection.</summary>

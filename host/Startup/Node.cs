@@ -5,12 +5,10 @@ using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Coordination;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Extensions;
 using Marekvs.Host.Settings;
-using Marekvs.Host.Sharing;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 
@@ -41,10 +39,8 @@ internal sealed class Node : IAsyncDisposable
         _router = router;
         _listeners = listeners;
         _logger = blueprint.Logs.CreateLogger("Marekvs");
-        _extensions = new RunningExtensions([.. blueprint.Plugins.Extensions, blueprint.ModuleServices], Server.Time, blueprint.Logs.CreateLogger("modules"));
+        _extensions = new RunningExtensions([.. blueprint.Plugins.Extensions, blueprint.ModuleServices], blueprint.Time, blueprint.Logs.CreateLogger("modules"));
     }
-
-    private ServerContext Server => _blueprint.Server;
 
     /// <summary>Opens a node and listens.</summary>
     /// <param name="blueprint">A blueprint without mistakes.</param>
@@ -56,8 +52,8 @@ internal sealed class Node : IAsyncDisposable
         Node node = await CreateAsync(blueprint, repairJournal);
         if (await node.StartExtensionsAsync() is { } failure)
         {
-            bool wasStopped = blueprint.Server.Lifetime.IsStopping;
-            blueprint.Server.Lifetime.RequestStop();
+            bool wasStopped = blueprint.Lifetime.IsStopping;
+            blueprint.Lifetime.RequestStop();
             await node.DisposeAsync();
             throw wasStopped ? new OperationCanceledException() : new StartException(failure);
         }
@@ -71,21 +67,21 @@ internal sealed class Node : IAsyncDisposable
     /// <returns>Whether the node is to be started again on its data.</returns>
     public async Task<bool> RunAsync()
     {
-        Task stop = Server.Lifetime.WhenStopRequested;
+        Task stop = _blueprint.Lifetime.WhenStopRequested;
         await Task.WhenAny(stop, _keyspace.WhenFailed);
 
         // A node alone goes on for those who read until the disk is sound. Of a cluster others have the data and take
         // over, while this one could take in nothing of what they write, and would answer with ever older data.
         while (!stop.IsCompleted && !_cluster.IsDistributed && !_data.TakesWrites())
         {
-            await Task.WhenAny(stop, Task.Delay(DiskCheckInterval, Server.Time));
+            await Task.WhenAny(stop, Task.Delay(DiskCheckInterval, _blueprint.Time));
         }
 
         bool isAgain = !stop.IsCompleted;
         if (isAgain)
         {
             _logger.LogCritical("Restarting: reopening the store and replaying the journal");
-            Server.Lifetime.RequestStop();
+            _blueprint.Lifetime.RequestStop();
         }
 
         return isAgain;
@@ -94,17 +90,17 @@ internal sealed class Node : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _blueprint.State.RaiseChanged();
-        bool arePeersInStep = await Server.LeaveClusterAsync();
+        bool arePeersInStep = await _blueprint.Cluster.LeaveAsync();
         await Task.WhenAll(_blueprint.Phases.Select(static phases => phases.BeforeStopAsync()));
         _logger.LogInformation("Stopping: no new commands, then a last checkpoint");
         await _listeners.DisposeAsync();
         await _extensions.DisposeAsync();
         _blueprint.Commands.Close();
-        await Server.Jobs.EndAsync();
+        await _blueprint.Jobs.EndAsync();
         if (arePeersInStep)
         {
             // What clients wrote until now: this node may never come back.
-            await Server.LeaveClusterAsync();
+            await _blueprint.Cluster.LeaveAsync();
         }
 
         _blueprint.Sampler.Dispose();
@@ -166,22 +162,22 @@ internal sealed class Node : IAsyncDisposable
             ResidentElementsMax = settings.Get(SettingTable.ResidentElements),
             ReaderThreads = settings.Get(SettingTable.ReaderThreads),
             ScrubRecordsPerSecond = settings.Get(SettingTable.ScrubRecords),
-            Opening = blueprint.Server.Opening,
+            Opening = blueprint.Data.Opening,
             Cluster = knowledge,
             Modules = blueprint.ModuleServices,
             Repair = repairJournal,
             EventSink = (_, eventName, key) => KeyspaceEventChannels.Publish(
-                blueprint.Messages, blueprint.Server.Keyspace.EnabledEvents, eventName,
-                blueprint.Server.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name),
+                blueprint.Messages, blueprint.Data.Keyspace.EnabledEvents, eventName,
+                blueprint.Data.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name),
             SubkeySink = (eventName, key, subkeys) => KeyspaceEventChannels.PublishSubkeys(
-                blueprint.Messages, blueprint.Server.Keyspace.EnabledEvents, eventName,
-                blueprint.Server.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name, subkeys),
+                blueprint.Messages, blueprint.Data.Keyspace.EnabledEvents, eventName,
+                blueprint.Data.Keyspace.DatabaseOf(key, out ReadOnlySpan<byte> name), name, subkeys),
         };
         try
         {
-            blueprint.Server.Memory.Attach(store);
+            blueprint.Memory.Attach(store);
             return Keyspace.Open(
-                options, store, blueprint.Registry.Types, blueprint.Server.Time,
+                options, store, blueprint.Registry.Types, blueprint.Time,
                 NewRandom(), blueprint.Logs.CreateLogger("keyspace"));
         }
         catch
@@ -198,12 +194,12 @@ internal sealed class Node : IAsyncDisposable
         try
         {
             return provider.Open(new ClusterContext(
-                keyspace, blueprint.ClusterSettings!, data.ClusterOf(provider.Name), blueprint.Server.Time, NewRandom(),
+                keyspace, blueprint.ClusterSettings!, data.ClusterOf(provider.Name), blueprint.Time, NewRandom(),
                 blueprint.Logs.CreateLogger("cluster"))
             {
                 Messages = blueprint.Messages,
                 Executor = executor,
-                Tls = blueprint.Server.Tls.ForPeers,
+                Tls = blueprint.Tls.ForPeers,
                 CatchUp = () => Task.WhenAll(
                     blueprint.Phases.SelectMany(static phases => phases.RequiredMaps).Prepend(SwappedDatabases.MapName).Select(blueprint.Shared.CatchUpAsync)),
             });
@@ -221,9 +217,8 @@ internal sealed class Node : IAsyncDisposable
     /// waits for a sign of life.</summary>
     private static async Task ListenAsync(NodeBlueprint blueprint, Listeners listeners)
     {
-        ServerContext server = blueprint.Server;
-        server.FollowCluster();
-        ClientRoom.Fit(server.Live, blueprint.Logs.CreateLogger("Marekvs"));
+        blueprint.Admission.FollowCluster();
+        ClientRoom.Fit(blueprint.Live, blueprint.Logs.CreateLogger("Marekvs"));
         await listeners.StartAsync();
         blueprint.Logs.CreateLogger("Marekvs").LogInformation(
             "Opening the data in {Directory}; clients get LOADING meanwhile", blueprint.Settings.DataDirectory);
@@ -246,7 +241,7 @@ internal sealed class Node : IAsyncDisposable
             keyspace = OpenKeyspace(blueprint, data, knowledge, repairJournal);
         }
 
-        blueprint.Server.Swapped.Open(keyspace);
+        blueprint.Swapped.Open(keyspace);
         blueprint.Replication.Recovered = keyspace;
         plugins.ForEach(static phases => phases.OnRecovered());
         PeerExecutor executor = NodeRouting.CreateExecutor(blueprint, keyspace);
@@ -259,17 +254,18 @@ internal sealed class Node : IAsyncDisposable
         knowledge.Ask(cluster, awaitsWriters: settings.Get(SettingTable.ReadsStable));
         knowledge.ReadsWhole = settings.Get(SettingTable.ReadsWhole);
         LocalConsistency.Configure(knowledge, settings);
-        keyspace.Observer = blueprint.Server.Clients.Tracking;
+        keyspace.Observer = blueprint.Clients.Tracking;
         blueprint.Messages.Relay = cluster as IMessageRelay;
         keyspace.NotifiesRemote = settings.Get(SettingTable.RemoteEvents);
         if (cluster is ICommandRouter peers)
         {
-            blueprint.Server.Ports.Announce((ushort)settings.Get(SettingTable.NodeId));
+            blueprint.Addresses.Ports.Announce((ushort)settings.Get(SettingTable.NodeId));
             blueprint.Shared.Connect(peers);
             blueprint.Lookups.Connect(peers);
         }
 
-        blueprint.Server.Open(keyspace, cluster);
+        blueprint.Cluster.Current = cluster;
+        blueprint.Data.Open(keyspace);
         keyspace.ResumeCommands();
         CallRouter? calls = NodeRouting.Start(blueprint, executor);
         await LoadAsync(blueprint);
@@ -295,8 +291,8 @@ internal sealed class Node : IAsyncDisposable
         }
         catch
         {
-            await blueprint.Server.Cluster.DisposeAsync();
-            await blueprint.Server.Keyspace.DisposeAsync();
+            await blueprint.Cluster.Current.DisposeAsync();
+            await blueprint.Data.Keyspace.DisposeAsync();
             throw;
         }
     }
@@ -304,9 +300,9 @@ internal sealed class Node : IAsyncDisposable
     private Task<string?> StartExtensionsAsync()
     {
         // The host's own commands need a connection.
-        var table = new CommandTable(_blueprint.Registry.Rows.Where(row => Server.Modules.Any(module => module.Name == row.Module)));
+        var table = new CommandTable(_blueprint.Registry.Rows.Where(row => _blueprint.Plugins.Modules.Any(module => module.Name == row.Module)));
         _blueprint.Commands.Open(_keyspace, table, () => _cluster.Refusal);
-        return _extensions.StartAsync(Server.Lifetime.StopRequested);
+        return _extensions.StartAsync(_blueprint.Lifetime.StopRequested);
     }
 
     /// <summary>Lets the connections that are there reach the data.</summary>
@@ -316,13 +312,13 @@ internal sealed class Node : IAsyncDisposable
         _blueprint.Phases.ToList().ForEach(static phases => phases.OnServing());
         _cluster.OnChange(() =>
         {
-            Server.FollowCluster();
+            _blueprint.Admission.FollowCluster();
             _blueprint.State.RaiseChanged();
         });
-        Server.FollowCluster();
+        _blueprint.Admission.FollowCluster();
         _blueprint.Sampler.Start();
-        _cluster.Announce(Server.AnnouncedPort, Server.HttpEndPoint?.Port ?? 0);
-        Server.Lifetime.BeginServing();
+        _cluster.Announce(_blueprint.Addresses.AnnouncedPort, _blueprint.Addresses.HttpEndPoint?.Port ?? 0);
+        _blueprint.Lifetime.BeginServing();
         _blueprint.State.RaiseChanged();
         StartBanner.Show(_logger, _blueprint, _listeners.Ports);
     }

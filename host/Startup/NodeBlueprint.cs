@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
@@ -9,6 +8,7 @@ using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
@@ -17,7 +17,7 @@ using Marekvs.Host.Parameters;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Services;
 using Marekvs.Host.Settings;
-using Marekvs.Host.Sharing;
+using Marekvs.Host.State;
 using Marekvs.Host.Tls;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,25 +31,87 @@ namespace Marekvs.Host.Startup;
 /// </summary>
 internal sealed class NodeBlueprint : IAsyncDisposable
 {
-    private NodeBlueprint(NodeSettings settings, ILoggerFactory logs, ServerContext server)
+    private readonly NestedCommands _nested = new();
+    private readonly RdbModuleCatalog _rdbModules = new();
+    private readonly CommandService _catalog;
+
+    private NodeBlueprint(NodeSettings settings, ILoggerFactory logs, TimeProvider time)
     {
-        Settings = settings;
-        Logs = logs;
-        Server = server;
-        Sampler = new RateSampler(server);
+        (Settings, Logs, Time) = (settings, logs, time);
         Directives = new ConfigDirectives(settings);
-        State = new StateService(server);
-        Ports = new PortService(server, logs);
-        Replication = new ReplicationService(server);
+        Live = CreateLiveSettings(settings);
+        Run = new NodeRun(time);
+        Jobs = new BackgroundJobs(Lifetime.StopRequested);
+        Memory = new NodeMemory(settings, time);
+        Tls = new NodeTls(settings, time, logs.CreateLogger("tls"));
+        Shared = new SharedMaps(time, logs.CreateLogger("shared"));
+        Addresses = new NodeAddresses(new MemberPorts(Shared, logs.CreateLogger("shared")));
+        Swapped = new SwappedDatabases(Shared, logs.CreateLogger("shared"));
+        var scripts = new ScriptStatus
+        {
+            RedisVersion = ConnectionAccess.RedisVersion,
+            BusyMilliseconds = settings.Get(SettingTable.BusyMilliseconds),
+        };
+        Clients = new ClientRegistry(Live, new ServerStatistics(), time, logs.CreateLogger<ClientRegistry>()) { Scripts = scripts };
+        Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
+        Data = new NodeKeyspace(settings, Live, Memory.Governor, Run.StartedAt)
+        {
+            Opening = new KeyspaceOpening(time, Lifetime.StopRequested) { Databases = settings.Get(SettingTable.Databases) },
+        };
+        Cluster = new NodeCluster(settings, Clients, time);
+        Admission = new ClientAdmission(Clients, Data, Cluster, Lifetime, Extensions);
+        scripts.RefusalChanged = Admission.FollowScripts;
+        Lifetime.StopRequested.Register(() => scripts.Stop());
+        DiagnosticParameters.Begin(settings, Live, Clients.CallTimes, Clients.Accounts);
+        Sampler = new RateSampler(Clients, Data, time);
+        State = new StateService(Run, Lifetime, new NodeDrain(Lifetime, logs.CreateLogger("Marekvs")), Data, Cluster, Clients);
+        Ports = new PortService(settings, Live, Addresses, time, logs);
+        Replication = new ReplicationService(Data, Cluster, Clients, Admission);
+        _catalog = new CommandService(Clients);
     }
 
     public NodeSettings Settings { get; }
+
+    public LiveSettings Live { get; }
+
+    public RuntimeConfig Config { get; } = new();
 
     public ConfigDirectives Directives { get; }
 
     public ILoggerFactory Logs { get; }
 
-    public ServerContext Server { get; }
+    public TimeProvider Time { get; }
+
+    public NodeRun Run { get; }
+
+    public NodeLifetime Lifetime { get; } = new();
+
+    public BackgroundJobs Jobs { get; }
+
+    public NodeMemory Memory { get; }
+
+    public NodeKeyspace Data { get; }
+
+    public NodeCluster Cluster { get; }
+
+    public NodeAddresses Addresses { get; }
+
+    public NodeTls Tls { get; }
+
+    public ClientRegistry Clients { get; }
+
+    public ClientAdmission Admission { get; }
+
+    public SwappedDatabases Swapped { get; }
+
+    public LoadedExtensions Extensions { get; } = new();
+
+    /// <summary>Complete once every module has registered.</summary>
+    public CommandTable Table
+    {
+        get => _catalog.Table;
+        set => _catalog.Table = value;
+    }
 
     public LoadedPlugins Plugins { get; private set; } = null!;
 
@@ -66,21 +128,21 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     public ClientGateway Gateway { get; } = new();
 
     /// <summary>Brings messages to the connections that listen.</summary>
-    public MessageHub Messages => Server.Clients.Messages;
+    public MessageHub Messages => Clients.Messages;
 
     public RateSampler Sampler { get; }
 
     /// <summary>What modules share with other nodes beside the data.</summary>
-    public required SharedMaps Shared { get; init; }
+    public SharedMaps Shared { get; }
 
     /// <summary>Lets modules ask those of other nodes.</summary>
-    public required PeerLookups Lookups { get; init; }
+    public PeerLookups Lookups { get; } = new();
 
-    /// <summary>What the keyspace offers to the modules' extensions.</summary>
-    public required ModuleServices ModuleServices { get; init; }
+    /// <summary>What the keyspace offers to the modules' Extensions.</summary>
+    public ModuleServices ModuleServices { get; } = new();
 
-    /// <summary>Runs commands for the modules' extensions.</summary>
-    public required NodeCommands Commands { get; init; }
+    /// <summary>Runs commands for the modules' Extensions.</summary>
+    public NodeCommands Commands { get; } = new();
 
     /// <summary>The storage provider's settings, checked.</summary>
     public ProviderSettings? StorageSettings { get; private set; }
@@ -97,96 +159,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     public static NodeBlueprint Draw(
         NodeSettings settings, ILoggerFactory logs, TimeProvider time, List<string> mistakes, IReadOnlyList<CompiledInAttribute>? compiledIn = null)
     {
-        var services = new ServiceCollection();
-        services.AddSingleton(time);
-        services.AddSingleton(logs);
-        var messages = new MessageHub();
-        services.AddSingleton(messages);
-        var shared = new SharedMaps(time, logs.CreateLogger("shared"));
-        services.AddSingleton<ISharedMaps>(shared);
-        var scripts = new ScriptStatus
-        {
-            RedisVersion = ConnectionAccess.RedisVersion,
-            BusyMilliseconds = settings.Get(SettingTable.BusyMilliseconds),
-        };
-        services.AddSingleton(scripts);
-        var idempotency = new IdempotencyDefaults
-        {
-            Seconds = settings.Get(SettingTable.IdempotencySeconds),
-            IdsMax = settings.Get(SettingTable.IdempotentIdsMax),
-        };
-        services.AddSingleton(idempotency);
-        var nested = new NestedCommands();
-        services.AddSingleton<INestedCommands>(nested);
-        var lookups = new PeerLookups();
-        services.AddSingleton<IPeerLookups>(lookups);
-        var commands = new NodeCommands();
-        services.AddSingleton<INodeCommands>(commands);
-        var rdbModules = new RdbModuleCatalog();
-        services.AddSingleton(rdbModules);
-        var moduleServices = new ModuleServices();
-        services.AddSingleton<IMemoryReservations>(moduleServices).AddSingleton<IDerivedStorage>(moduleServices).AddSingleton<IScatterGather>(moduleServices);
-        services.AddSingleton(typeof(ILogger<>), typeof(Logger<>));
-
-        var live = new LiveSettings
-        {
-            MaxClients = settings.Get(SettingTable.ClientsMax),
-            TimeoutSeconds = settings.Get(SettingTable.IdleSeconds),
-            KeepAliveSeconds = settings.Get(SettingTable.KeepAliveSeconds),
-            ProtoMaxBulkLength = settings.Get(SettingTable.BulkBytesMax),
-            QueryBufferLimit = settings.Get(SettingTable.QueryBufferMax),
-            TrackedKeysMax = settings.Get(SettingTable.TrackedKeysMax),
-            Idempotency = idempotency,
-            BacklogBytes = settings.Get(SettingTable.BacklogBytes),
-            ProtectedMode = settings.Get(SettingTable.ProtectedMode),
-            RequirePass = settings.Get(SettingTable.Password),
-            AclLogLength = settings.Get(SettingTable.AclLogLength),
-            OutputLimits = settings.Get(SettingTable.OutputBytesMax),
-            ClientMemoryMax = settings.Get(SettingTable.ClientMemoryMax),
-            MaxMemory = settings.GivenMemoryMax,
-            Eviction = settings.Eviction,
-            LogFrom = settings.Get(SettingTable.LogFrom),
-        };
-        var lifetime = new NodeLifetime();
-        var jobs = new BackgroundJobs(lifetime.StopRequested);
-        var server = new ServerContext
-        {
-            Settings = settings,
-            Live = live,
-            Memory = new NodeMemory(settings, time),
-            Clients = new ClientRegistry(live, new ServerStatistics(), time, logs.CreateLogger<ClientRegistry>())
-            {
-                Messages = messages,
-                Scripts = scripts,
-            },
-            Tls = new NodeTls(settings, time, logs.CreateLogger("tls")),
-            Ports = new MemberPorts(shared, logs.CreateLogger("shared")),
-            Nested = nested,
-            Swapped = new SwappedDatabases(shared, logs.CreateLogger("shared")),
-            Lifetime = lifetime,
-            Jobs = jobs,
-            RdbModules = rdbModules,
-            Drain = new NodeDrain(lifetime, logs.CreateLogger("Marekvs")),
-            Time = time,
-            RunId = RandomNumberGenerator.GetHexString(40, lowercase: true),
-            StartedAt = time.GetUtcNow(),
-            Opening = new KeyspaceOpening(time, lifetime.StopRequested)
-            {
-                Databases = settings.Get(SettingTable.Databases),
-            },
-        };
-        server.Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
-        scripts.RefusalChanged = server.FollowScripts;
-        lifetime.StopRequested.Register(() => scripts.Stop());
-        DiagnosticParameters.Begin(settings, live, server.Clients.CallTimes, server.Clients.Accounts);
-        var blueprint = new NodeBlueprint(settings, logs, server)
-        {
-            Shared = shared,
-            Lookups = lookups,
-            Commands = commands,
-            ModuleServices = moduleServices,
-        };
-        blueprint.Load(services, compiledIn ?? CompiledInAttribute.OfProgram, mistakes);
+        var blueprint = new NodeBlueprint(settings, logs, time);
+        blueprint.Load(compiledIn ?? CompiledInAttribute.OfProgram, mistakes);
         blueprint.Register(mistakes);
         return blueprint;
     }
@@ -195,24 +169,49 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     public IStore OpenStore(string directory)
     {
         IStore store = Plugins.Storage!.Open(new StorageContext(directory, StorageSettings!, Logs.CreateLogger("storage")));
-        store.Resize(Server.Memory.Budget.StoreOffer);
+        store.Resize(Memory.Budget.StoreOffer);
         return store;
     }
 
     public async ValueTask DisposeAsync()
     {
         Sampler.Dispose();
-        Server.Lifetime.Dispose();
-        Server.Clients.Dispose();
-        Server.Tls.Dispose();
+        Lifetime.Dispose();
+        Clients.Dispose();
+        Tls.Dispose();
         await Plugins.DisposeAsync();
     }
 
-    private void Load(ServiceCollection services, IReadOnlyList<CompiledInAttribute> compiledIn, List<string> mistakes)
+    private static LiveSettings CreateLiveSettings(NodeSettings settings) => new()
     {
-        var observers = new StoreObservers(Server.Time);
-        var extensions = new LoadedExtensions();
-        services.AddSingleton(observers).AddSingleton<ILoadedExtensions>(extensions);
+        MaxClients = settings.Get(SettingTable.ClientsMax),
+        TimeoutSeconds = settings.Get(SettingTable.IdleSeconds),
+        KeepAliveSeconds = settings.Get(SettingTable.KeepAliveSeconds),
+        ProtoMaxBulkLength = settings.Get(SettingTable.BulkBytesMax),
+        QueryBufferLimit = settings.Get(SettingTable.QueryBufferMax),
+        TrackedKeysMax = settings.Get(SettingTable.TrackedKeysMax),
+        Idempotency = new IdempotencyDefaults
+        {
+            Seconds = settings.Get(SettingTable.IdempotencySeconds),
+            IdsMax = settings.Get(SettingTable.IdempotentIdsMax),
+        },
+        BacklogBytes = settings.Get(SettingTable.BacklogBytes),
+        ProtectedMode = settings.Get(SettingTable.ProtectedMode),
+        RequirePass = settings.Get(SettingTable.Password),
+        AclLogLength = settings.Get(SettingTable.AclLogLength),
+        OutputLimits = settings.Get(SettingTable.OutputBytesMax),
+        ClientMemoryMax = settings.Get(SettingTable.ClientMemoryMax),
+        MaxMemory = settings.GivenMemoryMax,
+        Eviction = settings.Eviction,
+        LogFrom = settings.Get(SettingTable.LogFrom),
+    };
+
+    private void Load(IReadOnlyList<CompiledInAttribute> compiledIn, List<string> mistakes)
+    {
+        var observers = new StoreObservers(Time);
+        var services = new ServiceCollection();
+        services.AddSingleton(observers).AddSingleton<ILoadedExtensions>(Extensions);
+        AddModuleServices(services);
         AddNodeServices(services);
         var selection = new PluginSelection(Settings.Get(SettingTable.Modules), Settings.Storage.Name, Settings.Cluster.Name)
         {
@@ -220,14 +219,12 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         };
         Plugins = PluginCatalog.Load(Settings.PluginRoots, compiledIn, selection, services, mistakes);
         observers.All = [.. Plugins.Extensions.OfType<IStoreObserver>()];
-        extensions.All = Plugins.Extensions;
-        extensions.Modules = [.. Plugins.Modules.Select(static module => (module, CodeFile.Of(module.GetType())))];
-        Server.Clients.CallTimes.Observers = Server.Clients.Accounts.Observers = [.. extensions.OfType<ICommandObserver>()];
-        Server.Clients.Tracking.Tracker = AtMostOne<IClientTracker>(mistakes);
-        Server.Replication = AtMostOne<IRedisReplication>(mistakes);
-        Server.InfoFields = [.. extensions.OfType<IInfoFields>()];
-        Server.Modules = Plugins.Modules;
-        Server.Cluster = new AwaitedCluster((ushort)Settings.Get(SettingTable.NodeId), Plugins.Cluster is { IsDistributed: true });
+        Extensions.All = Plugins.Extensions;
+        Extensions.Modules = [.. Plugins.Modules.Select(static module => (module, CodeFile.Of(module.GetType())))];
+        Clients.CallTimes.Observers = Clients.Accounts.Observers = [.. Extensions.OfType<ICommandObserver>()];
+        Clients.Tracking.Tracker = AtMostOne<IClientTracker>(mistakes);
+        Extensions.Replication = AtMostOne<IRedisReplication>(mistakes);
+        Cluster.Current = new AwaitedCluster((ushort)Settings.Get(SettingTable.NodeId), Plugins.Cluster is { IsDistributed: true });
     }
 
     private T? AtMostOne<T>(List<string> errors)
@@ -241,54 +238,69 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         return all.FirstOrDefault();
     }
 
+    private void AddModuleServices(ServiceCollection services) => services
+        .AddSingleton(Time)
+        .AddSingleton(Logs)
+        .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
+        .AddSingleton(Messages)
+        .AddSingleton(Clients.Scripts)
+        .AddSingleton(Live.Idempotency)
+        .AddSingleton(_rdbModules)
+        .AddSingleton<ISharedMaps>(Shared)
+        .AddSingleton<INestedCommands>(_nested)
+        .AddSingleton<IPeerLookups>(Lookups)
+        .AddSingleton<INodeCommands>(Commands)
+        .AddSingleton<IMemoryReservations>(ModuleServices)
+        .AddSingleton<IDerivedStorage>(ModuleServices)
+        .AddSingleton<IScatterGather>(ModuleServices);
+
     private void AddNodeServices(ServiceCollection services)
     {
-        var commands = new CommandService(Server);
-        var keyspace = new KeyspaceService(Server, OpenStore);
-        var clients = new ClientService(Server.Clients);
-        var rewrite = new ConfigRewrite(Settings, Server.Clients.Users, Server.Config, Logs.CreateLogger("config"));
+        var keyspace = new KeyspaceService(Data, OpenStore);
+        var clients = new ClientService(Clients);
+        var rewrite = new ConfigRewrite(Settings, Clients.Users, Config, Logs.CreateLogger("config"));
         services
             .AddSingleton<INodeSettings>(new SettingsService(Settings))
             .AddSingleton<INodeState>(State)
             .AddSingleton<INodeDrain>(State)
             .AddSingleton<INodeShutdown>(State)
             .AddSingleton<INodePorts>(Ports)
-            .AddSingleton<INodeTls>(Server.Tls)
-            .AddSingleton<INodeStatistics>(new StatisticsService(Server, Sampler))
-            .AddSingleton<IClientStatistics>(new ClientStatisticsService(Server.Clients, Sampler))
-            .AddSingleton<IMemoryBudget>(new BudgetService(Server.Memory, Server.Live))
-            .AddSingleton<ICheckpoints>(new CheckpointService(Server, Sampler))
-            .AddSingleton<IWriteProgress>(new WriteProgressService(Server, Server.Time))
-            .AddSingleton<IDatabaseSwaps>(Server.Swapped)
-            .AddSingleton<IClusterTopology>(new TopologyService(Server))
-            .AddSingleton<IAccessControl>(new AccessService(Server.Clients))
+            .AddSingleton<INodeTls>(Tls)
+            .AddSingleton<INodeStatistics>(new StatisticsService(Clients, Data, Cluster, Lifetime, _catalog, Extensions, Sampler))
+            .AddSingleton<IClientStatistics>(new ClientStatisticsService(Clients, Sampler))
+            .AddSingleton<IMemoryBudget>(new BudgetService(Memory, Live))
+            .AddSingleton<ICheckpoints>(new CheckpointService(Data, Sampler))
+            .AddSingleton<IWriteProgress>(new WriteProgressService(Data, Cluster, Time))
+            .AddSingleton<IDatabaseSwaps>(Swapped)
+            .AddSingleton<IClusterTopology>(new TopologyService(Cluster, Addresses.Ports))
+            .AddSingleton<IAccessControl>(new AccessService(Clients))
             .AddSingleton<IClientGateway>(Gateway)
-            .AddSingleton<ICommandCatalog>(commands)
-            .AddSingleton<ICommandStatistics>(commands)
+            .AddSingleton<ICommandCatalog>(_catalog)
+            .AddSingleton<ICommandStatistics>(_catalog)
             .AddSingleton<IKeyspaceCalls>(keyspace)
             .AddSingleton<IKeyspaceStatistics>(keyspace)
             .AddSingleton<IBackupSource>(keyspace)
-            .AddSingleton<IRuntimeConfig>(Server.Config)
-            .AddSingleton<IConfigEditor>(new ConfigEditor(Server.Config, rewrite, Server.Tls, Server.FollowEviction))
-            .AddSingleton<IKeyCostFeed>(Server.Clients.Accounts)
+            .AddSingleton<IRuntimeConfig>(Config)
+            .AddSingleton<IConfigEditor>(new ConfigEditor(Config, rewrite, Tls, Data.FollowEviction))
+            .AddSingleton<IKeyCostFeed>(Clients.Accounts)
             .AddSingleton<IClientDirectory>(clients)
             .AddSingleton<IReplicaConnections>(clients)
             .AddSingleton<IReplicaMode>(Replication)
             .AddSingleton<IReplicatedWrites>(Replication)
             .AddSingleton<IDataExport>(Replication)
             .AddSingleton<IRedisDataFiles>(new RedisDataFiles(Settings))
-            .AddSingleton<IBackgroundTasks>(Server.Jobs)
-            .AddSingleton<IDebugHooks>(new DebugHooks(Server, rewrite));
+            .AddSingleton<IBackgroundTasks>(Jobs)
+            .AddSingleton<IDebugHooks>(new DebugHooks(Data, _nested, Extensions, rewrite));
     }
 
     private void Register(List<string> mistakes)
     {
-        IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(Server);
+        IReadOnlyList<ConfigParameter> parameters = ConfigTable.Build(Settings, Clients, Data, Memory, Cluster, Addresses, Tls, Extensions);
         Directives.Apply(parameters, mistakes);
-        Server.Config.Open(parameters);
+        Config.Open(parameters);
         var providers = new ProviderVariables(Settings, mistakes);
         var moduleSettings = new ModuleSettings(Settings, providers);
-        IModule[] builtin = [new ConnectionModule(), new AclModule(Server.Clients), new TransactionModule()];
+        IModule[] builtin = [new ConnectionModule(), new AclModule(Clients), new TransactionModule()];
         foreach (IModule module in builtin.Concat(Plugins.Features).Concat(Plugins.Modules))
         {
             try
@@ -309,22 +321,22 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 #pragma warning restore CA1031
         }
 
-        mistakes.AddRange(Server.RdbModules.Fill(Registry.Types.Types, Plugins.Extensions.OfType<IRdbAuxiliaryData>()));
-        Registry.Register(Server.RdbModules);
+        mistakes.AddRange(_rdbModules.Fill(Registry.Types.Types, Plugins.Extensions.OfType<IRdbAuxiliaryData>()));
+        Registry.Register(_rdbModules);
         mistakes.AddRange(ModuleServices.Register(Plugins.Extensions));
         mistakes.AddRange(moduleSettings.Unknown);
         mistakes.AddRange(Registry.Collisions);
-        Server.Table = Registry.ToTable();
-        Server.Table.Rename(Settings.Get(SettingTable.RenamedCommands), mistakes);
-        Server.Nested.Open(Server.Table, Server.Clients);
-        Server.Clients.Users.Open(
-            Server.Table, Settings.Get(SettingTable.Users), Settings.AclFile, mistakes);
-        if (Server.Tls.Apply() is { } mistake)
+        Table = Registry.ToTable();
+        Table.Rename(Settings.Get(SettingTable.RenamedCommands), mistakes);
+        _nested.Open(Table, Clients);
+        Clients.Users.Open(
+            Table, Settings.Get(SettingTable.Users), Settings.AclFile, mistakes);
+        if (Tls.Apply() is { } mistake)
         {
             mistakes.Add(mistake);
         }
 
-        if (Server.Memory.Error is { } conflict)
+        if (Memory.Error is { } conflict)
         {
             mistakes.Add(conflict);
         }

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.State;
 using Marekvs.Host.Tls;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -11,9 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Host.Startup;
 
 /// <summary>Which ports a node opens, and who serves each. Their addresses are known once they are bound.</summary>
-internal sealed class NodePorts(ServerContext server, ILogger logger)
+internal sealed class NodePorts(NodeSettings settings, NodeAddresses bound, NodeTls tls, TimeProvider time, ILogger logger)
 {
-    private readonly NodeSettings _settings = server.Settings;
     private NodePort? _plain;
     private NodePort? _tls;
     private readonly List<(IRespListener Listener, NodePort Port)> _ofModules = [];
@@ -27,12 +26,12 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
     /// <param name="ofModules">The RESP ports of modules.</param>
     public void AddTo(KestrelServerOptions kestrel, ConnectionDelegate clients, IEnumerable<ModulePort> ofModules)
     {
-        if (_settings.Get(SettingTable.HasPlainPort))
+        if (settings.Get(SettingTable.HasPlainPort))
         {
-            _plain = Add(kestrel, _settings.Get(SettingTable.RespAddress).Port, isEncrypted: false, clients);
+            _plain = Add(kestrel, settings.Get(SettingTable.RespAddress).Port, isEncrypted: false, clients);
         }
 
-        if (_settings.Get(SettingTable.TlsPort).Number is { } port)
+        if (settings.Get(SettingTable.TlsPort).Number is { } port)
         {
             _tls = Add(kestrel, port, isEncrypted: true, clients);
         }
@@ -42,24 +41,24 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
             _ofModules.Add((other.Listener, Add(kestrel, other.Options.Port, other.Options.IsEncrypted, other.ServeAsync)));
         }
 
-        if (_settings.UnixSocket is { Length: > 0 } path)
+        if (settings.UnixSocket is { Length: > 0 } path)
         {
             kestrel.Listen(new UnixDomainSocketEndPoint(path), listen => listen.Use(_ => clients));
         }
-        }
+    }
 
     /// <summary>Records the addresses, once they are bound.</summary>
     public void Publish()
     {
-        server.RespEndPoint = Plain;
-        server.Ports.Own = server.Ports.Own with { Tls = Tls?.Port ?? 0 };
+        bound.RespEndPoint = Plain;
+        bound.Ports.Own = bound.Ports.Own with { Tls = Tls?.Port ?? 0 };
         _ofModules.ForEach(static one => one.Listener.OnListening(one.Port.Bound!));
     }
 
     /// <summary>Opens a port on every address for clients.</summary>
     private NodePort Add(KestrelServerOptions kestrel, int number, bool isEncrypted, ConnectionDelegate serve)
     {
-        IReadOnlyList<IPAddress?> addresses = _settings.ClientAddresses;
+        IReadOnlyList<IPAddress?> addresses = settings.ClientAddresses;
         NodePort? first = null;
         foreach (IPAddress? address in addresses)
         {
@@ -70,7 +69,7 @@ internal sealed class NodePorts(ServerContext server, ILogger logger)
             };
             first ??= port;
             kestrel.Listen(port, listen => listen.Use(_ => isEncrypted
-                ? connection => ((TlsConnection)connection).ServeAsync(server.Tls, serve, server.Time, logger)
+                ? connection => ((TlsConnection)connection).ServeAsync(tls, serve, time, logger)
                 : serve));
         }
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Coordination;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
@@ -13,27 +12,27 @@ internal static class NodeRouting
 {
     public static PeerExecutor CreateExecutor(NodeBlueprint blueprint, Keyspace keyspace)
     {
-        (ServerContext server, NodeSettings settings) = (blueprint.Server, blueprint.Settings);
+        NodeSettings settings = blueprint.Settings;
         var rules = new RoutingRules(new RoutingSettings(settings.Get(SettingTable.RoutesDestructive), settings.Get(SettingTable.RoutedCounters))
         {
             SendsInParallel = settings.Get(SettingTable.RoutesInParallel),
             AllowsGlobalCoordinator = settings.Get(SettingTable.LeadsAsOne),
             GlobalPrefixes = [.. settings.Get(SettingTable.GlobalPrefixes).Select(Encoding.UTF8.GetBytes)],
         });
-        var host = new RoutingHost(server.Table, server.Clients, () => server.Replication?.Acknowledgements is not null);
-        var context = new RoutingContext(keyspace, host, rules, server.Time, blueprint.Logs.CreateLogger("routing"));
+        var host = new RoutingHost(blueprint.Table, blueprint.Clients, () => blueprint.Extensions.Replication?.Acknowledgements is not null);
+        var context = new RoutingContext(keyspace, host, rules, blueprint.Time, blueprint.Logs.CreateLogger("routing"));
         return new PeerExecutor(context, blueprint.Shared, blueprint.Lookups);
     }
 
     /// <returns>Null if the cluster provider does not route.</returns>
     public static CallRouter? Start(NodeBlueprint blueprint, PeerExecutor executor)
     {
-        if (blueprint.Server.Cluster is not ICommandRouter router)
+        if (blueprint.Cluster.Current is not ICommandRouter router)
         {
             return null;
         }
 
-        var coordinators = new Coordinators(executor.Context, router, blueprint.Shared.Open("routing"), blueprint.Server.Cluster.View.Self.Region);
+        var coordinators = new Coordinators(executor.Context, router, blueprint.Shared.Open("routing"), blueprint.Cluster.Current.View.Self.Region);
         return new CallRouter(executor, coordinators, blueprint.Shared.Compare);
     }
 }

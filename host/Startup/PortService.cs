@@ -2,14 +2,15 @@ using System.Net;
 using System.Net.Sockets;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.State;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Startup;
 
 /// <summary>Binds the ports of the host and of modules, which draw on the same file descriptors.</summary>
-internal sealed class PortService(ServerContext server, ILoggerFactory logs) : INodePorts
+internal sealed class PortService(NodeSettings settings, LiveSettings live, NodeAddresses addresses, TimeProvider time, ILoggerFactory logs)
+    : INodePorts
 {
     private readonly ClientRoom _room = new();
 
@@ -26,9 +27,9 @@ internal sealed class PortService(ServerContext server, ILoggerFactory logs) : I
         {
             Socket socket = endpoint is NodePort port
                 ? port.Bind()
-                : UnixSocketFile.Bind((UnixDomainSocketEndPoint)endpoint, server.Settings.Get(SettingTable.UnixSocketMode));
-            socket.Listen(server.Settings.Get(SettingTable.Backlog));
-            return new ListeningSocket(socket, _room, server.Live, server.Time, logs);
+                : UnixSocketFile.Bind((UnixDomainSocketEndPoint)endpoint, settings.Get(SettingTable.UnixSocketMode));
+            socket.Listen(settings.Get(SettingTable.Backlog));
+            return new ListeningSocket(socket, _room, live, time, logs);
         }
         catch (Exception e) when (e is SocketException or UnauthorizedAccessException)
         {
@@ -40,20 +41,20 @@ internal sealed class PortService(ServerContext server, ILoggerFactory logs) : I
     {
         if (role == PortRole.Http)
         {
-            server.HttpEndPoint = address;
+            addresses.HttpEndPoint = address;
         }
         else
         {
             Sentinel = address;
-            server.Ports.Own = server.Ports.Own with { Sentinel = address.Port };
+            addresses.Ports.Own = addresses.Ports.Own with { Sentinel = address.Port };
         }
     }
 
     public int PortOf(ClusterMember member, PortRole role) =>
-        role == PortRole.Sentinel ? server.Ports.Of(member).Sentinel
-        : member.IsSelf ? server.HttpEndPoint?.Port ?? 0
+        role == PortRole.Sentinel ? addresses.Ports.Of(member).Sentinel
+        : member.IsSelf ? addresses.HttpEndPoint?.Port ?? 0
         : member.HttpPort;
 
     public int ClientPortOf(ClusterMember member, bool isEncrypted) =>
-        server.Ports.For(member.IsSelf ? member with { RespPort = server.AnnouncedPort } : member, isEncrypted);
+        addresses.Ports.For(member.IsSelf ? member with { RespPort = addresses.AnnouncedPort } : member, isEncrypted);
 }

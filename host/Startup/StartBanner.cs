@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Services;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.State;
 using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Host.Startup;
@@ -39,7 +39,7 @@ internal static class StartBanner
 
         WarnOfIgnoredInput(logger, settings);
         WarnOfProtectedMode(logger, settings);
-        if (blueprint.Server.Memory.Budget.Conflict is { } conflict)
+        if (blueprint.Memory.Budget.Conflict is { } conflict)
         {
             logger.LogWarning("The container is too small: {Conflict}", conflict);
         }
@@ -52,7 +52,7 @@ internal static class StartBanner
 
         (string Protocol, string Address)[] ways =
         [
-            (settings.Get(SettingTable.TlsForHttp) ? "HTTPS" : "HTTP", $"{blueprint.Server.HttpEndPoint}"), ("Sentinel", $"{blueprint.Ports.Sentinel}"),
+            (settings.Get(SettingTable.TlsForHttp) ? "HTTPS" : "HTTP", $"{blueprint.Addresses.HttpEndPoint}"), ("Sentinel", $"{blueprint.Ports.Sentinel}"),
             ("Unix socket", settings.UnixSocket), ("TLS", $"{ports.Tls}"), ("RESP", $"{ports.Plain}"),
         ];
         foreach ((string protocol, string address) in ways.Where(way => way.Address.Length > 0))
@@ -61,8 +61,8 @@ internal static class StartBanner
         }
 
         logger.LogInformation(
-            "Ready with {Keys} keys after {Milliseconds} ms", blueprint.Server.Keyspace.KeyCount,
-            (long)blueprint.Server.Uptime.TotalMilliseconds);
+            "Ready with {Keys} keys after {Milliseconds} ms", blueprint.Data.Keyspace.KeyCount,
+            (long)blueprint.Run.Uptime.TotalMilliseconds);
     }
 
     private static void WarnOfIgnoredInput(ILogger logger, NodeSettings settings)

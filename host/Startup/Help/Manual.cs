@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Settings;
+using Marekvs.Host.State;
 
 namespace Marekvs.Host.Startup.Help;
 

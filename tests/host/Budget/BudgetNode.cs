@@ -71,7 +71,7 @@ internal sealed class BudgetNode : IAsyncDisposable
     private static void AddSampling(NodeBlueprint blueprint, LiveMemory memory)
     {
         PluginsOf(blueprint) = blueprint.Plugins with { Storage = new SampledStorage(blueprint.Plugins.Storage!, memory) };
-        blueprint.Server.Table = new CommandTable(blueprint.Registry.Rows.Select(row => row with
+        blueprint.Table = new CommandTable(blueprint.Registry.Rows.Select(row => row with
         {
             Spec = row.Spec.Guarded(handler => (in call) =>
             {

@@ -1,4 +1,4 @@
-using Marekvs.Host.Builtins;
+using Marekvs.Host.State;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Marekvs.Host.Tests.Builtins;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Services;
+using Marekvs.Host.State;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Modules.Http;

@@ -20,14 +20,14 @@ public sealed class LayerTests
         ["Publishing", "Reads", "Routing"], ["Transport"], [""],
     ];
 
-    private static readonly string[][] Coordination = [["Wire"], ["Calls", "Handoff"], ["Serving"], ["Forwarding"], [""]];
+    private static readonly string[][] Coordination = [["Wire"], ["Calls", "Handoff"], ["Serving"], ["Forwarding"], ["", "Sharing"]];
 
-    /// <summary>What serves connections knows each other by way of the session and the server's context.</summary>
+    /// <summary>What serves connections knows each other by way of the session.</summary>
     private static readonly string[][] Host =
     [
         ["Extensions",  "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
-        ["Access", "Builtins", "Commands", "Connections", "Diagnostics", "Parameters", "Sharing"],
-        ["Services"], ["Startup"], [""],
+        ["Access", "Builtins", "Commands", "Connections", "Diagnostics"],
+        ["State"], ["Parameters"], ["Services"], ["Startup"], [""],
     ];
 
     private static Assembly GossipAssembly =>

@@ -1,5 +1,5 @@
 using System.Text;
-using Marekvs.Host.Sharing;
+using Marekvs.Cluster.Coordination;
 
 namespace Marekvs.Host.Tests.Sharing;
 

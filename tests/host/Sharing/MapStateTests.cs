@@ -1,7 +1,7 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Host.Sharing;
+using Marekvs.Cluster.Coordination;
 
 namespace Marekvs.Host.Tests.Sharing;
 

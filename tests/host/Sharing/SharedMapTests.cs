@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Host.Sharing;
+using Marekvs.Cluster.Coordination;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Cluster.Coordination;
-using Marekvs.Host.Sharing;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

@@ -15,7 +15,7 @@ public sealed class NodeStopTests
         List<int> clients = [];
         ICluster watched = DispatchProxy.Create<ICluster, WatchedCluster>();
         ((WatchedCluster)watched).Watch(node.Server.Cluster, () => clients.Add(node.Server.Clients.Count));
-        node.Server.Open(node.Server.Keyspace, watched);
+        node.Blueprint.Cluster.Current = watched;
         using RedisConnection client = node.Connect();
         client.Run("SET k v");
 

@@ -2,11 +2,11 @@ using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
 using System.Text.Json;
-using Marekvs.Host.Builtins;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.Settings;
 using Marekvs.Host.Settings.RedisConf;
 using Marekvs.Host.Startup;
+using Marekvs.Host.State;
 using Marekvs.Host.Tests.Plugins;
 using Marekvs.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -53,22 +53,22 @@ internal sealed class TestNode : IAsyncDisposable
 
     public List<string> Mistakes { get; } = [];
 
-    public ServerContext Server => _blueprint.Server;
+    public NodeView Server => new(_blueprint);
 
     public NodeBlueprint Blueprint => _blueprint;
 
-    public NodeLifetime Lifetime => Server.Lifetime;
+    public NodeLifetime Lifetime => _blueprint.Lifetime;
 
     public string ConfigFile => _directory.Combine("modules.json");
 
     public string DataDirectory => _blueprint.Settings.DataDirectory;
 
     /// <summary>Whether both sockets are open; the data need not be.</summary>
-    public bool IsListening => _blueprint.Server.HttpEndPoint is not null;
+    public bool IsListening => Server.HttpEndPoint is not null;
 
     public HttpClient Http => _http ??= new HttpClient
     {
-        BaseAddress = new Uri($"http://{_blueprint.Server.HttpEndPoint}"),
+        BaseAddress = new Uri($"http://{Server.HttpEndPoint}"),
         Timeout = Patience,
     };
 
@@ -116,7 +116,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public RedisConnection Connect()
     {
-        IPEndPoint address = _blueprint.Server.RespEndPoint!;
+        IPEndPoint address = Server.RespEndPoint!;
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         socket.Connect(address);
         socket.ReceiveTimeout = (int)Patience.TotalMilliseconds;

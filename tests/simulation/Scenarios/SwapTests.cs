@@ -1,6 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Host.Sharing;
+using Marekvs.Cluster.Coordination;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 

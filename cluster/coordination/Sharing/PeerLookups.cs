@@ -2,9 +2,8 @@ using System.Collections.Concurrent;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Cluster.Coordination;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>Lets modules ask each other across nodes: <c>"@find" name | key -> value</c>, or no answer.</summary>
 internal sealed class PeerLookups : IPeerLookups, IPeerQuestions

@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Services;
 using Marekvs.Storage.Engine;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>
 /// Which space of keys each database stands for, the same on all nodes: what SWAPDB changes. See <see cref="SwapLog"/>.

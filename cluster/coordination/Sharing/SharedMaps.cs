@@ -2,10 +2,9 @@ using System.Collections.Concurrent;
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Cluster.Coordination;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>The maps that this node shares with others; each is a file in one directory.</summary>
 internal sealed class SharedMaps(TimeProvider time, ILogger logger) : ISharedMaps, IPeerQuestions, IDisposable

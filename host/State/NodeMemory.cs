@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Host.Settings;
 using Marekvs.Storage.Engine;
 
-namespace Marekvs.Host.Builtins;
+namespace Marekvs.Host.State;
 
 /// <summary>Applies the <see cref="MemoryBudget"/> to the store and the garbage collector.</summary>
 internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)

@@ -3,10 +3,9 @@ using System.Collections.Concurrent;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
-using Marekvs.Cluster.Coordination;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>
 /// Keeps the shared maps of connected nodes alike. Who has changed one tells the others and waits for their answers;

@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>What a key of a shared map was last set to.</summary>
 /// <param name="Stamp">When.</param>

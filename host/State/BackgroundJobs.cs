@@ -1,6 +1,6 @@
 using Marekvs.Abstractions.Services;
 
-namespace Marekvs.Host.Builtins;
+namespace Marekvs.Host.State;
 
 /// <summary>Work on the data that a command has begun and that may outlive its connection. The data is not closed before
 /// all of it has ended.</summary>

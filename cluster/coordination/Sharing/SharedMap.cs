@@ -3,7 +3,7 @@ using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>One map: its state in memory and on disk. <see cref="MapExchange"/> brings it to other nodes.</summary>
 internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) : ISharedMap

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Marekvs.Abstractions;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>
 /// The swaps of databases as entries of a shared map. Every node carries out all that it knows in the order of their

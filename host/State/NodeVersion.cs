@@ -1,4 +1,4 @@
-namespace Marekvs.Host.Builtins;
+namespace Marekvs.Host.State;
 
 /// <summary>The version a node tells.</summary>
 internal static class NodeVersion

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Marekvs.Abstractions.Cluster;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>The ports that a node has beside the one that the cluster tells of; 0 for none.</summary>
 internal readonly record struct FurtherPorts(int Tls, int Sentinel);

@@ -3,7 +3,7 @@ using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>
 /// All registers of a shared map, removed keys among them; a value that never changes. States are joined key by key, in

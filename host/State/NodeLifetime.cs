@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Marekvs.Host.Builtins;
+namespace Marekvs.Host.State;
 
 /// <summary>Whether the node serves, drains or stops, and who asked for it.</summary>
 internal sealed class NodeLifetime : IDisposable

@@ -1,7 +1,7 @@
 using Marekvs.Abstractions.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Host.Builtins;
+namespace Marekvs.Host.State;
 
 /// <summary>Hands the node's work over to others while it runs, once or again after a failure, and tells how far that
 /// is.</summary>

@@ -5,7 +5,7 @@ using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Microsoft.Extensions.Logging;
 
-namespace Marekvs.Host.Sharing;
+namespace Marekvs.Cluster.Coordination;
 
 /// <summary>
 /// A shared map on disk. A small map is replaced as a whole. A large one is a snapshot followed by changes, and is compacted when

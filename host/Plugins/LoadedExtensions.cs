@@ -1,0 +1,20 @@
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Services;
+
+namespace Marekvs.Host.Plugins;
+
+internal sealed class LoadedExtensions : ILoadedExtensions
+{
+    public IReadOnlyList<object> All { get; set; } = [];
+
+    public IReadOnlyList<(IModule Module, string File)> Modules { get; set; } = [];
+
+    /// <summary>The plugin that replicates with Redis servers, if there is one.</summary>
+    public IRedisReplication? Replication { get; set; }
+
+    public IEnumerable<T> OfType<T>() => All.OfType<T>();
+
+    /// <summary>A number that a plugin supplies for INFO, or null.</summary>
+    public long? ReadField(string name) => OfType<IInfoFields>().Select(fields => fields.ReadField(name)).FirstOrDefault(static value => value is not null);
+}
