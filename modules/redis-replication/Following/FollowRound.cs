@@ -134,6 +134,11 @@ internal sealed class FollowRound(
 
     private void Load(FileStream[] files, RdbSurvey[] surveys)
     {
+        if (server.Commands.Find("flushall") is null)
+        {
+            throw new IOException("the local keys cannot be replaced while the feature \"server\" is disabled");
+        }
+
         monitor.Logger.LogInformation(
             "Replacing {Here} local keys with the master's {There} keys",
             Enumerable.Range(0, server.Databases).Sum(server.Keyspace.CountKeys), surveys.Sum(survey => survey.Keys));

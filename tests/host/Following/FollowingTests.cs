@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
 using Marekvs.Abstractions.Rdb;
+using Marekvs.Abstractions.Services;
 using Marekvs.Host.Tests.Access;
 using Marekvs.Host.Tests.Cluster;
 using Marekvs.Host.Tests.Plugins;
 using Marekvs.Host.Tests.Startup;
 using Marekvs.Testing;
+
 using ScriptedReplica = Marekvs.Host.Tests.Replicas.ScriptedReplica;
 
 namespace Marekvs.Host.Tests.Following;
@@ -315,6 +317,24 @@ public sealed class FollowingTests : IDisposable
         await master.AwaitInfoAsync("master_link_trouble", "or a replica of it");
         client.Do("REPLICAOF NO ONE");
         await master.AwaitInfoAsync("master_link_status", "up");
+    }
+
+    [TestMethod]
+    public async Task ReplicaOf_WithoutTheServerFeature_DoesNotMixTheData()
+    {
+        await using TestNode source = await AclNode.StartAsync(), node = await AclNode.StartAsync(("MAREKVS_DISABLED_FEATURES", "server"));
+        using RedisConnection master = source.Connect(), client = node.Connect();
+        master.Do("SET new v");
+        client.Do("SET old v", $"REPLICAOF 127.0.0.1 {source.Server.RespEndPoint!.Port}");
+
+        await Eventually.HoldsAsync("the link reports the cause", () =>
+        {
+            var info = new InfoText();
+            node.Blueprint.Extensions.Replication!.WriteInfo(info);
+            return info.ToString().Contains("cannot be replaced", StringComparison.Ordinal);
+        });
+        Assert.AreEqual(":1\r\n", client.Run("EXISTS old"));
+        Assert.AreEqual(":0\r\n", client.Run("EXISTS new"));
     }
 
     private static async Task AssertSavedAsync(RedisConnection client)
