@@ -6,7 +6,8 @@ namespace Marekvs.Host.Sockets;
 /// so those of one thread take turns with one array, which stays in the processor's cache.</summary>
 internal sealed class ReceivedBytes
 {
-    private const int SegmentBytesMin = 1024;
+    /// <summary>The keys of a pipeline are fetched together only as far as its array reaches, so this has room for a hundred commands.</summary>
+    private const int SegmentBytesMin = 4096;
     private const int SegmentBytesMax = 16 * 1024;
 
     private Segment _first = new(0);
