@@ -8,7 +8,7 @@ internal sealed class NodeAddresses(MemberPorts ports)
 {
     public MemberPorts Ports => ports;
 
-    /// <summary>The port that the cluster tells of: the plain one, else that for TLS.</summary>
+    /// <summary>The port that the cluster announces: the plain one, or else the TLS port.</summary>
     public int AnnouncedPort => RespEndPoint?.Port ?? Ports.Own.Tls;
 
     /// <summary>Where clients connect without TLS, once the node listens.</summary>

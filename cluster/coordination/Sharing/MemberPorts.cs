@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Marekvs.Cluster.Coordination;
 
-/// <summary>The ports that a node has beside the one that the cluster tells of; 0 for none.</summary>
+/// <summary>The ports that a node has besides the one that the cluster announces; 0 for none.</summary>
 internal readonly record struct FurtherPorts(int Tls, int Sentinel);
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Modules.RedisReplication.Replicas;
@@ -9,7 +10,7 @@ namespace Marekvs.Modules.RedisReplication.Replicas;
 /// <param name="closed">Tells that the connection has ended.</param>
 internal sealed class ReplicaOutput(IReplicaConnection connection, CancellationToken closed) : Stream
 {
-    public const int PartBytes = 64 * 1024;
+    public const int PartBytes = Limits.ReplyPartBytes;
 
     public override bool CanRead => false;
 
