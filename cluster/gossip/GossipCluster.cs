@@ -36,12 +36,13 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
                 "or auto, or start with an empty directory.");
         }
 
-        WarnOfOpenness();
+        var secrets = new ClusterSecrets(settings, context.Time, context.Logger);
+        WarnOfOpenness(secrets);
         var file = new IdentityFile(context.Directory, new Complaints(context.Time, context.Logger));
         _identity = new ClusterIdentity(
             file.Load(settings.ClusterName, context.Replica.Start == ReplicaStart.New), settings.Identity, file.TrySave, context.Logger);
-        _replication = new ReplicationDriver(context, settings, _identity) { OnCaughtUp = Advance };
-        _membership = new MembershipDriver(context, settings, _identity, () => _replication.Keeps) { OnRound = Advance };
+        _replication = new ReplicationDriver(context, settings, _identity, secrets.Mesh) { OnCaughtUp = Advance };
+        _membership = new MembershipDriver(context, settings, _identity, secrets, () => _replication.Keeps) { OnRound = Advance };
         _membership.TellPorts(mesh: _replication.Port);
         _refusal = Reason();
         context.Logger.LogInformation(
@@ -246,10 +247,10 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         : View.Self.State == MemberState.Joining ? "LOADING this node is joining the cluster"
         : null;
 
-    private void WarnOfOpenness()
+    private void WarnOfOpenness(ClusterSecrets secrets)
     {
         bool isOpen = !_settings.Gossip.IsLoopback || !_settings.Mesh.IsLoopback;
-        if (isOpen && _settings.Secret.Length == 0)
+        if (isOpen && !secrets.Gossip.IsSet)
         {
             _context.Logger.LogWarning(
                 "Everybody who reaches {Gossip} or {Mesh} can join the cluster and change all data: set " +

@@ -97,6 +97,12 @@ internal sealed record GossipSettings
         {
             IsSecret = true,
         },
+        new("acceptedSecret", SettingKind.Text, "", "A second secret that is accepted from other nodes while the secret is rotated.")
+        {
+            IsSecret = true,
+        },
+        new("secretFile", SettingKind.Text, "",
+            "A file with the secret and, optionally, the accepted secret on a second line. Changes apply without a restart."),
         new("region", SettingKind.Text, "", "Region of this node. Each region stores all data, and commands do not wait for other regions.")
         {
             Variable = "MAREKVS_REGION",
@@ -162,6 +168,12 @@ internal sealed record GossipSettings
     /// <summary>Empty: none.</summary>
     public required string Secret { get; init; }
 
+    /// <summary>Empty: none.</summary>
+    public required string AcceptedSecret { get; init; }
+
+    /// <summary>Empty: none.</summary>
+    public required string SecretFile { get; init; }
+
     public required string Region { get; init; }
 
     public required string Zone { get; init; }
@@ -203,6 +215,8 @@ internal sealed record GossipSettings
             DropAfter = TimeSpan.FromSeconds(settings.Number("dropSeconds")),
             BulkBytesPerSecond = settings.Number("bulkMiBPerSecond") * 1024 * 1024,
             Secret = settings.Text("secret"),
+            AcceptedSecret = settings.Text("acceptedSecret"),
+            SecretFile = settings.Text("secretFile"),
             Region = settings.Text("region"),
             Zone = settings.Text("zone"),
             Compresses = settings.Text("compression") != "none",

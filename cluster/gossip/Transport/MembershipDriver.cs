@@ -15,6 +15,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
     private readonly GossipSettings _settings;
     private readonly Func<Keeping> _keeps;
     private readonly ClusterIdentity _identity;
+    private readonly ClusterSecrets _secrets;
     private readonly MembershipProtocol _protocol;
     private readonly UdpTransport _transport;
     private readonly MemoryFile _file;
@@ -31,18 +32,16 @@ internal sealed class MembershipDriver : IAsyncDisposable
     private Task _receiving = Task.CompletedTask;
 
     /// <exception cref="ClusterException">The address cannot be bound.</exception>
-    public MembershipDriver(ClusterContext context, GossipSettings settings, ClusterIdentity identity, Func<Keeping> keeps)
+    public MembershipDriver(ClusterContext context, GossipSettings settings, ClusterIdentity identity, ClusterSecrets secrets, Func<Keeping> keeps)
     {
-        (_context, _settings, _identity, _keeps) = (context, settings, identity, keeps);
+        (_context, _settings, _identity, _secrets, _keeps) = (context, settings, identity, secrets, keeps);
         _file = new MemoryFile(context.Directory, context.Logger);
         _startedTicks = context.Time.GetTimestamp();
         _startedAt = context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         _transport = new UdpTransport(settings.Gossip, context.Time, new Complaints(context.Time, context.Logger), context.Logger);
         _protocol = new MembershipProtocol(
             Options(), identity,
-            new DatagramSeal(
-                ClusterSecret.Derive(settings.Secret, settings.ClusterName, "gossip"), settings.ClusterName,
-                NextSession),
+            new DatagramSeal(secrets.Gossip, settings.ClusterName, NextSession),
             context.Random, context.Logger, _startedAt);
         Introduce();
         _view = _protocol.View;
@@ -123,7 +122,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
     {
         lock (_lock)
         {
-            return [.. _protocol.Tally.Figures()];
+            return [.. _protocol.Tally.Figures(), .. _secrets.Figures];
         }
     }
 
@@ -203,6 +202,7 @@ internal sealed class MembershipDriver : IAsyncDisposable
 
     private void Round()
     {
+        _secrets.Reload();
         List<OutgoingDatagram> outbox = [];
         lock (_lock)
         {

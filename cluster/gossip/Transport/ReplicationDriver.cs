@@ -78,7 +78,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private int _isWoken;
 
     /// <exception cref="ClusterException">The address cannot be bound.</exception>
-    public ReplicationDriver(ClusterContext context, GossipSettings settings, ClusterIdentity identity)
+    public ReplicationDriver(ClusterContext context, GossipSettings settings, ClusterIdentity identity, ClusterSecret secret)
     {
         (_context, _settings, _identity) = (context, settings, identity);
         Replicator.TakeSafeIncarnation(context.Replica, context.Random);
@@ -129,7 +129,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _postponed = new PostponedEvents<MeshEvent>(_ordered.IsBehind);
         _startedTicks = context.Time.GetTimestamp();
         _mesh = new MeshTransport(
-            settings.Mesh, Hello, ClusterSecret.Derive(settings.Secret, settings.ClusterName, "mesh"), this,
+            settings.Mesh, Hello, secret, this,
             _complaints, context.Time, context.Logger)
         {
             Tls = context.Tls,
