@@ -330,6 +330,9 @@ public static class Limits
     /// the oldest are forgotten first.</summary>
     public const int SharedMapRemovedMax = 10_000;
 
+    /// <summary>Removed passwords that a cluster-wide user remembers, so that a concurrent edit does not bring them back.</summary>
+    public const int RemovedPasswordsMax = 1000;
+
     /// <summary>Redis replicas of a node, with those who only fetch a snapshot.</summary>
     public const int ReplicasMax = 32;
 

@@ -21,6 +21,9 @@ public interface INodeStatistics
     /// <summary>One statistic, by its <see cref="NodeStatistic.Name"/>, as a whole number.</summary>
     long Read(string name);
 
+    /// <summary>The fields of <c>INFO cluster</c> that show how this node's users and parameters differ from those of its cluster.</summary>
+    IReadOnlyList<(string Name, string Value)> ReadDrift();
+
     /// <summary>Resets the statistics of clients, commands and slots. The counters of the keyspace keep their values.</summary>
     void Reset();
 }

@@ -16,6 +16,9 @@ internal sealed class UserDirectory
 
     private readonly Lock _lock = new();
     private readonly ClientRegistry _clients;
+
+    // Users that the cluster defines: its rules, and those that this node would have without them. Null: no such user.
+    private readonly Dictionary<string, (AclRules? Shared, AclRules? Own)> _overridden = [];
     private CommandTable _table = new([]);
     private SortedDictionary<string, AclUser> _users = new(StringComparer.Ordinal);
 
@@ -26,7 +29,7 @@ internal sealed class UserDirectory
         _clients = clients;
         Default = new AclUser(DefaultName, FirstRules());
         _users.Add(DefaultName, Default);
-        clients.Settings.RequirePassChanged = () => Set(DefaultName, DefaultPassword(), out _);
+        clients.Settings.RequirePassChanged = () => Set(DefaultName, RulesOfPassword(clients.Settings.RequirePass), out _);
     }
 
     /// <summary>The user of connections that have not authenticated as another; it is never removed.</summary>
@@ -62,6 +65,12 @@ internal sealed class UserDirectory
         }
     }
 
+    /// <summary>What a value of <c>requirepass</c> says of the default user.</summary>
+    public static string[] RulesOfPassword(string password) => ["resetpass", password.Length == 0 ? "nopass" : AclWords.Of(">" + password)];
+
+    /// <summary>The rules of a new user.</summary>
+    public AclRules NewRules() => new(_table, AllowsChannelsAtFirst);
+
     /// <summary>Gives the directory its commands and first users.</summary>
     /// <param name="table">All commands; rules can be read from now on.</param>
     /// <param name="lines">Users, one a line, without the word <c>user</c>.</param>
@@ -89,17 +98,22 @@ internal sealed class UserDirectory
         KeptLines = Lines();
     }
 
-    /// <summary>The users as <c>access.users</c> names them, one byte in each character. The default user is among them when
+    /// <summary>The node's own users as <c>access.users</c> names them, one byte in each character. The default user is among them when
     /// its rules are others than those that <c>requirepass</c> gives it, so that a new password holds at the next start.
     /// </summary>
     public IReadOnlyList<string> Lines()
     {
         string first = FirstRules().ToText(isKept: true);
-        return
-        [
-            .. All.Where(user => user != Default || user.Rules.ToText(isKept: true) != first)
-                .Select(user => user.ToLine(isKept: true)["user ".Length..]),
-        ];
+        lock (_lock)
+        {
+            return
+            [
+                .. from name in _users.Keys.Union(_overridden.Keys).Order(StringComparer.Ordinal)
+                   let rules = OwnRules(name)?.ToText(isKept: true)
+                   where rules is not null && (name != DefaultName || rules != first)
+                   select $"{AclWords.Of(name)} {rules}",
+            ];
+        }
     }
 
     /// <summary>Why users cannot be written down and read again, or null.</summary>
@@ -272,6 +286,31 @@ internal sealed class UserDirectory
         }
     }
 
+    /// <summary>Gives a user the cluster's rules, which then also take precedence over the file.</summary>
+    /// <param name="name">The user.</param>
+    /// <param name="rules">Null to remove it; not for the default user.</param>
+    /// <param name="closesConnections">Whether those who are logged in as the user are disconnected.</param>
+    /// <param name="caller">The connection that asks, if any.</param>
+    public void Override(string name, AclRules? rules, bool closesConnections, Session? caller)
+    {
+        lock (_lock)
+        {
+            _overridden[name] = (rules, OwnRules(name));
+            Put(name, rules, closesConnections, caller);
+        }
+    }
+
+    /// <summary>Gives a user this node's own rules again.</summary>
+    public void EndOverride(string name, Session? caller)
+    {
+        lock (_lock)
+        {
+            AclRules? own = OwnRules(name);
+            _overridden.Remove(name);
+            Put(name, own, closesConnections: own is null, caller);
+        }
+    }
+
     /// <summary>Reads the file again. Users keep their connections; those that are gone lose them.</summary>
     /// <param name="caller">The connection that asks.</param>
     /// <param name="mistakes">Receives what is wrong; nothing is changed then.</param>
@@ -288,7 +327,7 @@ internal sealed class UserDirectory
     }
 
     /// <summary>Puts users in the place of all there are. The default user stays, and is as at first when it is not
-    /// among them.</summary>
+    /// among them. Cluster-wide users keep the cluster's rules.</summary>
     private List<AclUser> Replace(AclLines read, List<string> mistakes)
     {
         int mistakesBefore = mistakes.Count;
@@ -301,7 +340,17 @@ internal sealed class UserDirectory
         lock (_lock)
         {
             SortedDictionary<string, AclUser> users = new(StringComparer.Ordinal) { [DefaultName] = Default };
-            Default.Rules = FirstRules();
+            rules.TryAdd(DefaultName, FirstRules());
+            foreach ((string name, (AclRules? shared, _)) in _overridden.ToArray())
+            {
+                rules.Remove(name, out AclRules? fromFile);
+                _overridden[name] = (shared, fromFile);
+                if (shared is not null)
+                {
+                    rules[name] = shared;
+                }
+            }
+
             foreach ((string name, AclRules own) in rules)
             {
                 AclUser user = _users.GetValueOrDefault(name) ?? new AclUser(name, own);
@@ -314,6 +363,31 @@ internal sealed class UserDirectory
             Refresh();
             return gone;
         }
+    }
+
+    /// <summary>A local change to a cluster-wide user makes the changed rules the node's own.</summary>
+    private AclRules? OwnRules(string name)
+    {
+        AclRules? current = Find(name)?.Rules;
+        return _overridden.TryGetValue(name, out (AclRules? Shared, AclRules? Own) rules) && current == rules.Shared ? rules.Own : current;
+    }
+
+    private void Put(string name, AclRules? rules, bool closesConnections, Session? caller)
+    {
+        AclUser? user = Find(name);
+        if (rules is null)
+        {
+            _users.Remove(name);
+        }
+        else
+        {
+            _users[name] = user ??= new AclUser(name, rules);
+            user.Rules = rules;
+        }
+
+        Refresh();
+        Close(session => closesConnections && session.User == user && session.IsAuthenticated, caller);
+        CloseWhoMayNotListen(caller);
     }
 
     /// <summary>Finds the user who has a password, in a time that does not tell who there is.</summary>
@@ -353,23 +427,10 @@ internal sealed class UserDirectory
         }
     }
 
-    /// <summary>What <c>requirepass</c> says of the default user.</summary>
-    private string[] DefaultPassword()
-    {
-        string password = _clients.Settings.RequirePass;
-        return
-        [
-            "resetpass",
-            password.Length == 0 ? "nopass" : AclWords.Of(">" + password),
-        ];
-    }
-
-    private AclRules NewRules() => new(_table, AllowsChannelsAtFirst);
-
     private AclRules FirstRules()
     {
         AclRules rules = NewRules();
-        foreach (string word in DefaultPassword().Concat(["on", "allcommands", "allkeys", "allchannels"]))
+        foreach (string word in RulesOfPassword(_clients.Settings.RequirePass).Concat(["on", "allcommands", "allkeys", "allchannels"]))
         {
             rules.Apply(word);
         }

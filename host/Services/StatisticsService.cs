@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Services;
+using Marekvs.Host.ClusterWide;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Plugins;
@@ -8,7 +9,7 @@ namespace Marekvs.Host.Services;
 
 internal sealed class StatisticsService(
     ClientRegistry clients, NodeKeyspace data, NodeCluster cluster, NodeLifetime lifetime, CommandService commands, LoadedExtensions extensions,
-    RateSampler sampler)
+    RateSampler sampler, ConfigurationDrift drift)
     : INodeStatistics
 {
     public double CommandsPerSecond => sampler.Rates.Commands;
@@ -28,6 +29,8 @@ internal sealed class StatisticsService(
 
     public long Read(string name) => (long)StatusFacts.All.First(fact => fact.Name == name).Read(ReadSource());
 
+    public IReadOnlyList<(string Name, string Value)> ReadDrift() => drift.ReadFields();
+
     public void Reset()
     {
         clients.Statistics.Reset();
@@ -38,5 +41,5 @@ internal sealed class StatisticsService(
         }
     }
 
-    private StatusSource ReadSource() => new(lifetime, clients, extensions, data.Figures, ClusterStatus.Of(cluster.Current));
+    private StatusSource ReadSource() => new(lifetime, clients, extensions, data.Figures, ClusterStatus.Of(cluster.Current), drift);
 }

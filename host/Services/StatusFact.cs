@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Services;
+using Marekvs.Host.ClusterWide;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Plugins;
 using Marekvs.Host.State;
@@ -12,8 +13,10 @@ namespace Marekvs.Host.Services;
 /// <param name="Extensions">Its plugins.</param>
 /// <param name="Keyspace">Its data.</param>
 /// <param name="Cluster">Its cluster.</param>
+/// <param name="Drift">How it differs from the cluster-wide users and parameters.</param>
 internal sealed record StatusSource(
-    NodeLifetime Lifetime, ClientRegistry Clients, LoadedExtensions Extensions, KeyspaceStatistics Keyspace, ClusterStatus Cluster);
+    NodeLifetime Lifetime, ClientRegistry Clients, LoadedExtensions Extensions, KeyspaceStatistics Keyspace, ClusterStatus Cluster,
+    ConfigurationDrift Drift);
 
 /// <summary>A number that the node tells of itself, everywhere under one name.</summary>
 /// <param name="Path">Where it stands in <c>/status</c>: a group and a name in it.</param>

@@ -121,6 +121,8 @@ internal static class StatusFacts
             "Partitions with fewer replicas than configured.", s => s.Cluster.Underreplicated),
         new("cluster.effectiveReplicasMin", "effective_replicas_min", "Lowest replica count of any partition.",
             s => s.Cluster.LeastCopies),
+        new("cluster.configurationDrift", "configuration_drift", "Cluster-wide users and parameters that are different on this node.",
+            s => s.Drift.Count),
     ];
 
     private static StatusFact Counter(

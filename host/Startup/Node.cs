@@ -3,8 +3,10 @@ using System.Security.Cryptography;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Coordination;
+using Marekvs.Host.ClusterWide;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Extensions;
@@ -19,6 +21,9 @@ namespace Marekvs.Host.Startup;
 internal sealed class Node : IAsyncDisposable
 {
     private static readonly TimeSpan DiskCheckInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>The shared maps that the host itself needs from its cluster before it serves.</summary>
+    private static readonly string[] RequiredMaps = [SwappedDatabases.MapName, ClusterUsers.MapName, ClusterParameters.MapName];
 
     private readonly NodeBlueprint _blueprint;
     private readonly DataDirectory _data;
@@ -118,6 +123,8 @@ internal sealed class Node : IAsyncDisposable
         Listeners? listeners = null;
         try
         {
+            // Clients can log in as soon as the ports are open.
+            blueprint.Shared.Preload(ClusterUsers.MapName, Path.Combine(data.Path, DataLayout.Shared), (ushort)blueprint.Settings.Get(SettingTable.NodeId));
             listeners = Listeners.Build(blueprint);
             await ListenAsync(blueprint, listeners);
             (Keyspace keyspace, ICluster cluster, CallRouter? router) = await OpenAsync(blueprint, data, repairJournal);
@@ -201,7 +208,7 @@ internal sealed class Node : IAsyncDisposable
                 Executor = executor,
                 Tls = blueprint.Tls.ForPeers,
                 CatchUp = () => Task.WhenAll(
-                    blueprint.Phases.SelectMany(static phases => phases.RequiredMaps).Prepend(SwappedDatabases.MapName).Select(blueprint.Shared.CatchUpAsync)),
+                    blueprint.Phases.SelectMany(static phases => phases.RequiredMaps).Concat(RequiredMaps).Select(blueprint.Shared.CatchUpAsync)),
             });
         }
         catch

@@ -11,6 +11,7 @@ using Marekvs.Abstractions.Storage;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Host.Access;
 using Marekvs.Host.Builtins;
+using Marekvs.Host.ClusterWide;
 using Marekvs.Host.Commands;
 using Marekvs.Host.Connections;
 using Marekvs.Host.Parameters;
@@ -34,6 +35,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     private readonly NestedCommands _nested = new();
     private readonly RdbModuleCatalog _rdbModules = new();
     private readonly CommandService _catalog;
+    private readonly ClusterUsers _clusterUsers;
+    private readonly ClusterParameters _clusterParameters;
 
     private NodeBlueprint(NodeSettings settings, ILoggerFactory logs, TimeProvider time)
     {
@@ -68,6 +71,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         Ports = new PortService(settings, Live, Addresses, time, logs);
         Replication = new ReplicationService(Data, Cluster, Clients, Admission);
         _catalog = new CommandService(Clients);
+        _clusterUsers = new ClusterUsers(Shared, Clients, logs.CreateLogger("users"));
+        _clusterParameters = new ClusterParameters(Shared, Config, Data.FollowEviction, logs.CreateLogger("config"));
     }
 
     public NodeSettings Settings { get; }
@@ -259,6 +264,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         var keyspace = new KeyspaceService(Data, OpenStore);
         var clients = new ClientService(Clients);
         var rewrite = new ConfigRewrite(Settings, Clients.Users, Config, Logs.CreateLogger("config"));
+        var drift = new ConfigurationDrift(_clusterUsers, _clusterParameters, Clients.Users, Config);
         services
             .AddSingleton<INodeSettings>(new SettingsService(Settings))
             .AddSingleton<INodeState>(State)
@@ -266,7 +272,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<INodeShutdown>(State)
             .AddSingleton<INodePorts>(Ports)
             .AddSingleton<INodeTls>(Tls)
-            .AddSingleton<INodeStatistics>(new StatisticsService(Clients, Data, Cluster, Lifetime, _catalog, Extensions, Sampler))
+            .AddSingleton<INodeStatistics>(new StatisticsService(Clients, Data, Cluster, Lifetime, _catalog, Extensions, Sampler, drift))
             .AddSingleton<IClientStatistics>(new ClientStatisticsService(Clients, Sampler))
             .AddSingleton<IMemoryBudget>(new BudgetService(Memory, Live))
             .AddSingleton<ICheckpoints>(new CheckpointService(Data, Sampler))
@@ -321,6 +327,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 #pragma warning restore CA1031
         }
 
+        Registry.Register(new ClusterWideModule(
+            new ClusterAclCommands(_clusterUsers), new ClusterConfigCommands(_clusterParameters, _clusterUsers, Config), Clients.Users));
         mistakes.AddRange(_rdbModules.Fill(Registry.Types.Types, Plugins.Extensions.OfType<IRdbAuxiliaryData>()));
         Registry.Register(_rdbModules);
         mistakes.AddRange(ModuleServices.Register(Plugins.Extensions));

@@ -101,6 +101,8 @@ public sealed class ClusterModule(
     private static Reply Accept(in CommandCall call) => Reply.Ok;
 
     private static CommandHandler Help() => HelpText.For("CLUSTER",
+        ("ACL (SETUSER <username> [<rule> ...] | DELUSER <username> [<username> ...] | LIST)", "Change or list the users of all nodes."),
+        ("CONFIG (SET <parameter> <value> [...] | GET <pattern> [...] | UNSET <parameter> [...])", "Change or list the parameters of all nodes."),
         ("COUNTKEYSINSLOT <slot>", "Return the number of keys this node has in <slot>."),
         ("FLUSHSLOT <slot> [ASYNC|SYNC]", "Remove the keys of <slot> in every database, on all nodes."),
         ("GETKEYSINSLOT <slot> <count>", "Return names of keys this node has in <slot>."),

@@ -53,7 +53,11 @@ public sealed class InfoModule(
             new("commandstats", false, calls.WriteCommands),
             new("errorstats", true, calls.WriteErrors),
             new("latencystats", false, calls.WriteLatencies),
-            new("cluster", true, node.WriteCluster),
+            new("cluster", true, text =>
+            {
+                node.WriteCluster(text);
+                statistics.ReadDrift().ToList().ForEach(field => text.Add(field.Name, field.Value));
+            }),
             new("keyspace", true, data.WriteKeyspace),
         ];
     }

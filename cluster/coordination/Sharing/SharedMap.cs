@@ -25,6 +25,9 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
     /// <summary>Brings changes made here to the others; ends when they have them.</summary>
     public Func<SharedMap, MapState, Task> Spread { get; init; } = (_, _) => Task.CompletedTask;
 
+    /// <summary>Called after a change that was made through this object, before it is sent to other nodes.</summary>
+    public Action? ChangedLocally { get; set; }
+
     /// <summary>The data directory is there.</summary>
     /// <param name="path">The map's file.</param>
     /// <param name="node">This node's number.</param>
@@ -130,6 +133,7 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
             }
         }
 
+        ChangedLocally?.Invoke();
         return Spread(this, changes);
     }
 

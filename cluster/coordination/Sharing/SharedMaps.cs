@@ -31,6 +31,21 @@ internal sealed class SharedMaps(TimeProvider time, ILogger logger) : ISharedMap
         return Find(name);
     }
 
+    /// <summary>Opens a map whose entries must take effect whoever writes them, as a restore does.</summary>
+    /// <param name="name">The map.</param>
+    /// <param name="changed">Called after every change, local ones included; calls may overlap.</param>
+    public ISharedMap Follow(string name, Action changed)
+    {
+        SharedMap map = Find(name);
+        map.OnChange(changed);
+        map.ChangedLocally += changed;
+        return map;
+    }
+
+    /// <summary>Reads one map ahead of <see cref="Load"/>, which must still come before any change.</summary>
+    /// <exception cref="IOException">It cannot be read, or is damaged.</exception>
+    public void Preload(string name, string directory, ushort node) => Find(name).Load(Path.Combine(directory, name), node);
+
     /// <summary>The map that another node speaks of; null when there can be none. Modules may differ between nodes, and
     /// what one does not use it keeps for the others.</summary>
     public SharedMap? TryFind(ReadOnlySpan<byte> name)

@@ -27,7 +27,7 @@ public sealed class LayerTests
     [
         ["Extensions",  "Resp", "Settings", "Sockets"], ["Plugins", "Tls"],
         ["Access", "Builtins", "Commands", "Connections", "Diagnostics"],
-        ["State"], ["Parameters"], ["Services"], ["Startup"], [""],
+        ["State"], ["Parameters"], ["ClusterWide"], ["Services"], ["Startup"], [""],
     ];
 
     private static Assembly GossipAssembly =>
