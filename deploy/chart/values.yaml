@@ -26,6 +26,10 @@ image:
 
 # An existing Secret with the keys password, cluster-secret and, optionally, users. Defaults to the cluster's name.
 secretName: ""
+# The keys of that Secret with which nodes sign, and that they also accept; see "Rotating the cluster secret" in docs/kubernetes.md.
+clusterSecret:
+  key: cluster-secret
+  acceptedKey: ""
 # A Secret with tls.crt, tls.key and ca.crt. With it clients, HTTP and nodes speak TLS only. Do not change it later.
 tlsSecretName: ""
 

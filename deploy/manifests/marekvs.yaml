@@ -185,7 +185,7 @@ spec:
             - name: MAREKVS_REQUIREPASS
               valueFrom: {secretKeyRef: {name: "marekvs", key: password}}
             - name: MAREKVS_CLUSTER_SECRET
-              valueFrom: {secretKeyRef: {name: "marekvs", key: cluster-secret}}
+              valueFrom: {secretKeyRef: {name: "marekvs", key: "cluster-secret"}}
             - name: MAREKVS_USERS
               valueFrom: {secretKeyRef: {name: "marekvs", key: users, optional: true}}
             - {name: MAREKVS_CLUSTER, value: gossip}

@@ -71,6 +71,12 @@ spec:
                     size: {type: string, pattern: "^[1-9][0-9]{0,5}[MGT]i?$", description: Volume size per node. It can only grow.}
                     className: {type: string, maxLength: 253}
                 secretName: {type: string, minLength: 1, description: "A Secret with password, cluster-secret and, optionally, users."}
+                clusterSecret:
+                  type: object
+                  description: The keys of the cluster secrets in that Secret. Change key to rotate the secret.
+                  properties:
+                    key: {type: string, default: cluster-secret, minLength: 1, maxLength: 253}
+                    acceptedKey: {type: string, minLength: 1, maxLength: 253, description: A second secret that nodes accept.}
                 tlsSecretName: {type: string, minLength: 1, description: "A Secret with tls.crt, tls.key and ca.crt."}
                 region:
                   type: object

@@ -59,6 +59,7 @@ public sealed class ManifestTests
         ClusterSpec spec = Example.Spec with
         {
             TlsSecretName = "tls",
+            ClusterSecret = new("new", "old"),
             Settings = new() { ["MAREKVS_SYNC"] = "always" },
             Security = new(1_000_000_000, "s0:c1"),
             NodeSelector = new() { ["disk"] = "fast" },
@@ -67,6 +68,7 @@ public sealed class ManifestTests
         };
         string yaml = await HelmAsync(
             "template marekvs --set tlsSecretName=tls,settings.MAREKVS_SYNC=always,nodeSelector.disk=fast,tolerations[0].key=db," +
+            "clusterSecret.key=new,clusterSecret.acceptedKey=old," +
             "image.pullSecrets[0].name=pull,storage.className=fast,podAnnotations.team=shop,security.user=1000000000,security.seLinuxLevel=s0:c1");
         AssertSame(Example with { Spec = spec }, Deploy.Parse(yaml));
     }
@@ -105,6 +107,7 @@ public sealed class ManifestTests
     [TestMethod]
     [DataRow("security=null", "runAsUser: 65532")]
     [DataRow("serviceMonitor.enabled=true", "targetLabel: instance")]
+    [DataRow("clusterSecret=null", "key: \"cluster-secret\"")]
     [DataRow("newCluster=null", "FOUNDER: \"1\"")]
     [DataRow("newCluster=false", "FOUNDER: \"none\"")]
     [DataRow("region=null", "start: 1\n")]
@@ -118,6 +121,44 @@ public sealed class ManifestTests
     [DataRow("serviceMonitor.enabled=true,serviceMonitor.labels.team=shop,tlsSecretName=tls", "scheme: https")]
     public async Task Chart_AnswersValues(string values, string answer) =>
         Assert.Contains(answer, await HelmAsync($"template marekvs --set {values}"));
+
+    /// <summary>Helm looks up nothing without a cluster, so a copy of the chart reads the installed objects from files.</summary>
+    [TestMethod]
+    [DataRow("old", "old", "old new", true)]
+    [DataRow("old new", "old new", "new old", true)]
+    [DataRow("new old", "new old", "new", true)]
+    [DataRow("old new", "old", "old", true)]
+    [DataRow("old", "old", "new", false)]
+    [DataRow("old", "old", "new old", false)]
+    [DataRow("old new", "old new", "new", false)]
+    [DataRow("old new", "old", "new old", false)]
+    [DataRow("new old", "old new", "new", false)]
+    public async Task Chart_ChangingTheClusterSecret_RefusesWhatWouldSplitTheCluster(string template, string pod, string wanted, bool isAllowed)
+    {
+        static V1PodTemplateSpec PodWith(string keys) => NodePod.Template(
+            Example with { Spec = Example.Spec with { ClusterSecret = new(keys.Split(' ')[0], keys.Split(' ').ElementAtOrDefault(1)) } });
+        using var chart = new TemporaryDirectory();
+        Directory.CreateDirectory(chart.Combine("templates"));
+        foreach (string file in Directory.GetFiles(Deploy.PathOf("chart"), "*", SearchOption.AllDirectories))
+        {
+            File.WriteAllText(chart.Combine(Path.GetRelativePath(Deploy.PathOf("chart"), file)), File.ReadAllText(file)
+                .Replace("(lookup \"apps/v1\" \"StatefulSet\" .Release.Namespace $name)", "(.Files.Get \"set\" | fromJson)", StringComparison.Ordinal)
+                .Replace("(lookup \"v1\" \"Pod\" $.Release.Namespace \"\")", "($.Files.Get \"pods\" | fromJson)", StringComparison.Ordinal));
+        }
+
+        V1Pod[] pods =
+        [
+            new() { Metadata = new() { Name = "marekvs-1", Labels = Names.Labels(Example) }, Spec = PodWith(pod).Spec },
+            new() { Metadata = new() { Name = "stranger" }, Spec = PodWith("other").Spec },
+        ];
+        File.WriteAllText(chart.Combine("set"), KubernetesJson.Serialize(ClusterObjects.StatefulSet(Example, 3, PodWith(template))));
+        File.WriteAllText(chart.Combine("pods"), KubernetesJson.Serialize(new V1PodList { Items = pods }));
+        string[] keys = [.. wanted.Split(' '), ""];
+
+        Assert.Contains(
+            isAllowed ? "kind: StatefulSet" : "would split the cluster",
+            await HelmAsync($"template marekvs --set clusterSecret.key={keys[0]},clusterSecret.acceptedKey={keys[1]}", chart.Path));
+    }
 
     private static void AssertSame(MarekvsCluster cluster, List<object> objects)
     {
@@ -140,11 +181,11 @@ public sealed class ManifestTests
     }
 
     /// <summary>Runs a command that needs no cluster, in an environment that names none.</summary>
-    private static async Task<string> HelmAsync(string arguments)
+    private static async Task<string> HelmAsync(string arguments, string? chart = null)
     {
         string helm = Prerequisites.Helm;
         using var home = new TemporaryDirectory();
-        var start = new ProcessStartInfo(helm, [.. arguments.Split(' '), "--kube-version=1.31.0", Deploy.PathOf("chart")])
+        var start = new ProcessStartInfo(helm, [.. arguments.Split(' '), "--kube-version=1.31.0", chart ?? Deploy.PathOf("chart")])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -25,7 +25,11 @@ app.kubernetes.io/instance: {{ include "marekvs.name" . | quote }}
 - name: MAREKVS_REQUIREPASS
   valueFrom: {secretKeyRef: {name: {{ $secret }}, key: password}}
 - name: MAREKVS_CLUSTER_SECRET
-  valueFrom: {secretKeyRef: {name: {{ $secret }}, key: cluster-secret}}
+  valueFrom: {secretKeyRef: {name: {{ $secret }}, key: {{ (.Values.clusterSecret).key | default "cluster-secret" | quote }}}}
+{{- with (.Values.clusterSecret).acceptedKey }}
+- name: MAREKVS_CLUSTER_ACCEPTED_SECRET
+  valueFrom: {secretKeyRef: {name: {{ $secret }}, key: {{ quote . }}}}
+{{- end }}
 - name: MAREKVS_USERS
   valueFrom: {secretKeyRef: {name: {{ $secret }}, key: users, optional: true}}
 - {name: MAREKVS_CLUSTER, value: gossip}

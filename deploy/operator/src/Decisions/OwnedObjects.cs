@@ -74,6 +74,7 @@ internal static class OwnedObjects
     private static IKubernetesObject<V1ObjectMeta>? Find(Observation seen, IKubernetesObject<V1ObjectMeta> wanted) =>
         seen.Companions.FirstOrDefault(found => found.GetType() == wanted.GetType() && found.Name() == wanted.Name());
 
-    private static V1PodTemplateSpec Template(Observation seen) =>
-        NodePod.Template(seen.Cluster, heldBy: Restores.IsUnderWay(seen) ? seen.OperatorImage : null);
+    private static V1PodTemplateSpec Template(Observation seen) => NodePod.Template(
+        seen.Cluster with { Spec = seen.Spec with { ClusterSecret = SecretRotation.Current(seen) } },
+        heldBy: Restores.IsUnderWay(seen) ? seen.OperatorImage : null);
 }

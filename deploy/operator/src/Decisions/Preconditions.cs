@@ -12,7 +12,8 @@ internal static class Preconditions
     public static string? Unmet(Observation seen) =>
         OfSpec(seen.Cluster) ??
         OfRegion(seen) ??
-        OfSecret(seen, seen.Spec.SecretName, Names.PasswordKey, Names.ClusterSecretKey) ??
+        SecretRotation.RefuseSkippedStep(seen) ??
+        OfSecret(seen, seen.Spec.SecretName, [Names.PasswordKey, .. seen.Spec.ClusterSecret.Keys(), .. SecretRotation.Current(seen).Keys()]) ??
         OfSecret(seen, seen.Spec.TlsSecretName, "tls.crt", "tls.key", Names.AuthoritiesKey) ??
         OfAuthorities(seen, seen.Spec.TlsSecretName);
 
@@ -32,6 +33,8 @@ internal static class Preconditions
         var spec when NodeVariables.Reserved(cluster).Find(own => spec.Settings.ContainsKey(own.Name)) is { } variable =>
             $"spec.settings may not have {variable.Name}: the operator sets it",
         var spec when spec.Settings.ContainsKey("MAREKVS_REGION") => "spec.settings may not have MAREKVS_REGION: use spec.region",
+        var spec when spec.Settings.ContainsKey(NodeVariables.AcceptedSecret) =>
+            $"spec.settings may not have {NodeVariables.AcceptedSecret}: use spec.clusterSecret",
         { Backups: not null } spec when spec.Settings.ContainsKey("MAREKVS_BACKUP_DIR") =>
             "spec.settings may not have MAREKVS_BACKUP_DIR together with spec.backups",
         _ => null,

@@ -20,6 +20,8 @@ internal sealed record ClusterSpec
 
     public required string SecretName { get; init; }
 
+    public ClusterSecretSpec ClusterSecret { get; init; } = new();
+
     public string? TlsSecretName { get; init; }
 
     public RegionSpec? Region { get; init; }
@@ -47,6 +49,16 @@ internal sealed record ClusterSpec
     public List<V1Toleration>? Tolerations { get; init; }
 
     public List<V1LocalObjectReference>? ImagePullSecrets { get; init; }
+}
+
+/// <summary>Which keys of the Secret hold the cluster secrets.</summary>
+/// <param name="Key">Nodes sign with this one.</param>
+/// <param name="AcceptedKey">They also accept this one.</param>
+internal sealed record ClusterSecretSpec(string Key = "cluster-secret", string? AcceptedKey = null)
+{
+    public string[] Keys() => AcceptedKey is null ? [Key] : [Key, AcceptedKey];
+
+    public bool CanTalkTo(ClusterSecretSpec other) => Keys().Contains(other.Key) && other.Keys().Contains(Key);
 }
 
 /// <summary>The volume of each node.</summary>

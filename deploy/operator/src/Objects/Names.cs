@@ -25,7 +25,6 @@ internal static class Names
     public const string AccessKey = "access-key-id";
     public const string SecretAccessKey = "secret-access-key";
     public const string PasswordKey = "password";
-    public const string ClusterSecretKey = "cluster-secret";
     public const string AuthoritiesKey = "ca.crt";
     public const string Operator = "marekvs-operator";
     public const string Container = "marekvs";

@@ -7,6 +7,8 @@ namespace Marekvs.Operator.Objects;
 /// <summary>The environment of a node.</summary>
 internal static class NodeVariables
 {
+    public const string ClusterSecret = "MAREKVS_CLUSTER_SECRET";
+    public const string AcceptedSecret = "MAREKVS_CLUSTER_ACCEPTED_SECRET";
     public const string Founder = Fallback + "MAREKVS_CLUSTER_FOUNDER";
     public const string RestoreLabel = Fallback + "MAREKVS_CLUSTER_RESTORE";
 
@@ -33,7 +35,8 @@ internal static class NodeVariables
             Field("MAREKVS_ZONE", "metadata.labels['topology.kubernetes.io/zone']"),
             new() { Name = "DOTNET_PROCESSOR_COUNT", ValueFrom = new() { ResourceFieldRef = new() { Resource = "requests.cpu" } } },
             Secret("MAREKVS_REQUIREPASS", spec, Names.PasswordKey),
-            Secret("MAREKVS_CLUSTER_SECRET", spec, Names.ClusterSecretKey),
+            Secret(ClusterSecret, spec, spec.ClusterSecret.Key),
+            .. spec.ClusterSecret.AcceptedKey is string accepted ? new[] { Secret(AcceptedSecret, spec, accepted) } : [],
             Secret("MAREKVS_USERS", spec, "users", isOptional: true),
             Value("MAREKVS_CLUSTER", "gossip"),
             Value("MAREKVS_CLUSTER_NAME", spec.Region?.ClusterName ?? cluster.Name()),
