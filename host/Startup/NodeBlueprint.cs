@@ -327,8 +327,13 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 #pragma warning restore CA1031
         }
 
-        Registry.Register(new ClusterWideModule(
-            new ClusterAclCommands(_clusterUsers), new ClusterConfigCommands(_clusterParameters, _clusterUsers, Config), Clients.Users));
+        // A node without CLUSTER still follows the cluster-wide users and parameters, but cannot change them.
+        if (Registry.Rows.Any(static row => row.Spec.Name == "CLUSTER|INFO"))
+        {
+            Registry.Register(new ClusterWideModule(
+                new ClusterAclCommands(_clusterUsers), new ClusterConfigCommands(_clusterParameters, _clusterUsers, Config), Clients.Users));
+        }
+
         mistakes.AddRange(_rdbModules.Fill(Registry.Types.Types, Plugins.Extensions.OfType<IRdbAuxiliaryData>()));
         Registry.Register(_rdbModules);
         mistakes.AddRange(ModuleServices.Register(Plugins.Extensions));

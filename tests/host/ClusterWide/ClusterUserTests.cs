@@ -190,6 +190,18 @@ public sealed class ClusterUserTests
     }
 
     [TestMethod]
+    public async Task Node_WithoutTheClusterCommand_StillFollows()
+    {
+        await using SharingNode one = await StartAsync();
+        await using SharingNode other = await StartAsync(("MAREKVS_DISABLED_FEATURES", "redis-cluster"));
+        one.Do(Alice);
+        one.Merge(other);
+
+        Assert.IsTrue(other.Accepts("alice", "old"));
+        Assert.StartsWith("-ERR unknown command", other.Client.Run("CLUSTER INFO"));
+    }
+
+    [TestMethod]
     public async Task Passwords_AreInNoMapLogOrMonitor_AndNotRewritten()
     {
         await using SharingNode node = await StartAsync();
