@@ -389,6 +389,9 @@ public static class Limits
     /// <summary>Connections that a module's listener serves at a time; further ones wait to be accepted.</summary>
     public const int ListenerConnectionsMax = 1024;
 
+    /// <summary>Different node IDs that can be removed from one cluster. Their list has to fit into a gossip datagram.</summary>
+    public const int RemovedNodesMax = 64;
+
     /// <summary>Shared maps that peers may make known to a node.</summary>
     public const int SharedMapsMax = 64;
 

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Messaging;
+using Marekvs.Abstractions.Services;
 using Marekvs.Cluster.Gossip.Identity;
 using Marekvs.Cluster.Gossip.Transport;
 using Microsoft.Extensions.Logging;
@@ -8,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Cluster.Gossip;
 
 /// <summary>This node's part in the cluster: membership, placement and what is exchanged with the others.</summary>
-internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, IJournalWitnesses
+internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, IJournalWitnesses, IClusterMaintenance
 {
     private static readonly TimeSpan FarewellWithin = TimeSpan.FromMilliseconds(200);
 
@@ -137,6 +138,16 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
         }
     }
 
+    public async Task<string?> RemoveAsync(string node, bool force, CancellationToken cancellation) =>
+        Refusal ?? _membership.Remove(node, force ? 0 : await _replication.CountPartitionsAtRiskAsync().WaitAsync(cancellation));
+
+    public async Task<string?> StartRepairAsync(CancellationToken cancellation)
+    {
+        string? refusal = Refusal;
+        await (refusal is null ? _replication.StartRepairAsync().WaitAsync(cancellation) : Task.CompletedTask);
+        return refusal;
+    }
+
     public IReadOnlyList<ClusterFigure> ReadFigures()
     {
         ClusterView view = View;
@@ -159,7 +170,7 @@ internal sealed class GossipCluster : ICluster, IMessageRelay, ICommandRouter, I
                 Peer = m.Origin.Node,
             }),
             .. _membership.ReadFigures(),
-            .. _replication.Figures,
+            .. _replication.Figures.Where(figure => figure.Peer is not { } peer || !view.Removed.Contains(peer)),
         ];
     }
 

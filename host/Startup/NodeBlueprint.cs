@@ -279,6 +279,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<IWriteProgress>(new WriteProgressService(Data, Cluster, Time))
             .AddSingleton<IDatabaseSwaps>(Swapped)
             .AddSingleton<IClusterTopology>(new TopologyService(Cluster, Addresses.Ports))
+            .AddSingleton<IClusterMaintenance>(new MaintenanceService(Cluster))
             .AddSingleton<IAccessControl>(new AccessService(Clients))
             .AddSingleton<IClientGateway>(Gateway)
             .AddSingleton<ICommandCatalog>(_catalog)

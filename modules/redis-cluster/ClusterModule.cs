@@ -8,6 +8,7 @@ namespace Marekvs.Modules.RedisCluster;
 
 /// <summary>The commands of Redis Cluster: those that ask are answered, those that rearrange are refused.</summary>
 public sealed class ClusterModule(
+    IClusterMaintenance maintenance,
     IClusterTopology cluster, INodeState node, INodeSettings settings, IKeyspaceCalls keyspace, ICommandStatistics statistics, IBackgroundTasks tasks)
     : IModule
 {
@@ -20,7 +21,7 @@ public sealed class ClusterModule(
 
     public void Register(IModuleRegistry registry)
     {
-        IEnumerable<CommandSpec> rows = [.. Asking(), .. OfSlots(), .. Rearranging()];
+        IEnumerable<CommandSpec> rows = [.. Asking(), .. OfSlots(), .. Rearranging(), .. new MaintenanceCommands(maintenance).Rows];
         registry.AddCommands("cluster", [.. rows.Select(row => row.Guarded(OnlyInCluster))]);
     }
 
@@ -105,6 +106,7 @@ public sealed class ClusterModule(
         ("CONFIG (SET <parameter> <value> [...] | GET <pattern> [...] | UNSET <parameter> [...])", "Change or list the parameters of all nodes."),
         ("COUNTKEYSINSLOT <slot>", "Return the number of keys this node has in <slot>."),
         ("FLUSHSLOT <slot> [ASYNC|SYNC]", "Remove the keys of <slot> in every database, on all nodes."),
+        ("FORGET <node-id>", "Remove a dead node from the whole cluster."),
         ("GETKEYSINSLOT <slot> <count>", "Return names of keys this node has in <slot>."),
         ("INFO", "Return how the cluster is."),
         ("KEYSLOT <key>", "Return the slot of <key>."),
@@ -113,6 +115,8 @@ public sealed class ClusterModule(
         ("MYSHARDID", "Return the id of this node's shard."),
         ("NODES", "Return the nodes as this one sees them, one a line:"),
         ("<id> <ip:port@mesh> <flags> <master> <ping> <pong> <epoch> <link> <slot> ...", "(the line)"),
+        ("REMOVE <node-id> [FORCE]", "As FORGET. With FORCE, also if the node may have the last replica of a partition."),
+        ("REPAIR", "Start comparing this node's partitions with all their replicas."),
         ("REPLICAS <node-id>", "Return the replicas of a node; none has any."),
         ("SHARDS", "Return which slots each node serves first."),
         ("SLOT-STATS (SLOTSRANGE <first> <last> | ORDERBY <metric> [LIMIT <count>] [ASC|DESC])",
@@ -125,7 +129,7 @@ public sealed class ClusterModule(
         [
             ("ADDSLOTS", -3, "3.0.0"), ("ADDSLOTSRANGE", -4, "7.0.0"), ("BUMPEPOCH", 2, "3.0.0"),
             ("DELSLOTS", -3, "3.0.0"), ("DELSLOTSRANGE", -4, "7.0.0"), ("FAILOVER", -2, "3.0.0"),
-            ("FLUSHSLOTS", 2, "3.0.0"), ("FORGET", 3, "3.0.0"), ("MEET", -4, "3.0.0"), ("REPLICATE", 3, "3.0.0"),
+            ("FLUSHSLOTS", 2, "3.0.0"), ("MEET", -4, "3.0.0"), ("REPLICATE", 3, "3.0.0"),
             ("RESET", -2, "3.0.0"), ("SAVECONFIG", 2, "3.0.0"), ("SET-CONFIG-EPOCH", 3, "3.0.0"),
             ("SETSLOT", -4, "3.0.0"), ("MIGRATESLOTS", -4, "9.0.0"),
         ];

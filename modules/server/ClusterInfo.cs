@@ -8,7 +8,7 @@ namespace Marekvs.Modules.Server;
 internal static class ClusterInfo
 {
     /// <summary>Members, copies, and what is known of each peer.</summary>
-    public static void WriteReplication(ClusterStatus cluster, InfoText text)
+    public static void WriteReplication(ClusterStatus cluster, INodePorts ports, InfoText text)
     {
         if (!cluster.IsDistributed)
         {
@@ -20,18 +20,22 @@ internal static class ClusterInfo
         text.Add("effective_rf_min", cluster.LeastCopies);
         text.Add("underreplicated_partitions", cluster.Underreplicated);
         text.Add("members", view.Members.Count);
+        text.Add("unseen_members", string.Join(',', view.Unmet));
+        text.Add("removed_members", string.Join(',', view.Removed));
         ILookup<ushort, ClusterFigure> figures = cluster.Figures
             .Where(f => f.Peer is not null)
             .ToLookup(f => f.Peer!.Value);
         foreach (ClusterMember member in view.Members)
         {
             IEnumerable<string> told = figures[member.Origin.Node].Select(f => $",{f.Name}={Text(f.Value)}");
+            int tlsPort = ports.ClientPortOf(member, isEncrypted: true);
             text.Add(
                 $"member{member.Origin.Node}",
                 $"id={member.Id},address={member.Host}:{member.RespPort},mesh_port={member.MeshPort}," +
                 $"gossip_port={member.GossipPort}," +
                 $"state={member.State.ToString().ToLowerInvariant()},zone={member.Zone}," +
                 $"incarnation={member.Origin.Incarnation},self={(member.IsSelf ? 1 : 0)}{string.Concat(told)}" +
+                (tlsPort == member.RespPort ? "" : $",tls_port={tlsPort}") + (member.IsCompatible ? "" : ",compatible=0") +
                 (member.Region.Length == 0 ? "" : $",region={member.Region}"));
         }
 

@@ -53,7 +53,7 @@ internal sealed class NodeInfo(
     public void WriteReplication(InfoText text)
     {
         extensions.FindReplication().WriteInfo(text);
-        ClusterInfo.WriteReplication(cluster.ReadStatus(), text);
+        ClusterInfo.WriteReplication(cluster.ReadStatus(), ports, text);
     }
 
     public static void WriteProcessor(InfoText text)

@@ -16,6 +16,9 @@ public sealed record ClusterView(
     /// started. They may come back with data, so what waits for all waits for them.</summary>
     public IReadOnlyList<ushort> Unmet { get; init; } = [];
 
+    /// <summary>The IDs of nodes that an operator has removed, unless a member uses them again. Nothing waits for them.</summary>
+    public IReadOnlyList<ushort> Removed { get; init; } = [];
+
     /// <summary>This node.</summary>
     public ClusterMember Self => Members.First(m => m.IsSelf);
 

@@ -174,7 +174,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
             bool isUrgent = shared.IsUrgent(partition);
             bool isInTurn = partition >= _closerFrom;
-            bool isSuspect = isUrgent || _candidates.IsWorthALook(partition, now) ||
+            bool isSuspect = isUrgent || shared.IsRequested(partition) || _candidates.IsWorthALook(partition, now) ||
                 (isGivenUp && isInTurn && closer < options.CloserPartitions && _candidates.TakeHandOverTurn(partition, now));
             bool isHollow = (isUrgent || mayAsk) && shared.IsHollow(partition);
             wantsVectors |= isHollow;
@@ -580,7 +580,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
             _isUnderWay = false;
             _slowness = Math.Min(_slowness, 2 * (now - _begunAt));
             _settledAt = now + (options.CompareMilliseconds / 2);
-            bool isUrgent = _asked.All.Any(shared.IsUrgent);
+            bool isUrgent = _asked.All.Any(partition => shared.IsUrgent(partition) || shared.IsRequested(partition));
             _beginAt = now + ((isUrgent || _wantedVectors) && _closerFrom > 0 && Joined > _joinedBefore ? 0
                 : isUrgent ? UrgentMilliseconds
                 : _candidates.Count > 0 ? options.CompareMilliseconds / 2

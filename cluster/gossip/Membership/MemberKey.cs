@@ -41,6 +41,9 @@ internal enum MemberKey : ushort
     /// <summary>A <see cref="RegionClaim"/>; absent only in versions without regions.</summary>
     Region = 12,
 
+    /// <summary>A list of <see cref="Removal"/>, possibly empty; absent only in versions that cannot remove nodes.</summary>
+    Removals = 13,
+
     /// <summary>From here on keys are free for what else nodes tell each other.</summary>
     FirstFree = 256,
 }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Text;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
@@ -38,6 +39,7 @@ internal sealed class MembershipProtocol
     private readonly Liveness _liveness;
     private readonly Contacts _contacts;
     private readonly RegionAgreement _regions;
+    private readonly RemovedMembers _removed;
     private readonly ViewBuilder _views;
     private readonly NumberClaims _claims;
     private readonly Admission _admission;
@@ -76,7 +78,8 @@ internal sealed class MembershipProtocol
         _unmet = [.. (options.Memory.Members ?? options.Writers).Where(node => node != options.Number)];
         _contacts = new Contacts(options.Seeds, remembered, random);
         _regions = new RegionAgreement(options, _map, _unmet, logger);
-        _views = new ViewBuilder(options.ClusterName, options.Replicas, _regions);
+        _removed = new RemovedMembers(options, identity, _map, _liveness, _unmet, logger, now);
+        _views = new ViewBuilder(options.ClusterName, options.Replicas, _regions, _removed);
         _claims = new NumberClaims(options.Number, new ProcessAge((ulong)now, options.Nonce));
         _admission = new Admission(options, identity, _map, logger, now);
         Tally = new GossipTally(logger);
@@ -93,7 +96,7 @@ internal sealed class MembershipProtocol
     public MemberRecord Self => _map.Self;
 
     /// <summary>Why this node must not serve, or null.</summary>
-    public string? Refusal => _claims.Refusal ?? _admission.RefusalAt(_lastTick);
+    public string? Refusal => _removed.Refusal ?? _claims.Refusal ?? _admission.RefusalAt(_lastTick);
 
     /// <summary>What to write down for the next life.</summary>
     public PeerMemory Memory => new(
@@ -102,6 +105,8 @@ internal sealed class MembershipProtocol
             .OfType<PeerAddress>()])
     {
         Region = _regions.Committed,
+        Removals = [.. _removed.Table],
+        IsRemoved = _removed.IsSelfRemoved,
         Members =
         [
             .. _map.Records.Where(r => r != Self).Select(r => r.Number).Union(_unmet).Order(),
@@ -166,12 +171,28 @@ internal sealed class MembershipProtocol
         _tellsState = true;
     }
 
+    /// <summary>Removes a member, named by its node ID or its forty digits. See <see cref="RemovedMembers.Remove"/>.</summary>
+    public string? Remove(string name, int partitionsAtRisk, long now)
+    {
+        ushort node = _map.Records.Select(record => record.Number).Concat(_unmet).Concat(_removed.Nodes)
+            .FirstOrDefault(number => name == number.ToString(CultureInfo.InvariantCulture) || name == _views.IdOf(number));
+        string? error = node == 0 ? $"ERR Unknown node {name}" : _removed.Remove(node, partitionsAtRisk, now);
+        _tellsState |= error is null;
+        Refresh(now);
+        return error;
+    }
+
     /// <summary>One round.</summary>
     /// <param name="now">The time.</param>
     /// <param name="outbox">Receives what to send.</param>
     /// <param name="hasUnread">Whether datagrams have arrived that this node has not got round to.</param>
     public void Tick(long now, List<OutgoingDatagram> outbox, bool hasUnread = false)
     {
+        if (_removed.IsSelfRemoved)
+        {
+            return;
+        }
+
         ExcuseStandstill(now, hasUnread);
         if (_claims.Tick(now))
         {
@@ -290,6 +311,8 @@ internal sealed class MembershipProtocol
     {
         switch (letter.Kind)
         {
+            case var _ when _removed.IsSelfRemoved:
+                return DatagramRefusal.None;
             case GossipKind.Probe:
                 SendAge(GossipKind.Claim, from, outbox);
                 return DatagramRefusal.None;
@@ -345,8 +368,9 @@ internal sealed class MembershipProtocol
     {
         _listenedInVain ??= _listened;
         bool isNews = false;
-        foreach (MemberDelta delta in body.Deltas)
+        foreach (MemberDelta delta in body.Deltas.Where(delta => !_removed.Excludes(delta)))
         {
+            isNews |= _removed.Merge(delta);
             isNews |= Apply(from, delta, now, outbox);
         }
 

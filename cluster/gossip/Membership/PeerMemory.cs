@@ -11,8 +11,8 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// <remarks>A node that starts while it is cut off sees nobody. If it took itself for alone it would forget counter
 /// resets, flushes and acknowledgements that others have yet to hear of, so it waits for the members that it has
 /// written down. A node that never had peers has none written down, and forgets at once. A text file, one thing a
-/// line: <c>generation N</c>, <c>peer HOST:PORT</c>, <c>region NAME</c> and <c>members N N N</c>. Nothing in it is needed, so what does
-/// not read is passed over.</remarks>
+/// line: <c>generation N</c>, <c>peer HOST:PORT</c>, <c>region NAME</c>, <c>members N N N</c>, <c>removals N:COUNT N:COUNT</c> and
+/// <c>removed</c>. Lines that cannot be parsed are skipped.</remarks>
 /// <param name="Generation">The last generation used.</param>
 /// <param name="Peers">Where other nodes were.</param>
 internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> Peers)
@@ -28,12 +28,20 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
     /// <summary>See <see cref="RegionAgreement.Committed"/>.</summary>
     public string Region { get; init; } = "";
 
+    /// <summary>See <see cref="RemovedMembers.Table"/>.</summary>
+    public IReadOnlyList<Removal> Removals { get; init; } = [];
+
+    /// <summary>Whether this node has learnt of its own removal.</summary>
+    public bool IsRemoved { get; init; }
+
     public static PeerMemory Parse(string text)
     {
         ulong generation = 0;
         List<PeerAddress> peers = [];
         ushort[]? members = null;
         string region = "";
+        Removal[] removals = [];
+        bool isRemoved = false;
         foreach (string line in text.Split('\n', StringSplitOptions.TrimEntries))
         {
             string[] words = line.Split(' ');
@@ -56,15 +64,23 @@ internal sealed record PeerMemory(ulong Generation, IReadOnlyList<PeerAddress> P
             {
                 members = [.. words.Skip(1).Select(NumberOrZero).Where(node => node != 0)];
             }
+            else if (words[0] == "removals")
+            {
+                removals = [.. words.Skip(1).Select(Removal.Parse).OfType<Removal>()];
+            }
+
+            isRemoved |= words is ["removed"];
         }
 
-        return new PeerMemory(generation, peers) { Members = members, Region = region };
+        return new PeerMemory(generation, peers) { Members = members, Region = region, Removals = removals, IsRemoved = isRemoved };
     }
 
     public string Format() => string.Concat(
         Peers.Take(PeersMax).Select(p => $"peer {p}\n")
             .Prepend(string.Create(CultureInfo.InvariantCulture, $"generation {Generation}\n"))
             .Concat(Region.Length == 0 ? [] : [$"region {Region}\n"])
+            .Concat(Removals.Count == 0 ? [] : [$"removals {string.Join(' ', Removals)}\n"])
+            .Concat(IsRemoved ? ["removed\n"] : [])
             .Concat(Members is null ? [] : [$"members {string.Join(' ', Members)}\n"]));
 
     private static ushort NumberOrZero(string text) =>

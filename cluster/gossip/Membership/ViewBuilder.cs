@@ -10,7 +10,8 @@ namespace Marekvs.Cluster.Gossip.Membership;
 /// <param name="clusterName">Part of the members' identities.</param>
 /// <param name="replicas">Copies of every partition.</param>
 /// <param name="regions">Decides the region of each member.</param>
-internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreement regions)
+/// <param name="removed">Knows the removed nodes.</param>
+internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreement regions, RemovedMembers removed)
 {
     private readonly Dictionary<ushort, string> _ids = [];
     private List<Placed> _placed = [];
@@ -27,7 +28,7 @@ internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreem
         [
             .. members.Where((m, i) => m.State is not (MemberState.Joining or MemberState.Left) && !map.Records[i].Gathers).Select(m => m.Region),
         ];
-        if (_view is not null && scattered.SetEquals(_scattered) && unmet.SequenceEqual(_view.Unmet) &&
+        if (_view is not null && scattered.SetEquals(_scattered) && unmet.SequenceEqual(_view.Unmet) && removed.Nodes.SequenceEqual(_view.Removed) &&
             members.Select(Timeless).SequenceEqual(_view.Members.Select(Timeless)))
         {
             return _view = _view with { Members = members };
@@ -36,7 +37,7 @@ internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreem
         (List<Placed> previous, _placed, _scattered) = (_placed, [], scattered);
         ClusterView view = RegionPlacement.ViewOf(
             (_view?.Number ?? 0) + 1, members, replicas, (region, nodes) => Place(nodes, !scattered.Contains(region), previous));
-        return _view = view with { Unmet = [.. unmet] };
+        return _view = view with { Unmet = [.. unmet], Removed = [.. removed.Nodes] };
     }
 
     private static ClusterMember Timeless(ClusterMember member) => member with { HeardAt = 0 };
@@ -77,7 +78,7 @@ internal sealed class ViewBuilder(string clusterName, int replicas, RegionAgreem
     }
 
     /// <summary>The number is the identity; clients want forty hexadecimal digits.</summary>
-    private string IdOf(ushort number)
+    public string IdOf(ushort number)
     {
         if (!_ids.TryGetValue(number, out string? id))
         {

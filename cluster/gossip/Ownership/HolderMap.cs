@@ -23,7 +23,7 @@ internal sealed record HolderMap(
     public static HolderMap Of(Holding own, Origin self, IEnumerable<PeerHoldings> all, ClusterView view)
     {
         // Who was never heard of holds back what all have in common anyway, until it is given up.
-        PeerHoldings[] peers = [.. all.Where(peer => peer.IsConnected || peer.Holding is not null)];
+        PeerHoldings[] peers = [.. all.Where(peer => peer.IsConnected || (peer.Holding is not null && !view.Removed.Contains(peer.Node)))];
         if (Array.Exists(peers, peer => peer.Holding is null))
         {
             return Unknown;

@@ -42,6 +42,7 @@ internal static class OwnershipFigures
         yield return new("partitions_kept",
             "Partitions with a replica on this node, complete or left over from a migration.", holding.Kept.Count);
         yield return new("partitions_missing", "Partitions assigned to this node that it has not received yet.", missing);
+        yield return new("partitions_rebalancing", "Partitions that an owner in this region has not received yet.", keeper.Rebalancing.Count);
         yield return new("partitions_out_of_reach", "Partitions with no reachable replica.",
             keeper.OutOfReach);
         yield return new("partitions_detached", "Local partitions that track replication with their own version vector.",

@@ -188,6 +188,14 @@ internal sealed class PartitionKeeper : IPeerProtocol
     /// <summary>Partitions that neither this node nor a connected one holds.</summary>
     public PartitionSet WithoutReplica => _options.Partitions.Except(_holdings.Held).Except(_peers.HeldAnywhere);
 
+    /// <summary>Partitions whose last replica may be on a node that is down: no serving node holds them, or they were started empty here.</summary>
+    public PartitionSet AtRisk => _options.Partitions.Except(_holdings.Held).Except(_peers.ServedAnywhere).Union(_incoming.BegunAnew);
+
+    /// <summary>Partitions that an owner in this region has not received yet.</summary>
+    public PartitionSet Rebalancing => IsPartial && _shares is not null
+        ? _options.Partitions.Except(_shares.WithOwners(_peers.ByNode)).Union(_wanted.Except(_holdings.Held))
+        : PartitionSet.None;
+
     /// <summary>Whether all that this node wrote at copies was with the owners when it looked last.</summary>
     public bool HasDelivered => _outgoing.PendingHints == 0;
 
@@ -239,6 +247,16 @@ internal sealed class PartitionKeeper : IPeerProtocol
 
     /// <summary>Whether nobody who can be reached has a partition, while somebody is down who may.</summary>
     public bool IsOutOfReach(ushort partition) => IsAnyDown && CopiesOf(partition) == 0;
+
+    /// <summary>Has all partitions compared with every connected peer, whatever was compared before.</summary>
+    public void RequestRepair()
+    {
+        foreach (PeerHoldings peer in _peers.All.Where(peer => peer.IsConnected))
+        {
+            peer.CompareAnew();
+            peer.IsRepairRequested = peer.IsAwaited = true;
+        }
+    }
 
     /// <summary>Takes a new incarnation when a hole in what this node wrote has stayed open for long.</summary>
     public void LookForHoles(long now)
@@ -430,6 +448,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
     public void Tick(long now)
     {
         FinalRepair.Answer(_peers.All, _holdings);
+        foreach (PeerHoldings peer in _peers.All)
+        {
+            peer.IsRepairRequested = peer.IsRepairRequested && !(peer.IsConnected && peer.IsCompared(_holdings.Held));
+        }
+
         if (!TracksHoldings || _view is null || !IsSettled || now < _lookAt)
         {
             return;
@@ -515,6 +538,11 @@ internal sealed class PartitionKeeper : IPeerProtocol
             {
                 _leftAt.Remove(node);
             }
+        }
+
+        foreach (ushort node in view.Removed)
+        {
+            _leftAt.TryAdd(node, now);
         }
 
         PartitionSet wanted = IsPartial ? OwnershipPlan.Wanted(view, _options.Partitions) : PartitionSet.None;

@@ -18,6 +18,8 @@ internal sealed class PeerDirectory
 
     public PartitionSet HeldInRegion => HeldBy(Regional);
 
+    public PartitionSet ServedAnywhere => HeldBy(All.Where(peer => peer.IsServing));
+
     public PartitionSet ServedInRegion => HeldBy(Regional.Where(peer => peer.IsServing));
 
     public PeerHoldings GetOrAdd(ushort node)

@@ -40,6 +40,9 @@ internal sealed class PeerHoldings(ushort node)
     /// <summary>Its <see cref="FinalRepair"/> request that this node has yet to answer.</summary>
     public uint? RepairOwed { get; set; }
 
+    /// <summary>Whether an operator waits for a comparison of all shared partitions. It outlasts the connection.</summary>
+    public bool IsRepairRequested { get; set; }
+
     /// <summary>Whether it keeps everything, whatever it owns.</summary>
     public bool KeepsAll { get; private set; }
 
@@ -145,6 +148,10 @@ internal sealed class PeerHoldings(ushort node)
 
     /// <summary>Whether all were compared that it holds of some partitions.</summary>
     public bool IsCompared(PartitionSet partitions) => Holding is not null && !Uncompared(partitions).Any();
+
+    /// <summary>How many of this node's partitions a requested repair has yet to compare; all, while the peer's are unknown.</summary>
+    public int CountRepairPending(PartitionSet held) =>
+        !IsRepairRequested ? 0 : IsConnected && Holding is not null ? Uncompared(held).Count() : held.Count;
 
     /// <summary>Those that it holds of some partitions, and that were not compared yet.</summary>
     public IEnumerable<ushort> Uncompared(PartitionSet partitions) =>

@@ -55,6 +55,9 @@ internal sealed class PeerPartitions(
         ((keeper.IsCatchingUp || NeedsVectors) && !peer.IsCompared(partition) &&
             peer.Holds(partition) && holdings.IsHeld(partition));
 
+    /// <summary>Whether an operator waits for a partition to be compared. Unlike an urgent one, it does not overtake the streams.</summary>
+    public bool IsRequested(ushort partition) => peer.IsRepairRequested && peer.Holds(partition) && !peer.IsCompared(partition);
+
     /// <summary>Whether the peer's applied vector of a partition covers all that streams have brought it.</summary>
     public bool IsWholeThere(ushort partition) => peer.Holding?.Whole.Contains(partition) == true;
 

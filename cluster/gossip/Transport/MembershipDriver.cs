@@ -95,6 +95,23 @@ internal sealed class MembershipDriver : IAsyncDisposable
         Round();
     }
 
+    /// <summary>See <see cref="MembershipProtocol.Remove"/>. The removal is stored and sent before this returns.</summary>
+    public string? Remove(string name, int partitionsAtRisk)
+    {
+        string? error;
+        lock (_lock)
+        {
+            error = _protocol.Remove(name, partitionsAtRisk, Now);
+        }
+
+        if (error is null)
+        {
+            Round();
+        }
+
+        return error;
+    }
+
     /// <summary>See <see cref="ClusterIdentity.NoteCaughtUp"/>.</summary>
     public void NoteCaughtUp(bool hasSeenAllPartitions)
     {

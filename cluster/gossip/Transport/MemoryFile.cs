@@ -47,6 +47,7 @@ internal sealed class MemoryFile(string directory, ILogger logger)
     public void Write(PeerMemory memory)
     {
         if (memory.Generation == _written.Generation && memory.Region == _written.Region && memory.Peers.SequenceEqual(_written.Peers) &&
+            memory.IsRemoved == _written.IsRemoved && memory.Removals.SequenceEqual(_written.Removals) &&
             _written.Members is { } members && memory.Members!.SequenceEqual(members))
         {
             return;

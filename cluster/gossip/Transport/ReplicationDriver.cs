@@ -49,6 +49,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly Conversations _conversations;
     private readonly MeshTransport _mesh;
     private readonly ConcurrentQueue<MeshEvent> _inbox = [];
+    private readonly ConcurrentQueue<Action> _requests = [];
     private readonly RepairInbox _repairs = new();
     private readonly AutoResetEvent _arrival = new(initialState: false);
     private readonly CancellationTokenSource _end = new();
@@ -232,6 +233,16 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         return done.Task.WaitAsync(cancellation);
     }
 
+    /// <summary>See <see cref="PartitionKeeper.AtRisk"/>.</summary>
+    public Task<int> CountPartitionsAtRiskAsync() => RunOnProtocolThread(() => _keeper.AtRisk.Count);
+
+    /// <summary>Starts a full repair against every connected peer. <see cref="Figures"/> show it when the task completes.</summary>
+    public Task StartRepairAsync() => RunOnProtocolThread(() =>
+    {
+        _keeper.RequestRepair();
+        return Interlocked.Exchange(ref _figures, ReadFigures(Now));
+    });
+
     string? IMeshSink.WhyNot(MeshHello hello) => _members?.View.Find(hello.Node) switch
     {
         null => "it is not a known member yet",
@@ -334,6 +345,14 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         {
             Add(new MeshEvent(0, MeshEventKind.Wake, []));
         }
+    }
+
+    private Task<T> RunOnProtocolThread<T>(Func<T> work)
+    {
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _requests.Enqueue(() => result.SetResult(work()));
+        Wake();
+        return result.Task;
     }
 
     private void Run()
@@ -495,6 +514,10 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             _figuresAt = now;
             _view = members.View;
             _conversations.Follow(_view, now);
+            foreach (ushort node in _view.Removed)
+            {
+                _mesh.Drop(node);
+            }
         }
 
         (_keeper.IsSettled, _keeper.AwaitsBackups) = (members.IsSettled, _identity.AwaitsBackups);
@@ -505,6 +528,11 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     {
         _seenEnd = _context.Replica.Journal.End.Position;
         FollowView(now);
+        while (_requests.TryDequeue(out Action? request))
+        {
+            request();
+        }
+
         _routed.TakeTold(now);
         if (_acknowledgements.TakeAwaited())
         {
@@ -653,6 +681,14 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new("throttled_seconds_total", "Time that writes were delayed by backpressure from a lagging peer.",
                 _replicator.ThrottledMilliseconds / 1000.0),
             new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),
+            new("repair_keys_total", "Keys received by anti-entropy repair; a large key counts once per part.",
+                _replicator.Sessions.Sum(session => session.Comparison.Joined)),
+            .. _keeper.Peers.Select(peer => new ClusterFigure(
+                "peer_repair_pending_partitions", "Partitions that CLUSTER REPAIR has yet to compare with a peer.",
+                peer.CountRepairPending(_context.Replica.Holdings.Held))
+            {
+                Peer = peer.Node,
+            }),
             .. _reads.ReadFigures(),
             .. _publication.Figures,
             .. _replicator.Regions.ReadFigures(),

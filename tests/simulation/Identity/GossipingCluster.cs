@@ -38,6 +38,8 @@ internal sealed class GossipingCluster : IDisposable
 
     public string[] Keys { get; }
 
+    public long Now => _now;
+
     /// <summary>The settings of nodes that start from now on.</summary>
     public IdentityOptions Settings { get; set; } = new();
 

@@ -58,6 +58,14 @@ internal sealed class GossipingNode(SimulatedNode node, int replicas, Random ran
 
     public void Kill() => node.Crash(losesTail: false);
 
+    /// <summary>Has this node remove another, and stores that at once as a real node does.</summary>
+    public string? Remove(GossipingNode other, long now, bool force = false)
+    {
+        string? error = Membership.Remove($"{other.Data.Number}", force ? 0 : node.Keeper.AtRisk.Count, now);
+        Advance(now);
+        return error;
+    }
+
     public void Wipe()
     {
         node.Wipe();
@@ -80,7 +88,7 @@ internal sealed class GossipingNode(SimulatedNode node, int replicas, Random ran
     public void Advance(long now)
     {
         Membership.Publish(MemberKey.Keeps, [(byte)node.Keeper.Keeps], now);
-        _memory = Membership.Memory;
+        _memory = PeerMemory.Parse(Membership.Memory.Format());
         if (node.View.Number != Membership.View.Number)
         {
             node.Follow(Membership.View, now);
