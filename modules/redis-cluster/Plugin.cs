@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Modules;
 using Marekvs.Modules.RedisCluster;
+using Marekvs.Modules.RedisCluster.Tool;
 
-[assembly: MarekvsPlugin(typeof(ClusterModule))]
+[assembly: MarekvsPlugin(typeof(ClusterModule), typeof(ClusterTool))]

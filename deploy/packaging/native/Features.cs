@@ -5,6 +5,7 @@ using Marekvs.Modules.Administration.Migration;
 using Marekvs.Modules.Diagnostics;
 using Marekvs.Modules.Http;
 using Marekvs.Modules.RedisCluster;
+using Marekvs.Modules.RedisCluster.Tool;
 using Marekvs.Modules.RedisReplication;
 using Marekvs.Modules.RedisReplication.Following;
 using Marekvs.Modules.RedisReplication.Import;
@@ -23,6 +24,7 @@ using Marekvs.Modules.Tracking;
 [assembly: CompiledIn("features", "diagnostics", typeof(MemoryModule))]
 [assembly: CompiledIn("features", "http", typeof(HttpService))]
 [assembly: CompiledIn("features", "redis-cluster", typeof(ClusterModule))]
+[assembly: CompiledIn("features", "redis-cluster", typeof(ClusterTool))]
 [assembly: CompiledIn("features", "redis-replication", typeof(ReplicationNode))]
 [assembly: CompiledIn("features", "redis-replication", typeof(FollowingModule))]
 [assembly: CompiledIn("features", "redis-replication", typeof(MasterModule))]
