@@ -35,8 +35,8 @@ function* doubts({ node, cluster, clients }) {
   yield clients.connected > 0.9 * clients.max && `${count(clients.connected)} of ${count(clients.max)} connections are in use.`;
 }
 
-export function judge(status) {
-  const [bad, doubtful] = [faults, doubts].map(findings => [...findings(status)].filter(Boolean));
+export function judge(status, checks = []) {
+  const [bad, doubtful] = [faults(status), [...doubts(status), ...checks.map(check => check.finding)]].map(found => [...found].filter(Boolean));
   const [tone, title] = bad.length > 0 ? ['bad', 'Clients are affected']
     : doubtful.length > 0 ? ['doubtful', 'Needs attention']
     : ['good', 'Healthy'];

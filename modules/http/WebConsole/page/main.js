@@ -61,7 +61,7 @@ async function refresh() {
       await logIn();
     }
     if (isLoggedIn && !document.hidden) {
-      await Promise.all([showOverview(), find('overview-view').hidden || showActivity(client)]);
+      await Promise.all([showOverview(client), find('overview-view').hidden || showActivity(client)]);
     }
     find('outage').hidden = true;
   } catch {

@@ -3,14 +3,17 @@ import { chart } from './chart.js';
 import { element, find, note, show, table } from './elements.js';
 import { count, duration, size, time } from './format.js';
 import { isAbsent, judge, regionOf } from './health.js';
+import { check, readInfo, showProtection } from './protection.js';
 
 const read = async path => (await fetch(path)).json();
 
-export async function showOverview() {
-  const [status, history] = await Promise.all([read('status'), read('console/history')]);
+export async function showOverview(client) {
+  const [status, history, info] = await Promise.all([read('status'), read('console/history'), readInfo(client)]);
   const { node, versions, memory, cluster, errors } = status;
   find('identity').textContent = `node ${node.id} · version ${versions.marekvs} · up ${duration(node.uptimeSeconds)}`;
-  showHealth(status);
+  const checks = check(status, info);
+  showHealth(status, checks);
+  showProtection(checks);
   show('charts', ...history.length === 0 ? [] : [
     chart('Commands per second', history, 'commands', count),
     chart('Latency, 99th percentile', history, 'latencyMicroseconds', value => duration(value / 1e6)),
@@ -27,8 +30,8 @@ export async function showOverview() {
   show('warnings', table(['Time', 'Message'], errors.map(error => [time(error.at), error.message]), 'None.'));
 }
 
-function showHealth(status) {
-  const { tone, title, findings } = judge(status);
+function showHealth(status, checks) {
+  const { tone, title, findings } = judge(status, checks);
   find('health').className = `card wide ${tone}`;
   show('health', element('h2', {}, title),
     element('ul', { hidden: findings.length === 0 }, ...findings.map(finding => element('li', {}, finding))));

@@ -17,6 +17,13 @@ function sees(id, text) {
   return page.locator(`#${id}`).filter({ hasText: text }).waitFor();
 }
 
+// While it is set, the node echoes these fields in place of INFO.
+let info = null;
+await page.routeWebSocket(/commands$/, socket => {
+  const node = socket.connectToServer();
+  socket.onMessage(message => node.send(info && message.startsWith('["INFO"') ? JSON.stringify(['PING', info.join('\r\n')]) : message));
+});
+
 await page.goto(url);
 await sees('login', 'Password');
 assert.doesNotMatch(await page.textContent('body'), /version|Healthy/);
@@ -33,8 +40,11 @@ await press('button', 'Scan 5,000 keys');
 await sees('large', 'In memorylong0');
 
 assert.equal(await page.locator('#regions').isVisible(), false);
+await sees('protection', /^CheckStateLast backup(never|unknown)Journal archive(off|unknown)$/);
 await page.route('**/status', async route => {
   const json = await (await route.fetch()).json();
+  json.node.role = 'member';
+  Object.assign(json.cluster, { replicas: 3, effectiveReplicasMin: info ? 2 : 3, underreplicatedPartitions: info ? 1500 : 0 });
   json.cluster.members.push({ node: 2, state: 'down', compatible: true, address: 'far:6379', region: '<b>us</b>' });
   json.cluster.regions.push(
     { name: '<b>us</b>', members: 1, membersConnected: 0, lagSeconds: 50, lagBytes: 2048 },
@@ -44,6 +54,17 @@ await page.route('**/status', async route => {
 await sees('health', /Region <b>us<\/b> cannot be reached.Region asia is 40 s behind.$/);
 await sees('regions', '<b>us</b>0 of 150 s, 2 KiB–asia2 of 240 s, 1 KiB60 ms');
 await sees('members', 'far:6379<b>us</b>');
+await sees('protection', 'Replicas3 of each partitionRebalancingunknown');
+info = [
+  'server_time_usec:1000000000000', 'cluster_partitions_rebalancing:1024', 'cluster_users_drift:app,<b>\xc3\xa9</b>', 'cluster_settings_drift:',
+  'last_cluster_backup_time:740800', 'archive_status:failing', 'archive_lag_seconds:300',
+];
+await sees('protection', 'Replicas1,500 partitions have fewer than 3; the lowest count is 2Rebalancing75% in place, 1,024 partitions to go');
+await sees('protection', /Drift of usersapp, <b>é<\/b>Drift of settingsnoneLast backup3 d ago, at .*Journal archivefailing, 5 min behind$/);
+await sees('health', /are moving to new owners.*app, <b>é<\/b>. Set them with CLUSTER ACL SETUSER.The last backup is 3 d old.*cannot archive/);
+assert.equal(await page.getByRole('progressbar', { name: 'Rebalancing' }).getAttribute('value'), '75');
+assert.equal(await page.locator('main b').count(), 0);
+info = null;
 await page.unrouteAll({ behavior: 'wait' });
 
 await press('link', 'Keys');
