@@ -14,6 +14,9 @@ public interface IClientSession : ISession
     /// <summary>Whether it runs on this machine.</summary>
     bool IsOnThisMachine { get; }
 
+    /// <summary>Whether it connected to <c>listen.standalonePort</c>, where the cluster appears as a single server.</summary>
+    bool IsStandalone { get; }
+
     /// <summary>The name that it gave itself, or empty.</summary>
     string Name { get; }
 

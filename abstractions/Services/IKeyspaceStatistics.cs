@@ -6,6 +6,9 @@ public interface IKeyspaceStatistics
     /// <summary>The number of keys in each database, and of those with a time to live.</summary>
     IEnumerable<(int Database, long Keys, long Expiring)> CountKeys();
 
+    /// <summary>The same for some of the partitions that this node holds.</summary>
+    IEnumerable<(int Database, long Keys, long Expiring)> CountKeys(IReadOnlyList<ushort> partitions);
+
     /// <summary>The approximate average time to live in a database, in milliseconds.</summary>
     long EstimateTimeToLive(int database);
 

@@ -9,6 +9,13 @@ public sealed class InfoCommand(IReadOnlyList<InfoSection> sections)
     /// <summary>Handles the command.</summary>
     public Reply Run(in CommandCall call)
     {
+        call.Writer.Verbatim(Encoding.UTF8.GetBytes(Format(call)), "txt"u8);
+        return Reply.Written;
+    }
+
+    /// <summary>The text of the sections that a call asks for.</summary>
+    public string Format(in CommandCall call)
+    {
         List<string> asked = [];
         for (int i = 1; i < call.Args.Count; i++)
         {
@@ -28,8 +35,7 @@ public sealed class InfoCommand(IReadOnlyList<InfoSection> sections)
             }
         }
 
-        call.Writer.Verbatim(Encoding.UTF8.GetBytes(text.ToString()), "txt"u8);
-        return Reply.Written;
+        return text.ToString();
     }
 }
 

@@ -26,6 +26,7 @@ spec:
         - podSelector: {}
       ports:
         - {port: 6379}
+        - {port: 6380}
     - from:
         - podSelector: {}
       ports:
@@ -78,6 +79,7 @@ spec:
     app.kubernetes.io/instance: "marekvs"
   ports:
     - {name: resp, port: 6379}
+    - {name: standalone, port: 6380}
 ---
 # Source: marekvs/templates/services.yaml
 apiVersion: v1
@@ -96,6 +98,7 @@ spec:
     app.kubernetes.io/instance: "marekvs"
   ports:
     - {name: resp, port: 6379}
+    - {name: standalone, port: 6380}
     - {name: http, port: 9121}
     - {name: mesh, port: 7373}
     - {name: gossip, port: 7946, protocol: UDP}
@@ -201,8 +204,10 @@ spec:
             - {name: MAREKVS_HTTP_ADDR, value: "*:9121"}
             - {name: MAREKVS_MESH_ADDR, value: "*:7373"}
             - {name: MAREKVS_GOSSIP_ADDR, value: "*:7946"}
+            - {name: FALLBACK_MAREKVS_PORT_STANDALONE, value: "6380"}
           ports:
             - {name: resp, containerPort: 6379}
+            - {name: standalone, containerPort: 6380}
             - {name: http, containerPort: 9121}
             - {name: mesh, containerPort: 7373}
             - {name: gossip, containerPort: 7946, protocol: UDP}

@@ -109,7 +109,7 @@ internal static class ConnectionAccess
         writer.Bulk("id"u8);
         writer.Integer(session.Id);
         writer.Bulk("mode"u8);
-        writer.Bulk(session.Clients.Mode);
+        writer.Bulk(session.IsStandalone ? "standalone" : session.Clients.Mode);
         writer.Bulk("role"u8);
         writer.Bulk(session.Clients.Role);
         writer.Bulk("modules"u8);

@@ -35,7 +35,12 @@ internal sealed class RespConnectionHandler : ConnectionHandler
         "-DENIED Marekvs runs in protected mode: no password is set, so only clients on the same machine are served. Set MAREKVS_REQUIREPASS or requirepass, or from the machine itself turn it off with CONFIG SET protected-mode no.\r\n"u8;
 
     /// <inheritdoc/>
-    public override async Task OnConnectedAsync(ConnectionContext connection)
+    public override Task OnConnectedAsync(ConnectionContext connection) => ServeAsync(connection, isStandalone: false);
+
+    /// <summary>Serves a connection until it ends.</summary>
+    /// <param name="connection">The connection.</param>
+    /// <param name="isStandalone">See <see cref="Session.IsStandalone"/>.</param>
+    public async Task ServeAsync(ConnectionContext connection, bool isStandalone)
     {
         ArgumentNullException.ThrowIfNull(connection);
         if (IsProtectedFrom(connection.RemoteEndPoint))
@@ -56,6 +61,7 @@ internal sealed class RespConnectionHandler : ConnectionHandler
             return;
         }
 
+        session.IsStandalone = isStandalone;
         if (connection is TlsConnection { Users: [_, ..] names })
         {
             _clients.Users.AuthenticateCertified(session, names);

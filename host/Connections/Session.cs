@@ -111,6 +111,9 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     /// <summary>Whether it speaks TLS.</summary>
     public bool IsEncrypted => _connection is TlsConnection;
 
+    /// <inheritdoc/>
+    public bool IsStandalone { get; set; }
+
     /// <summary>Whether the client runs on this machine.</summary>
     public bool IsOnThisMachine { get; }
 

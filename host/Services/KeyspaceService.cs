@@ -19,6 +19,11 @@ internal sealed class KeyspaceService(NodeKeyspace data, Func<string, IStore> op
         let count = data.Keyspace.CountKeys(database)
         select (database, count.Keys, count.KeysWithDeadline);
 
+    public IEnumerable<(int Database, long Keys, long Expiring)> CountKeys(IReadOnlyList<ushort> partitions) =>
+        from database in Enumerable.Range(0, Databases)
+        let count = data.Keyspace.CountKeys(database, partitions)
+        select (database, count.Keys, count.KeysWithDeadline);
+
     public long EstimateTimeToLive(int database) => data.Keyspace.EstimateTimeToLive(database);
 
     public (int All, int OnRemoval) CountAwaitedKeys() => data.Keyspace.CountAwaitedKeys();

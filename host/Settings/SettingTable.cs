@@ -93,6 +93,10 @@ internal static class SettingTable
         "listen.tlsPort", "MAREKVS_PORT_TLS", "0", Port,
         "TLS port for Redis clients; 0: disabled; auto picks a free port.");
 
+    public static readonly Setting<OptionalPort> StandalonePort = new(
+        "listen.standalonePort", "MAREKVS_PORT_STANDALONE", "0", Port,
+        "Port on which a cluster appears as a single Redis server; uses TLS if listen.tlsPort is set; 0: disabled; auto picks a free port.");
+
     public static readonly Setting<OptionalPort> SentinelPort = new(
         "listen.sentinelPort", "MAREKVS_PORT_SENTINEL", "0", Port,
         "Port of the built-in Sentinel, usually 26379; 0: disabled; auto picks a free port.");
@@ -125,8 +129,8 @@ internal static class SettingTable
 
     public static readonly Setting<bool> ShowsCluster = new(
         "listen.mode", "MAREKVS_REDIS_MODE", "cluster", OneOf(("cluster", true), ("standalone", false)),
-        "Mode that a cluster node reports in INFO, HELLO and CLUSTER NODES: cluster or standalone. With standalone, " +
-        "StackExchange.Redis allows cross-slot commands.");
+        "Mode that a cluster node reports in INFO, HELLO and CLUSTER NODES: cluster or standalone. " +
+        "listen.standalonePort offers both at once.");
 
     public static readonly Setting<IReadOnlyList<string>> Users = new(
         "access.users", "MAREKVS_USERS", "", Lines,
@@ -496,7 +500,7 @@ internal static class SettingTable
         Modules, DisabledFeatures, Storage, Cluster, NodeId, DataDirectory, BackupDirectory, RdbFile, PluginsDirectory, MorePlugins,
         Shards, Databases, LogFrom,
         RespAddress, HttpAddress, HttpNames, ConsoleAudience, Password, ProtectedMode, ShowsCluster, Backlog,
-        KeepAliveSeconds, SocketThreads, FurtherAddresses, HasPlainPort, TlsPort, SentinelPort, UnixSocket, UnixSocketMode,
+        KeepAliveSeconds, SocketThreads, FurtherAddresses, HasPlainPort, TlsPort, StandalonePort, SentinelPort, UnixSocket, UnixSocketMode,
         TlsCertificate, TlsKey, TlsKeyPassword, TlsClientCertificate, TlsClientKey, TlsClientKeyPassword,
         TlsAuthorities, TlsAuthoritiesDirectory, TlsClientCertificates, TlsUserFrom, TlsProtocols, TlsResumesSessions,
         TlsReloadSeconds, TlsBetweenNodes, TlsToMaster, TlsChecksNames, TlsForHttp, TlsForSentinel,

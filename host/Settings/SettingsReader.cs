@@ -225,6 +225,11 @@ internal sealed class SettingsReader
             _mistakes.Add("clients cannot connect: no plaintext port, TLS port or Unix socket is configured");
         }
 
+        if (!hasTls && !settings.Get(SettingTable.HasPlainPort) && settings.Get(SettingTable.StandalonePort).IsOpen)
+        {
+            _mistakes.Add($"{SettingTable.StandalonePort.Name} needs {SettingTable.TlsPort.Name} when {SettingTable.HasPlainPort.Name} is false");
+        }
+
         if (!hasTls && settings.Get(SettingTable.TlsForSentinel))
         {
             _mistakes.Add($"{SettingTable.TlsForSentinel.Name} sends clients to {SettingTable.TlsPort.Name}, which is not set");

@@ -42,9 +42,10 @@ internal sealed class Listeners : IAsyncDisposable
         {
             Opening = blueprint.Data.Opening,
         };
-        ConnectionDelegate serve = new RespConnectionHandler(
-            blueprint.Clients, dispatcher, blueprint.Logs.CreateLogger<RespConnectionHandler>()).OnConnectedAsync;
-        blueprint.Gateway.Handler = serve;
+        var handler = new RespConnectionHandler(blueprint.Clients, dispatcher, blueprint.Logs.CreateLogger<RespConnectionHandler>());
+        blueprint.Gateway.Handler = handler.OnConnectedAsync;
+        ConnectionDelegate admit(bool isStandalone) =>
+            connection => DrainGate.AdmitAsync(blueprint.Lifetime, connection, admitted => handler.ServeAsync(admitted, isStandalone));
         ModulePort[] ofModules =
         [
             .. from listener in blueprint.Plugins.Extensions.OfType<IRespListener>()
@@ -54,7 +55,7 @@ internal sealed class Listeners : IAsyncDisposable
         ];
         var ports = new NodePorts(settings, blueprint.Addresses, blueprint.Tls, blueprint.Time, blueprint.Logs.CreateLogger("tls"));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(
-            kestrel => ports.AddTo(kestrel, connection => DrainGate.AdmitAsync(blueprint.Lifetime, connection, serve), ofModules));
+            kestrel => ports.AddTo(kestrel, admit(isStandalone: false), admit(isStandalone: true), ofModules));
 
         // The factory that was added last is asked first.
         builder.Services.AddSingleton<IConnectionListenerFactory>(_ => new ClientListenerFactory(blueprint.Ports, settings.SocketThreads, blueprint.Logs));

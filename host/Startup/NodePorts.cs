@@ -15,16 +15,20 @@ internal sealed class NodePorts(NodeSettings settings, NodeAddresses bound, Node
 {
     private NodePort? _plain;
     private NodePort? _tls;
+    private NodePort? _standalone;
     private readonly List<(IRespListener Listener, NodePort Port)> _ofModules = [];
 
     public IPEndPoint? Plain => _plain?.Bound;
 
     public IPEndPoint? Tls => _tls?.Bound;
 
+    public IPEndPoint? Standalone => _standalone?.Bound;
+
     /// <param name="kestrel">Is to listen on them.</param>
     /// <param name="clients">Serves a client.</param>
+    /// <param name="standaloneClients">Serves a client of the standalone port.</param>
     /// <param name="ofModules">The RESP ports of modules.</param>
-    public void AddTo(KestrelServerOptions kestrel, ConnectionDelegate clients, IEnumerable<ModulePort> ofModules)
+    public void AddTo(KestrelServerOptions kestrel, ConnectionDelegate clients, ConnectionDelegate standaloneClients, IEnumerable<ModulePort> ofModules)
     {
         if (settings.Get(SettingTable.HasPlainPort))
         {
@@ -34,6 +38,11 @@ internal sealed class NodePorts(NodeSettings settings, NodeAddresses bound, Node
         if (settings.Get(SettingTable.TlsPort).Number is { } port)
         {
             _tls = Add(kestrel, port, isEncrypted: true, clients);
+        }
+
+        if (settings.Get(SettingTable.StandalonePort).Number is { } standalone)
+        {
+            _standalone = Add(kestrel, standalone, isEncrypted: _tls is not null, standaloneClients);
         }
 
         foreach (ModulePort other in ofModules)

@@ -53,7 +53,7 @@ internal static class StartBanner
         (string Protocol, string Address)[] ways =
         [
             (settings.Get(SettingTable.TlsForHttp) ? "HTTPS" : "HTTP", $"{blueprint.Addresses.HttpEndPoint}"), ("Sentinel", $"{blueprint.Ports.Sentinel}"),
-            ("Unix socket", settings.UnixSocket), ("TLS", $"{ports.Tls}"), ("RESP", $"{ports.Plain}"),
+            ("Unix socket", settings.UnixSocket), ("Standalone port", $"{ports.Standalone}"), ("TLS", $"{ports.Tls}"), ("RESP", $"{ports.Plain}"),
         ];
         foreach ((string protocol, string address) in ways.Where(way => way.Address.Length > 0))
         {

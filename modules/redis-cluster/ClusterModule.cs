@@ -144,9 +144,9 @@ public sealed class ClusterModule(
             row.Name == "BUMPEPOCH" ? [Varying] : []));
     }
 
-    /// <summary>A node that can have no others answers as Redis does without cluster mode.</summary>
+    /// <summary>The standalone port, and a node that can have no others, answer as Redis does without cluster mode.</summary>
     private CommandHandler OnlyInCluster(CommandHandler handler) => (in CommandCall call) =>
-        cluster.IsDistributed ? handler(call) : Disabled;
+        cluster.IsDistributed && call.Session is not IClientSession { IsStandalone: true } ? handler(call) : Disabled;
 
     /// <summary>By this command a client that was not told of a cluster finds out whether there is one. Those that
     /// were told ask for SLOTS or SHARDS, most of them.</summary>

@@ -26,7 +26,7 @@ internal sealed class ConfigCommands(IRuntimeConfig config, IConfigEditor editor
         foreach (string name in found)
         {
             call.Writer.Bulk(name);
-            call.Writer.Bulk(config.Read(name));
+            call.Writer.Bulk(name == "cluster-enabled" && call.Session is IClientSession { IsStandalone: true } ? "no" : config.Read(name));
         }
 
         return Reply.Written;

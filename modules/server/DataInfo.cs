@@ -51,8 +51,7 @@ internal sealed class DataInfo(INodeState state, IKeyspaceStatistics keyspace, I
         {
             if (keys > 0)
             {
-                long timeToLive = expires == 0 ? 0 : keyspace.EstimateTimeToLive(database);
-                text.Add($"db{database}", $"keys={keys},expires={expires},avg_ttl={timeToLive}");
+                new DatabaseCount(database, keys, expires, expires == 0 ? 0 : keyspace.EstimateTimeToLive(database)).Write(text);
             }
         }
     }

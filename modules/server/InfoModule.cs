@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Abstractions.Modules;
@@ -12,17 +14,28 @@ namespace Marekvs.Modules.Server;
 public sealed class InfoModule(
     INodeState state, INodeSettings settings, IRuntimeConfig config, INodePorts ports, INodeTls tls, IClusterTopology cluster,
     INodeStatistics statistics, IClientStatistics clients, IClientDirectory directory, ICommandStatistics commands, IKeyspaceStatistics keyspace,
-    IMemoryBudget budget, ICheckpoints checkpoints, ScriptStatus scripts, MessageHub messages, ILoadedExtensions extensions, TimeProvider time)
+    IMemoryBudget budget, ICheckpoints checkpoints, ScriptStatus scripts, MessageHub messages, ILoadedExtensions extensions, TimeProvider time,
+    ClusterKeyCounts keyCounts, IPeerLookups lookups)
     : IModule
 {
     private readonly ResetCounters _counters = new(statistics, scripts);
 
     public string Name => "server";
 
-    public void Register(IModuleRegistry registry) => registry.AddCommands(
-        "server",
-        Row("INFO", -1, Loading | Stale | Dangerous, new InfoCommand(ModuleInfoSections.Append(CreateSections(), extensions.OfType<IInfoSection>())).Run,
-            "1.0.0", "O(1)", "Returns the node's status and metrics.", "nondeterministic_output", "request_policy:all_shards", "response_policy:special"));
+    public void Register(IModuleRegistry registry)
+    {
+        List<InfoSection> sections = ModuleInfoSections.Append(CreateSections(), extensions.OfType<IInfoSection>());
+        var info = new InfoCommand(sections);
+        var traffic = new ClusterTraffic(cluster, statistics, sections.Single(static section => section.Name == "stats"), lookups, time);
+        var standalone = new StandaloneInfo(state, cluster, keyCounts, traffic, time);
+        Reply run(in CommandCall call) =>
+            call.Session is IClientSession { IsStandalone: true } session ? standalone.Run(call, session, info.Format(call)) : info.Run(call);
+
+        registry.AddCommands(
+            "server",
+            Row("INFO", -1, Loading | Stale | Dangerous, run, "1.0.0", "O(1)", "Returns the node's status and metrics.",
+                "nondeterministic_output", "request_policy:all_shards", "response_policy:special"));
+    }
 
     internal void ResetStatistics()
     {

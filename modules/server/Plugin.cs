@@ -1,4 +1,4 @@
 using Marekvs.Abstractions.Modules;
 using Marekvs.Modules.Server;
 
-[assembly: MarekvsPlugin(typeof(InfoModule), typeof(ServerModule))]
+[assembly: MarekvsPlugin(typeof(InfoModule), typeof(ServerModule), typeof(ClusterKeyCounts))]

@@ -753,6 +753,17 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public (long Keys, long KeysWithDeadline) CountKeys(int database) =>
         _context.Presence.Count(_data, _data.Databases.SpaceOf(database));
 
+    /// <summary>The same for some partitions.</summary>
+    /// <param name="database">Its number.</param>
+    /// <param name="partitions">Partitions that this node holds.</param>
+    public (long Keys, long KeysWithDeadline) CountKeys(int database, IReadOnlyList<ushort> partitions)
+    {
+        int space = _data.Databases.SpaceOf(database);
+        return space != 0 && _data.Databases.CountsOf(space) is null
+            ? default
+            : (partitions.Sum(partition => _data.CountIn(space, partition)), partitions.Sum(partition => _data.CountWithDeadlineIn(space, partition)));
+    }
+
     /// <summary>The spaces of keys that databases stand for, to be changed and given to <see cref="MapDatabases"/>.
     /// </summary>
     public int[] MapOfDatabases => [.. _data.Databases.Spaces];

@@ -54,6 +54,7 @@ app.kubernetes.io/instance: {{ include "marekvs.name" . | quote }}
 - {name: MAREKVS_HTTP_ADDR, value: "*:9121"}
 - {name: MAREKVS_MESH_ADDR, value: "*:7373"}
 - {name: MAREKVS_GOSSIP_ADDR, value: "*:7946"}
+- {name: FALLBACK_MAREKVS_PORT_STANDALONE, value: "6380"}
 {{- if .Values.tlsSecretName }}
 - {name: MAREKVS_PLAIN, value: "false"}
 - {name: MAREKVS_PORT_TLS, value: "6379"}

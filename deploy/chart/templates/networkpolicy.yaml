@@ -26,6 +26,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       ports:
         - {port: 6379}
+        - {port: 6380}
     {{- end }}
     {{- with .Values.networkPolicy.monitors }}
     - from:

@@ -9,6 +9,7 @@ spec:
     {{- include "marekvs.labels" . | nindent 4 }}
   ports:
     - {name: resp, port: 6379}
+    - {name: standalone, port: 6380}
 ---
 apiVersion: v1
 kind: Service
@@ -24,6 +25,7 @@ spec:
     {{- include "marekvs.labels" . | nindent 4 }}
   ports:
     - {name: resp, port: 6379}
+    - {name: standalone, port: 6380}
     - {name: http, port: 9121}
     - {name: mesh, port: 7373}
     - {name: gossip, port: 7946, protocol: UDP}

@@ -104,6 +104,7 @@ spec:
             {{- end }}
           ports:
             - {name: resp, containerPort: 6379}
+            - {name: standalone, containerPort: 6380}
             - {name: http, containerPort: 9121}
             - {name: mesh, containerPort: 7373}
             - {name: gossip, containerPort: 7946, protocol: UDP}

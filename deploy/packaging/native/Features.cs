@@ -32,5 +32,6 @@ using Marekvs.Modules.Tracking;
 [assembly: CompiledIn("features", "sentinel", typeof(SentinelService))]
 [assembly: CompiledIn("features", "server", typeof(InfoModule))]
 [assembly: CompiledIn("features", "server", typeof(ServerModule))]
+[assembly: CompiledIn("features", "server", typeof(ClusterKeyCounts))]
 [assembly: CompiledIn("features", "tracking", typeof(TrackingModule))]
 [assembly: CompiledIn("features", "tracking", typeof(ClientTracking))]

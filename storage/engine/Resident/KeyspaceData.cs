@@ -265,13 +265,16 @@ internal sealed class KeyspaceData
         : space != 0 ? Databases.CountsOf(space)?.Keys[partition] ?? 0
         : Math.Max(0, Partitions.Keys[partition] - Databases.CountNumberedIn(partition));
 
+    /// <summary>Those of them that have a deadline.</summary>
+    public long CountWithDeadlineIn(int space, ushort partition) => space != 0
+        ? Databases.CountsOf(space)?.KeysWithDeadline[partition] ?? 0
+        : Partitions.KeysWithDeadline[partition] - Databases.CountNumberedIn(partition, withDeadline: true);
+
     public Shard ShardOf(ushort partition) => Shards[partition % Shards.Length];
 
     private void Count(int space, ushort partition, Slice slice)
     {
         slice.Keys = CountIn(space, partition);
-        slice.KeysWithDeadline = space != 0
-            ? Databases.CountsOf(space)?.KeysWithDeadline[partition] ?? 0
-            : Partitions.KeysWithDeadline[partition] - Databases.CountNumberedIn(partition, withDeadline: true);
+        slice.KeysWithDeadline = CountWithDeadlineIn(space, partition);
     }
 }

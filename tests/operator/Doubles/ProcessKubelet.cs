@@ -33,6 +33,7 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
         variables["MAREKVS_SEEDS"] = string.Join(',', pods.Concat(variables["MAREKVS_SEEDS"].Split(',').Skip(1)));
         variables["MAREKVS_ADVERTISE"] = "127.0.0.1";
         variables["MAREKVS_PORT_TLS"] = TlsPort(id);
+        variables["MAREKVS_PORT_STANDALONE"] = "auto";
         variables["MAREKVS_PLAIN"] = "true";
 
         Nodes[id] = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = pod.Name(), Environment = variables });

@@ -14,7 +14,7 @@ internal static class ClusterObjects
         new V1Service
         {
             Metadata = Owned(cluster, cluster.Name()),
-            Spec = new() { Selector = Names.Labels(cluster), Ports = [ServicePort(NodePod.Resp)] },
+            Spec = new() { Selector = Names.Labels(cluster), Ports = [ServicePort(NodePod.Resp), ServicePort(NodePod.Standalone)] },
         }.Initialize(),
         new V1Service
         {

@@ -13,9 +13,12 @@ internal static class NodePod
 
     public static V1ContainerPort Resp => new() { Name = "resp", ContainerPort = 6379 };
 
+    public static V1ContainerPort Standalone => new() { Name = "standalone", ContainerPort = 6380 };
+
     public static V1ContainerPort[] Ports =>
     [
         Resp,
+        Standalone,
         new() { Name = Names.HttpPort, ContainerPort = 9121 },
         new() { Name = "mesh", ContainerPort = 7373 },
         new() { Name = "gossip", ContainerPort = 7946, Protocol = "UDP" },

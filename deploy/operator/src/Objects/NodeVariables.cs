@@ -49,7 +49,9 @@ internal static class NodeVariables
             .. spec.Region?.Name is string region ? new[] { Value("MAREKVS_REGION", region) } : [],
             Value(Fallback + "MAREKVS_CLUSTER_ALONE_MS", "35000"),
             Value("MAREKVS_DATA_DIR", "/data"),
-            .. NodePod.Ports.Select(port => Value($"MAREKVS_{port.Name.ToUpperInvariant()}_ADDR", $"*:{port.ContainerPort}")),
+            .. NodePod.Ports.Where(port => port.Name != NodePod.Standalone.Name)
+                .Select(port => Value($"MAREKVS_{port.Name.ToUpperInvariant()}_ADDR", $"*:{port.ContainerPort}")),
+            Value(Fallback + "MAREKVS_PORT_STANDALONE", $"{NodePod.Standalone.ContainerPort}"),
             .. spec.TlsSecretName is null ? [] : Tls(),
         ];
     }
