@@ -52,6 +52,9 @@ public sealed partial class NodeProcess : IDisposable
 
     public IPEndPoint Http { get; private set; } = new(IPAddress.Loopback, 0);
 
+    /// <summary>The address of <c>listen.standalonePort</c>, which the log names before that of <see cref="Resp"/>.</summary>
+    public IPEndPoint Standalone => EndPointIn(StandaloneAddress().Matches(Log)[^1]);
+
     public int ProcessId => _process.Id;
 
     public bool HasExited => _process.HasExited;
@@ -294,6 +297,9 @@ public sealed partial class NodeProcess : IDisposable
 
     [GeneratedRegex(@"RESP on \S+:(?<port>\d+)")]
     private static partial Regex RespAddress();
+
+    [GeneratedRegex(@"Standalone port on \S+:(?<port>\d+)")]
+    private static partial Regex StandaloneAddress();
 
     [GeneratedRegex(@"HTTPS? on \S+:(?<port>\d+)")]
     private static partial Regex HttpAddress();
