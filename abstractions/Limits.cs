@@ -336,6 +336,12 @@ public static class Limits
     /// <summary>Redis replicas of a node, with those who only fetch a snapshot.</summary>
     public const int ReplicasMax = 32;
 
+    /// <summary>Snapshots and change streams that a node of a sharded cluster serves for the exports of all nodes.</summary>
+    public const int ExportStreamsMax = 64;
+
+    /// <summary>The bytes of such a stream in one message.</summary>
+    public const int ExportPartBytes = 256 * 1024;
+
     /// <summary>Entries of a stream that replicas get again because one has to go before them; beyond, they copy all data
     /// anew.</summary>
     public const int RewoundEntriesMax = 1_000;

@@ -50,9 +50,6 @@ public interface IRdbSaver
     /// <summary>The outcome of the saves so far.</summary>
     SaveStatus Status { get; }
 
-    /// <summary>Why this node cannot save now, or null.</summary>
-    string? Refusal { get; }
-
     /// <summary>Starts a save.</summary>
     /// <param name="orLater">Whether to schedule one if a save is running.</param>
     /// <returns>Null if one is running; otherwise a task that yields the reason of a failure, or null.</returns>

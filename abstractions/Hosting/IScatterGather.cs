@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Cluster;
+
 namespace Marekvs.Abstractions.Hosting;
 
 /// <summary>A service that runs a query on one replica of each partition. A node that holds everything answers alone.</summary>
@@ -11,6 +13,15 @@ public interface IScatterGather
     /// <returns>Answers, in no particular order, that together cover each partition exactly once.</returns>
     /// <exception cref="QueryException">Some partition has no answer.</exception>
     Task<IReadOnlyList<byte[]>> QueryAsync(string handler, int database, byte[] request, CancellationToken cancellation);
+
+    /// <summary>Runs a query for database 0 on one node, to continue work that it has begun. No other replica takes over.</summary>
+    /// <param name="node">This node, or in a sharded cluster any node of its region.</param>
+    /// <param name="handler">The <see cref="IQueryHandler.Name"/>.</param>
+    /// <param name="partitions">What the node must hold. Without any, it does not first apply this node's writes.</param>
+    /// <param name="request">Up to <see cref="Limits.QueryRequestBytesMax"/> bytes.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <exception cref="QueryException">The node is lost, lacks a partition or has failed.</exception>
+    Task<byte[]> QueryNodeAsync(ushort node, string handler, PartitionSet partitions, byte[] request, CancellationToken cancellation);
 }
 
 /// <summary>Answers the queries of <see cref="IScatterGather"/> for partitions that this node holds.</summary>

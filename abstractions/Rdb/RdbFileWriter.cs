@@ -9,7 +9,6 @@ namespace Marekvs.Abstractions.Rdb;
 /// later versions go by the type of each value, so every Redis loads the file that knows all that is in it.</remarks>
 public sealed class RdbFileWriter
 {
-    private readonly Stream _file;
     private readonly RdbWriter _writer;
     private ulong _checksum;
     private int _database;
@@ -19,9 +18,32 @@ public sealed class RdbFileWriter
     /// <param name="isForValkey">See <see cref="RdbWriter.IsForValkey"/>.</param>
     public RdbFileWriter(Stream file, bool isForValkey)
     {
-        _file = file;
-        _writer = new RdbWriter { IsStreamed = true, Sink = Take, IsForValkey = isForValkey };
+        _writer = new RdbWriter { IsStreamed = true, Sink = part => Take(part, file), IsForValkey = isForValkey };
         _writer.WriteBytes(isForValkey ? "VALKEY080"u8 : "REDIS0010"u8);
+    }
+
+    private RdbFileWriter(RdbWriter writer) => _writer = writer;
+
+    /// <summary>Writes a fragment: keys without a header or an end, to be inserted into a file with <see cref="AppendFragment"/>.</summary>
+    /// <param name="sink">Receives it part by part.</param>
+    /// <param name="isForValkey">See <see cref="RdbWriter.IsForValkey"/>.</param>
+    /// <param name="writeKeys">Writes the keys.</param>
+    public static void WriteFragment(Action<ReadOnlySpan<byte>> sink, bool isForValkey, Action<RdbFileWriter> writeKeys)
+    {
+        ArgumentNullException.ThrowIfNull(writeKeys);
+        var fragment = new RdbFileWriter(new RdbWriter { IsStreamed = true, Sink = sink, IsForValkey = isForValkey });
+        fragment.Select(0);
+        writeKeys(fragment);
+        fragment.Select(0);
+        fragment._writer.Drain();
+    }
+
+    /// <summary>Inserts the next bytes of a fragment. Nothing else may be written until it is complete, and no key before it.</summary>
+    /// <param name="part">The bytes.</param>
+    public void AppendFragment(ReadOnlySpan<byte> part)
+    {
+        _writer.Drain();
+        _writer.Sink!(part);
     }
 
     /// <summary>Tells something of the file.</summary>
@@ -99,9 +121,9 @@ public sealed class RdbFileWriter
         _writer.WriteLength((ulong)database);
     }
 
-    private void Take(ReadOnlySpan<byte> part)
+    private void Take(ReadOnlySpan<byte> part, Stream file)
     {
         _checksum = Crc64.Append(_checksum, part);
-        _file.Write(part);
+        file.Write(part);
     }
 }

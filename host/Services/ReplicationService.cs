@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Services;
@@ -16,7 +17,7 @@ internal sealed class ReplicationService(NodeKeyspace data, NodeCluster cluster,
     /// <summary>Set right after recovery, which is earlier than the keyspace counts as open.</summary>
     public Keyspace? Recovered { get; set; }
 
-    public bool HasAllData => data.Keyspace.Export.HasAllData;
+    public bool Holds(PartitionSet partitions) => data.Keyspace.Export.Holds(partitions);
 
     public void SetMaster(bool hasMaster, bool isReadOnly)
     {
@@ -49,8 +50,10 @@ internal sealed class ReplicationService(NodeKeyspace data, NodeCluster cluster,
 
     public IReplicationBacklog CreateBacklog(long offset, byte[] placeholder) => new ReplicationBacklog(offset, placeholder, ReadBounds);
 
-    public IDataSnapshot? TakeSnapshot(Func<IReplicationBacklog>? atMoment, CancellationToken cancellation) =>
-        data.Keyspace.Export.TakeSnapshot(atMoment is null ? null : () => (ReplicationBacklog)atMoment(), cancellation);
+    public IReplicationBacklog CreateQueue(byte[] placeholder) => new ReplicationBacklog(0, placeholder, () => (0, ReadBounds().Lag));
+
+    public IDataSnapshot? TakeSnapshot(PartitionSet partitions, Func<IReplicationBacklog>? atMoment, CancellationToken cancellation) =>
+        data.Keyspace.Export.TakeSnapshot(partitions, atMoment is null ? null : () => (ReplicationBacklog)atMoment(), cancellation);
 
     private (long Kept, long Lag) ReadBounds() =>
         (clients.Settings.BacklogBytes, clients.Settings.OutputLimits.Replica.HardBytes is > 0 and long hard ? hard : long.MaxValue);

@@ -24,18 +24,19 @@ public sealed class ReplicationNode : IRedisReplication, INodePhases, IInfoField
         INodeSettings settings, IRuntimeConfig config, INodeState state, IClusterTopology cluster, INodeTls tls, ICommandCatalog commands,
         IKeyspaceCalls keyspace, IBackgroundTasks jobs, IClientDirectory clients, IReplicaConnections connections, IReplicaMode mode,
         IReplicatedWrites writes, IDataExport export, IRedisDataFiles files, ISharedMaps maps, MessageHub messages, ScriptStatus scripts,
-        RdbModuleCatalog rdbModules, TimeProvider time, ILoggerFactory logs)
+        RdbModuleCatalog rdbModules, IScatterGather queries, TimeProvider time, ILoggerFactory logs)
     {
         (Settings, Config, State, Cluster, Tls, Commands, Keyspace, Jobs) = (settings, config, state, cluster, tls, commands, keyspace, jobs);
         (Clients, Connections, Mode, Writes, Export, RdbModules, Time) = (clients, connections, mode, writes, export, rdbModules, time);
         (_files, _logger) = (files, logs.CreateLogger("Marekvs"));
         ILogger replicas = logs.CreateLogger("replicas");
-        var rdb = new RdbExport(DataDirectory, scripts, jobs, time, replicas) { Modules = rdbModules };
+        Rdb = new RdbExport(DataDirectory, scripts, jobs, time, replicas) { Modules = rdbModules };
         var history = new ReplicationHistory(state.RunId, export) { ReadName = () => ReplicationHistory.NameOf(cluster.View.Self) };
         scripts.Propagate = history.Append;
         Replica = new ReplicaRole(config);
-        Replicas = new ReplicaRegistry(history, new MessageFeed(messages, history), rdb, connections, config, Replica, time, replicas);
-        Saver = settings.Read<string?>("node.rdb") is { } file ? new RdbSaves(file, export, rdb, time, logs.CreateLogger("backup")) : null;
+        var database = new DatabaseExport(export, history, queries, time);
+        Replicas = new ReplicaRegistry(history, new MessageFeed(messages, history), database, Rdb, connections, config, Replica, time, replicas);
+        Saver = settings.Read<string?>("node.rdb") is { } file ? new RdbSaves(file, database, Rdb, time, logs.CreateLogger("backup")) : null;
         Following = new FollowControl(this, maps, logs.CreateLogger("replica"));
     }
 
@@ -82,6 +83,8 @@ public sealed class ReplicationNode : IRedisReplication, INodePhases, IInfoField
     internal IReplicatedWrites Writes { get; }
 
     internal IDataExport Export { get; }
+
+    internal RdbExport Rdb { get; }
 
     internal RdbModuleCatalog RdbModules { get; }
 

@@ -57,11 +57,6 @@ internal sealed class SaveCommands(ICheckpoints checkpoints, IRedisReplication r
             return Reply.SyntaxError;
         }
 
-        if (Saver?.Refusal is { } refusal)
-        {
-            return Reply.Error($"ERR {refusal}");
-        }
-
         if (Saver is { } saves ? saves.TryBegin(orLater: call.Args.Count == 2) is null : !Begin())
         {
             return call.Args.Count == 2

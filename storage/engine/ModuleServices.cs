@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Storage.Engine.Extensions;
 
@@ -48,6 +49,10 @@ public sealed class ModuleServices : IMemoryReservations, IDerivedStorage, IScat
     /// <inheritdoc/>
     public Task<IReadOnlyList<byte[]>> QueryAsync(string handler, int database, byte[] request, CancellationToken cancellation) =>
         Running.Queries.QueryAsync(handler, database, request, cancellation);
+
+    /// <inheritdoc/>
+    public Task<byte[]> QueryNodeAsync(ushort node, string handler, PartitionSet partitions, byte[] request, CancellationToken cancellation) =>
+        Running.Queries.QueryNodeAsync(node, handler, partitions, request, cancellation);
 
     internal void Attach(ModuleRuntime runtime) => _runtime = runtime;
 

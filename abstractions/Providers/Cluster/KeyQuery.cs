@@ -34,6 +34,9 @@ public sealed class ModuleQuery(string handler, byte[] request, CancellationToke
 
     /// <summary>Ends it at the node that asks.</summary>
     public CancellationToken Cancellation => cancellation;
+
+    /// <summary>The only node that may answer, or null for any replicas.</summary>
+    public ushort? Node { get; init; }
 }
 
 /// <summary>The answer to a <see cref="KeyQuery"/>.</summary>

@@ -69,8 +69,10 @@ internal sealed class Surveyor(
         while (table.TryTakeSurvey(out (KeyQuery Query, Action<KeyListing?> Done) wanted))
         {
             Begun++;
-            var survey = new Survey(
-                [(Self, replica.Copies.End), .. table.Forwarded.All.Where(write => peers.View?.IsInOtherRegion(write.Node) != true)], wanted.Done);
+            IReadOnlyList<(ushort Node, long Position)> writes = wanted.Query.Partitions.Count == 0
+                ? []
+                : [(Self, replica.Copies.End), .. table.Forwarded.All.Where(write => peers.View?.IsInOtherRegion(write.Node) != true)];
+            var survey = new Survey(writes, wanted.Done);
             _shares.Add(new Share(survey, wanted.Query) { ProgressAt = now });
         }
 
@@ -90,6 +92,10 @@ internal sealed class Surveyor(
         {
             Fail(share.Survey, result: null);
         }
+        else if (share.Query.Module?.Node is ushort node)
+        {
+            AskOnly(node, share, now);
+        }
         else if (share.Holder is not ushort holder ||
             (now - Math.Max(share.ProgressAt, share.GivenAt) >= options.PatienceMilliseconds && share.Survey.Doubted.Add(holder)))
         {
@@ -98,6 +104,23 @@ internal sealed class Surveyor(
         else
         {
             Ask(share, now);
+        }
+    }
+
+    /// <summary>A query for one node fails once that node has refused it or is lost.</summary>
+    private void AskOnly(ushort node, Share share, long now)
+    {
+        if (share.Holder is not null)
+        {
+            Ask(share, now);
+        }
+        else if (share.Id == 0 && (node == Self || _peers.GetValueOrDefault(node) >= MessageVersions.Of(MessageKind.ModuleSurvey)))
+        {
+            Give(share, node, now);
+        }
+        else
+        {
+            Fail(share.Survey, KeyListing.Failed($"CLUSTERDOWN node {node} is disconnected or has given up partitions"));
         }
     }
 

@@ -10,6 +10,7 @@ using Marekvs.Modules.RedisReplication;
 using Marekvs.Modules.RedisReplication.Following;
 using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Modules.RedisReplication.Replicas;
+using Marekvs.Modules.RedisReplication.Sharding;
 using Marekvs.Modules.Sentinel;
 using Marekvs.Modules.Server;
 using Marekvs.Modules.Tracking;
@@ -29,6 +30,7 @@ using Marekvs.Modules.Tracking;
 [assembly: CompiledIn("features", "redis-replication", typeof(FollowingModule))]
 [assembly: CompiledIn("features", "redis-replication", typeof(MasterModule))]
 [assembly: CompiledIn("features", "redis-replication", typeof(ImportCommands))]
+[assembly: CompiledIn("features", "redis-replication", typeof(ShareServer))]
 [assembly: CompiledIn("features", "sentinel", typeof(SentinelService))]
 [assembly: CompiledIn("features", "server", typeof(InfoModule))]
 [assembly: CompiledIn("features", "server", typeof(ServerModule))]

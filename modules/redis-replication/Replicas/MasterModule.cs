@@ -68,8 +68,7 @@ public sealed class MasterModule(ReplicationNode server) : IModule
         ReplicaWishes wishes = ReplicaWishes.Of(session);
         return session.IsReplica ? Reply.None
             : wishes is { WantsKeys: false, WantsChanges: true } ? Reply.Error("ERR rdb-filter-only needs rdb-only"u8)
-            : wishes.WantsKeys && !server.Export.HasAllData ? Reply.Error($"{later} {RdbExport.HasPartOnly}")
-            : server.Replicas.TryAdd(session, server.Export, known) ? Reply.None
+            : server.Replicas.TryAdd(session, known) ? Reply.None
             : Reply.Error($"{later} a node serves at most {Limits.ReplicasMax} replicas");
     }
 

@@ -16,10 +16,6 @@ namespace Marekvs.Modules.RedisReplication.Replicas;
 /// <param name="logger">Told of keys that no Redis could hold.</param>
 internal sealed class RdbExport(string directory, ScriptStatus scripts, IBackgroundTasks jobs, TimeProvider time, ILogger logger)
 {
-    public const string HasPartOnly =
-        "this node keeps only a part of the data, and hands out all or nothing: add a node with MAREKVS_PARTIAL=false " +
-        "and an empty directory, and ask that one";
-
     public required RdbModuleCatalog Modules { private get; init; }
 
     public KnownRdbFiles KnownFiles => new(directory);
@@ -56,11 +52,23 @@ internal sealed class RdbExport(string directory, ScriptStatus scripts, IBackgro
 
         keys?.WriteTo(file, OpenScratch, cancellation);
         file.End();
+        ReportLeftOut(keys);
+    }
+
+    /// <summary>Writes keys for a file that another node assembles.</summary>
+    public void WriteFragment(Action<ReadOnlySpan<byte>> sink, IDataSnapshot keys, bool isForValkey, CancellationToken cancellation)
+    {
+        RdbFileWriter.WriteFragment(sink, isForValkey, fragment => keys.WriteTo(fragment, OpenScratch, cancellation));
+        ReportLeftOut(keys);
+    }
+
+    public FileStream OpenScratch() => SpoolFile.Create(directory);
+
+    private void ReportLeftOut(IDataSnapshot? keys)
+    {
         foreach ((string type, long count) in keys?.LeftOut.ToArray() ?? [])
         {
             logger.LogWarning("{Count} keys of type {Type} are left out of the snapshot: RDB has no encoding for them", count, type);
         }
     }
-
-    public FileStream OpenScratch() => SpoolFile.Create(directory);
 }

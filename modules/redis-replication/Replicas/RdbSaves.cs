@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Modules.RedisReplication.Replicas;
 
 /// <summary>Writes the RDB file of SAVE and BGSAVE, one at a time. The file before stays until the new one is whole.</summary>
-internal sealed class RdbSaves(string path, IDataExport data, RdbExport export, TimeProvider time, ILogger logger) : IRdbSaver
+internal sealed class RdbSaves(string path, DatabaseExport data, RdbExport export, TimeProvider time, ILogger logger) : IRdbSaver
 {
     private readonly Lock _lock = new();
     private CancellationTokenSource? _running;
@@ -15,8 +15,6 @@ internal sealed class RdbSaves(string path, IDataExport data, RdbExport export, 
     private volatile SaveStatus _status = new(IsRunning: false, time.GetUtcNow().ToUnixTimeSeconds(), Seconds: -1, 0, 0);
 
     public SaveStatus Status => _status;
-
-    public string? Refusal => data.HasAllData ? null : RdbExport.HasPartOnly;
 
     /// <summary>Begins to save.</summary>
     /// <param name="orLater">Whether another save is to follow one that runs.</param>
@@ -83,8 +81,7 @@ internal sealed class RdbSaves(string path, IDataExport data, RdbExport export, 
 
     private void Save(CancellationToken cancellation)
     {
-        using IDataSnapshot keys =
-            data.TakeSnapshot(atMoment: null, cancellation) ?? throw new NotSupportedException(RdbExport.HasPartOnly);
+        using IDataSnapshot keys = data.TakeSnapshot(isForValkey: false, atMoment: null, cancellation);
         FileReplacement.Write(
             path,
             file =>

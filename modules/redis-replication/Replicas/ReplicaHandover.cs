@@ -38,7 +38,9 @@ internal sealed class ReplicaHandover(ReplicationNode server, ILogger logger)
     /// <returns>Those for which there was no time.</returns>
     private async Task<List<ReplicaLink>> CatchUpAsync()
     {
-        long offset = server.Replicas.History.Offset;
+        Task<long> reading = server.Replicas.ReadOffsetAsync();
+        await WaitWhileAsync(() => !reading.IsCompleted);
+        long offset = reading.IsCompleted ? await reading : long.MaxValue;
         List<ReplicaLink> findLagging() => [.. server.Replicas.Links.Where(link => link.IsShortOf(offset))];
         server.Replicas.AskAbout(offset);
         await WaitWhileAsync(() => findLagging().Count > 0);

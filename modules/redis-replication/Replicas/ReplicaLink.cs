@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Services;
 using Microsoft.Extensions.Logging;
@@ -64,7 +65,7 @@ internal sealed class ReplicaLink(
     /// <summary>Serves it; does not fail.</summary>
     /// <param name="data">The data.</param>
     /// <param name="resumed">Where it goes on; null when it needs a snapshot.</param>
-    public async Task RunAsync(IDataExport data, IBacklogCursor? resumed)
+    public async Task RunAsync(DatabaseExport data, IBacklogCursor? resumed)
     {
         _cursor = resumed;
         using var ended = new CancellationTokenSource();
@@ -100,7 +101,9 @@ internal sealed class ReplicaLink(
             logger.LogError("Cannot send a snapshot to replica {Address}: {Reason}", Session.RemoteAddress, e.Message);
             if (_state == ReplicaState.Waiting)
             {
-                Enter(ReplicaState.Copying, output, $"-ERR there is no snapshot: {e.Message}");
+                // After this code a Redis waits a second before it tries again.
+                string code = isPsync && e is QueryException ? "NOMASTERLINK" : "ERR";
+                Enter(ReplicaState.Copying, output, $"-{code} there is no snapshot: {e.Message}");
                 await output.WhenTakenAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -159,16 +162,14 @@ internal sealed class ReplicaLink(
         }
     }
 
-    private void SendSnapshot(IDataExport data, ReplicaOutput output, CancellationToken cancellation)
+    private void SendSnapshot(DatabaseExport data, ReplicaOutput output, CancellationToken cancellation)
     {
         // A replica that takes nothing must not hold up a node that stops.
         using CancellationTokenRegistration stop = cancellation.Register(connection.Kill);
 
         // Without the changes a snapshot belongs to no history.
         string id = ReplicationHistory.NewId();
-        using IDataSnapshot? keys = Wishes.WantsKeys
-            ? data.TakeSnapshot(Wishes.WantsChanges ? Follow : null, cancellation) ?? throw new NotSupportedException(RdbExport.HasPartOnly)
-            : null;
+        using IDataSnapshot? keys = Wishes.WantsKeys ? data.TakeSnapshot(Wishes.IsValkey, Wishes.WantsChanges ? Follow : null, cancellation) : null;
         if (isPsync)
         {
             output.WriteLine($"+FULLRESYNC {id} {_cursor?.Offset ?? 0}");

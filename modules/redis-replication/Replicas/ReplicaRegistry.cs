@@ -11,8 +11,8 @@ namespace Marekvs.Modules.RedisReplication.Replicas;
 /// <summary>The Redis replicas of this node. Changes are recorded from the first one on, until the last has been gone for
 /// <c>repl-backlog-ttl</c>.</summary>
 internal sealed class ReplicaRegistry(
-    ReplicationHistory history, MessageFeed messages, RdbExport export, IReplicaConnections connections, IRuntimeConfig config, ReplicaRole role,
-    TimeProvider time, ILogger logger) : IReplicaAcknowledgements, IDisposable
+    ReplicationHistory history, MessageFeed messages, DatabaseExport data, RdbExport export, IReplicaConnections connections, IRuntimeConfig config,
+    ReplicaRole role, TimeProvider time, ILogger logger) : IReplicaAcknowledgements, IDisposable
 {
     private static readonly TimeSpan TendInterval = TimeSpan.FromSeconds(1);
 
@@ -33,10 +33,9 @@ internal sealed class ReplicaRegistry(
 
     /// <summary>Makes a replica of a connection.</summary>
     /// <param name="session">The connection.</param>
-    /// <param name="data">The data.</param>
     /// <param name="known">The history that PSYNC names and the offset up to which it has it; null for SYNC.</param>
     /// <returns>False when there are too many.</returns>
-    public bool TryAdd(IClientSession session, IDataExport data, (string Id, long Offset)? known)
+    public bool TryAdd(IClientSession session, (string Id, long Offset)? known)
     {
         lock (_lock)
         {
@@ -53,8 +52,8 @@ internal sealed class ReplicaRegistry(
                 : Syncs with { Partial = Syncs.Partial + 1 };
             _links = _links.Add(link);
             SwitchMessages();
-            _timer ??= time.CreateTimer(_ => Tend(data), null, TendInterval, TendInterval);
-            _ = ServeAsync(link, data, resumed);
+            _timer ??= time.CreateTimer(_ => Tend(), null, TendInterval, TendInterval);
+            _ = ServeAsync(link, resumed);
             return true;
         }
     }
@@ -69,7 +68,7 @@ internal sealed class ReplicaRegistry(
 
         bool isFirst = replica.Acknowledged < 0;
         replica.Acknowledge(offset);
-        Interlocked.Exchange(ref _acknowledged, null)?.SetResult();
+        WakeWaiters();
 
         // Who began to wait while there was no backlog does not listen for acknowledgements yet.
         if (isFirst)
@@ -96,17 +95,31 @@ internal sealed class ReplicaRegistry(
         if (session.State.GetValueOrDefault(typeof(Written)) is not Written written || written.Positions != positions ||
             (isNew && written.Appended != history.Appended))
         {
-            session.State = session.State.SetItem(typeof(Written), written = new Written(positions, history.Appended, history.Offset));
+            session.State = session.State.SetItem(typeof(Written), written = new Written(positions, history.Appended, ReadOffsetAsync()));
         }
 
+        if (!written.Offset.IsCompleted)
+        {
+            written.Offset.GetAwaiter().UnsafeOnCompleted(WakeWaiters);
+            return 0;
+        }
+
+        long offset = written.Offset.GetAwaiter().GetResult();
         IReadOnlyList<ReplicaLink> links = Links;
-        int having = links.Count(link => link.Has(written.Offset));
+        int having = links.Count(link => link.Has(offset));
         if (having < links.Count)
         {
-            AskAbout(written.Offset);
+            AskAbout(offset);
         }
 
         return having;
+    }
+
+    /// <summary>An offset that lies behind all writes made through this node so far. It does not fail.</summary>
+    public async Task<long> ReadOffsetAsync()
+    {
+        await data.CatchUpAsync();
+        return history.Offset;
     }
 
     /// <summary>Lets replicas say how far they are once they have reached an offset.</summary>
@@ -124,9 +137,15 @@ internal sealed class ReplicaRegistry(
 
     public void ResetStatistics() => Syncs = default;
 
-    public void Dispose() => _timer?.Dispose();
+    public void Dispose()
+    {
+        _timer?.Dispose();
+        data.Dispose();
+    }
 
-    private async Task ServeAsync(ReplicaLink link, IDataExport data, IBacklogCursor? resumed)
+    private void WakeWaiters() => Interlocked.Exchange(ref _acknowledged, null)?.SetResult();
+
+    private async Task ServeAsync(ReplicaLink link, IBacklogCursor? resumed)
     {
         await link.RunAsync(data, resumed);
         lock (_lock)
@@ -135,16 +154,13 @@ internal sealed class ReplicaRegistry(
         }
     }
 
-    private void Tend(IDataExport data)
+    private void Tend()
     {
         lock (_lock)
         {
             (_secondsAlone, _secondsSincePing) = _links.IsEmpty ? (_secondsAlone + 1, 0L) : (0L, _secondsSincePing + 1);
-            if (!data.HasAllData)
-            {
-                history.Backlog?.Close(RdbExport.HasPartOnly);
-            }
-            else if (config.ReadNumber("repl-backlog-ttl") is > 0 and long seconds && _secondsAlone > seconds)
+            data.CloseBacklogIfIncomplete();
+            if (config.ReadNumber("repl-backlog-ttl") is > 0 and long seconds && _secondsAlone > seconds)
             {
                 history.Backlog?.Close("no replica has reconnected");
             }
@@ -163,5 +179,5 @@ internal sealed class ReplicaRegistry(
 
     /// <summary>An offset of the history that lies behind positions of journals, which are summed up, and behind so many
     /// messages and changes of functions.</summary>
-    private sealed record Written(long Positions, long Appended, long Offset);
+    private sealed record Written(long Positions, long Appended, Task<long> Offset);
 }

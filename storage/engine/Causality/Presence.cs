@@ -49,6 +49,9 @@ internal sealed class Presence(
     /// <summary>Whether every partition is here, as it may be in a small cluster of nodes that keep what they own.</summary>
     public bool HasAll => !IsPartial || held.All.IsAll;
 
+    /// <summary>Whether all of some partitions are here.</summary>
+    public bool AreHere(PartitionSet partitions) => !IsPartial || partitions.IsWithin(held.All);
+
     /// <summary>Brings copies of keys here.</summary>
     /// <param name="keys">The keys.</param>
     /// <param name="options">What the call requires of them.</param>

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Records;
@@ -6,8 +7,8 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Export;
 
-/// <summary>Makes one command, or one transaction, of a change: its flush, then key after key, each in its database.</summary>
-internal sealed class ChangeCommands(KeyspaceData data, KeyCommands keys)
+/// <summary>Makes one command, or one transaction, of a change: its flush, then each key of the partitions, in its database.</summary>
+internal sealed class ChangeCommands(KeyspaceData data, PartitionSet partitions, KeyCommands keys)
 {
     private readonly RecordWriter _bytes = new() { Room = data.Room };
     private readonly ReplicaCommands _flush = new();
@@ -47,18 +48,18 @@ internal sealed class ChangeCommands(KeyspaceData data, KeyCommands keys)
     {
         if (effects.Swaps is [var (source, destination, _)])
         {
-            // A replica may lack a key that has expired, or whose type cannot be sent.
-            bool isThere = destination.Deadline > passed && data.Types.TypeOf(destination) is not (null or { Rdb: null, Propagate: null });
-            ReplicaCommands rename = new ReplicaCommands().Begin(isThere ? "RENAME" : "DEL");
-            Add(
-                rename.Add(StoredName.ForClients(source.Name)).Add(StoredName.ForClients(destination.Name)),
-                data.Databases.NumberOf(StoredName.SpaceOf(source.Name)));
+            AddRename(source, destination, passed);
             return;
         }
 
         ILookup<KeyEntry, int>? steps = effects.Touched.Count > 1 || flushes is { HasAny: true } ? StepsByKey(effects) : null;
         foreach (KeyEntry entry in effects.Touched)
         {
+            if (!partitions.Contains(entry.Partition))
+            {
+                continue;
+            }
+
             int space = StoredName.SpaceOf(entry.Name);
             if (flushes?.HasEmptied(space) == true)
             {
@@ -70,6 +71,24 @@ internal sealed class ChangeCommands(KeyspaceData data, KeyCommands keys)
             }
 
             Add(keys.Write(entry, _difference, passed), data.Databases.NumberOf(space));
+        }
+    }
+
+    private void AddRename(KeyEntry source, KeyEntry destination, long passed)
+    {
+        if (partitions.Contains(source.Partition) != partitions.Contains(destination.Partition))
+        {
+            throw new NotSupportedException("a large key was renamed to a partition that another node exports");
+        }
+
+        if (partitions.Contains(source.Partition))
+        {
+            // A replica may lack a key that has expired, or whose type cannot be sent.
+            bool isThere = destination.Deadline > passed && data.Types.TypeOf(destination) is not (null or { Rdb: null, Propagate: null });
+            ReplicaCommands rename = new ReplicaCommands().Begin(isThere ? "RENAME" : "DEL");
+            Add(
+                rename.Add(StoredName.ForClients(source.Name)).Add(StoredName.ForClients(destination.Name)),
+                data.Databases.NumberOf(StoredName.SpaceOf(source.Name)));
         }
     }
 

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
@@ -6,7 +7,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Export;
 
 /// <summary>
-/// Brings every change into the backlog while its shards are still entered, so each key's changes lie there in their order.
+/// Brings every change into the backlogs while its shards are still entered, so each key's changes lie there in their order.
 /// A change has happened by then: where it cannot be told, the backlog ends and replicas copy all data anew.
 /// </summary>
 /// <param name="data">The data.</param>
@@ -17,25 +18,26 @@ namespace Marekvs.Storage.Engine.Export;
 internal sealed class ChangeFeed(
     KeyspaceData data, CausalContext context, ChangeCommit changes, ColdReader reader, Func<EngineCall> newCall)
 {
-    private ReplicationBacklog? _backlog;
+    private const string Flushed = "a database was flushed";
 
-    /// <summary>One for each shard, used by who has entered it.</summary>
-    private ChangeCommands[] _commands = [];
+    /// <summary>Replaced only while all shards are entered.</summary>
+    private Target[] _targets = [];
 
     /// <summary>Keys with deadlines up to here were left out of a snapshot, whatever the clock says by now.</summary>
     private long _withheldThrough;
 
     /// <summary>A snapshot is taken; all shards are entered.</summary>
     /// <param name="backlog">Gets what changes after it.</param>
+    /// <param name="partitions">Those of the snapshot.</param>
     /// <param name="passed">See <see cref="KeyspaceSnapshot.Passed"/>.</param>
-    public void Begin(ReplicationBacklog backlog, long passed)
+    public void Begin(ReplicationBacklog backlog, PartitionSet partitions, long passed)
     {
         _withheldThrough = Math.Max(_withheldThrough, passed);
-        if (backlog != _backlog)
+        if (!Array.Exists(_targets, target => target.Backlog == backlog))
         {
-            _backlog = backlog;
-            _commands = Array.ConvertAll(data.Shards, _ => new ChangeCommands(
-                data, new KeyCommands(data.Types, reader, newCall(), new ReplicaCommands(backlog.Placeholder))));
+            ChangeCommands[] commands = Array.ConvertAll(data.Shards, _ => new ChangeCommands(
+                data, partitions, new KeyCommands(data.Types, reader, newCall(), new ReplicaCommands(backlog.Placeholder))));
+            _targets = [.. _targets.Where(static target => target.Backlog.Ending is null), new Target(backlog, partitions, commands)];
             (changes.Propagate, changes.PropagateFlush) = (Tell, AppendFlush);
         }
     }
@@ -43,14 +45,25 @@ internal sealed class ChangeFeed(
     /// <summary>Databases stand for other spaces of keys; all shards are entered.</summary>
     public void TellSwaps(int[] before, int[] after)
     {
+        foreach (Target target in _targets)
+        {
+            if (target.AcceptsWholeDatabases("databases were swapped"))
+            {
+                AppendSwaps(target.Backlog, before, after);
+            }
+        }
+    }
+
+    private static void AppendSwaps(ReplicationBacklog backlog, int[] before, int[] after)
+    {
         var swaps = new ReplicaCommands();
         int[] spaces = [.. before];
-        for (int database = 0; database < spaces.Length && _backlog is { Ending: null }; database++)
+        for (int database = 0; database < spaces.Length && backlog.Ending is null; database++)
         {
             int other = Array.IndexOf(spaces, after[database], database);
             if (other < 0)
             {
-                _backlog.End("a database was swapped with one that this node does not show");
+                backlog.End("a database was swapped with one that this node does not show");
             }
             else if (other != database)
             {
@@ -59,14 +72,17 @@ internal sealed class ChangeFeed(
             }
         }
 
-        _backlog?.Append(swaps.End(), databases: null, isTransaction: swaps.Count > 1);
+        backlog.Append(swaps.End(), databases: null, isTransaction: swaps.Count > 1);
     }
 
     private void AppendFlush(int space)
     {
-        if (_backlog is { Ending: null } && data.Databases.NumberOf(space) is >= 0 and int database)
+        foreach (Target target in _targets)
         {
-            _backlog.Append(new ReplicaCommands().Begin("FLUSHDB").End(), (database, database), isTransaction: false);
+            if (data.Databases.NumberOf(space) is >= 0 and int database && target.AcceptsWholeDatabases(Flushed))
+            {
+                target.Backlog.Append(new ReplicaCommands().Begin("FLUSHDB").End(), (database, database), isTransaction: false);
+            }
         }
     }
 
@@ -77,29 +93,59 @@ internal sealed class ChangeFeed(
             return;
         }
 
-        ReplicationBacklog backlog = _backlog!;
-        if (!context.Presence.HasAll)
+        bool isAnyOpen = false;
+        foreach (Target target in _targets)
         {
-            backlog.End("this node has switched to sharding");
+            if (target.Backlog.Ending is null)
+            {
+                Append(target, effects, call);
+                isAnyOpen = true;
+            }
         }
 
-        if (backlog.Ending is not null)
+        if (!isAnyOpen)
         {
             changes.Propagate = null;
-            return;
         }
+    }
 
+    private void Append(Target target, CallEffects effects, EngineCall? call)
+    {
         try
         {
-            long passed = context.Times.Read().Passed;
-            ChangeCommands commands = _commands[effects.Touched.Count == 0 ? 0 : data.ShardOf(effects.Touched[0].Partition).Index];
-            commands.Append(effects, call, Math.Max(passed, _withheldThrough), backlog);
+            if (!context.Presence.AreHere(target.Partitions))
+            {
+                target.Backlog.End("partitions have moved to other nodes");
+            }
+            else if (call is not { Flushes.HasAny: true } || target.AcceptsWholeDatabases(Flushed))
+            {
+                long passed = context.Times.Read().Passed;
+                ChangeCommands commands = target.Commands[effects.Touched.Count == 0 ? 0 : data.ShardOf(effects.Touched[0].Partition).Index];
+                commands.Append(effects, call, Math.Max(passed, _withheldThrough), target.Backlog);
+            }
         }
 #pragma warning disable CA1031 // Modules are foreign code, and the change must be concluded whatever they throw.
         catch (Exception e)
         {
-            backlog.End($"a change cannot be replicated: {e.Message}");
+            target.Backlog.End($"a change cannot be replicated: {e.Message}");
         }
 #pragma warning restore CA1031
+    }
+
+    /// <param name="Backlog">Gets the commands.</param>
+    /// <param name="Partitions">Whose changes it gets.</param>
+    /// <param name="Commands">One for each shard, used by who has entered it.</param>
+    private sealed record Target(ReplicationBacklog Backlog, PartitionSet Partitions, ChangeCommands[] Commands)
+    {
+        /// <summary>Ends a backlog of only some partitions, where a command on a whole database would also hit the keys of other nodes' streams.</summary>
+        public bool AcceptsWholeDatabases(string reason)
+        {
+            if (!Partitions.IsAll)
+            {
+                Backlog.End(reason);
+            }
+
+            return Backlog.Ending is null;
+        }
     }
 }

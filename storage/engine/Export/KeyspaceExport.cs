@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
@@ -24,29 +25,37 @@ public sealed class KeyspaceExport
         TimeProvider time, CommitGate commits) =>
         (_data, _context, _store, _rounds, _locks, Feed, _time, _commits) = (data, context, store, rounds, locks, feed, time, commits);
 
-    /// <summary>Whether this node keeps every partition; nothing is handed out otherwise.</summary>
-    public bool HasAllData => _context.Presence.HasAll;
-
     internal ChangeFeed Feed { get; }
 
+    /// <summary>Whether this node has complete replicas of some partitions.</summary>
+    /// <param name="partitions">The partitions.</param>
+    public bool Holds(PartitionSet partitions) => _context.Presence.AreHere(partitions);
+
+    /// <summary>Takes a snapshot of all partitions.</summary>
+    /// <param name="atMoment">See the overload.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public KeyspaceSnapshot? TakeSnapshot(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation) =>
+        TakeSnapshot(PartitionSet.All, atMoment, cancellation);
+
     /// <summary>Takes a snapshot; it waits for the disk.</summary>
+    /// <param name="partitions">What the snapshot and the backlog cover.</param>
     /// <param name="atMoment">Called at its moment, while nothing changes. It may name the backlog that gets all changes
     /// from then on, until it ends.</param>
     /// <param name="cancellation">Gives up.</param>
-    /// <returns>Null when this node keeps only a part of the data. To be disposed before the keyspace is.</returns>
+    /// <returns>Null when this node does not hold the partitions. To be disposed before the keyspace is.</returns>
     /// <exception cref="StorageException">The store failed.</exception>
     /// <exception cref="IOException">The journal did.</exception>
-    public KeyspaceSnapshot? TakeSnapshot(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
+    public KeyspaceSnapshot? TakeSnapshot(PartitionSet partitions, Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
     {
         KeyspaceSnapshot? snapshot = null;
-        _commits.Between(() => snapshot = Take(atMoment, cancellation), cancellation);
+        _commits.Between(() => snapshot = Take(partitions, atMoment, cancellation), cancellation);
         return snapshot;
     }
 
-    private KeyspaceSnapshot? Take(Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
+    private KeyspaceSnapshot? Take(PartitionSet partitions, Func<ReplicationBacklog>? atMoment, CancellationToken cancellation)
     {
         KeyspaceSnapshot? snapshot = null;
-        while (snapshot is null && HasAllData)
+        while (snapshot is null && Holds(partitions))
         {
             // The store has flushed keys and trimmed elements until they are swept.
             _data.Unswept.Sweeper.SweepAllAsync().WaitAsync(cancellation).GetAwaiter().GetResult();
@@ -62,10 +71,12 @@ public sealed class KeyspaceExport
             try
             {
                 takeChanges();
-                snapshot = HasAllData && _data.RangeSweeps.IsEmpty && _data.Unswept.IsEmpty ? new KeyspaceSnapshot(_data, _context, _time) : null;
+                snapshot = Holds(partitions) && _data.RangeSweeps.IsEmpty && _data.Unswept.IsEmpty
+                    ? new KeyspaceSnapshot(_data, _context, partitions, _time)
+                    : null;
                 if (snapshot is not null && atMoment is not null)
                 {
-                    Feed.Begin(atMoment(), snapshot.Passed);
+                    Feed.Begin(atMoment(), partitions, snapshot.Passed);
                 }
             }
             finally

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Rdb;
@@ -10,7 +11,7 @@ using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>All keys as they were at one moment. They are read from the store, past memory and its locks.</summary>
+/// <summary>The keys of some partitions as they were at one moment. They are read from the store, past memory and its locks.</summary>
 public sealed class KeyspaceSnapshot : IDataSnapshot
 {
     /// <summary>After so many rows the reader hears something, even if they have made no key yet.</summary>
@@ -20,6 +21,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     private readonly TimeProvider _time;
     private readonly Func<byte[], ulong> _hashOf;
     private readonly int[] _spaces;
+    private readonly PartitionSet _partitions;
     private readonly (long Keys, long KeysWithDeadline)[] _sizes;
     private readonly Dictionary<byte[], CellEnding> _doubts = new(BytesComparer.Instance);
     private readonly Dictionary<string, long> _leftOut = [];
@@ -33,11 +35,12 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     private long _rows;
 
     /// <summary>Takes what the store does not know of the moment; all shards are entered.</summary>
-    internal KeyspaceSnapshot(KeyspaceData data, CausalContext context, TimeProvider time)
+    internal KeyspaceSnapshot(KeyspaceData data, CausalContext context, PartitionSet partitions, TimeProvider time)
     {
         (_types, _time, _spaces, Passed) = (data.Types, time, data.Databases.Spaces, context.Times.Read().Passed);
         _hashOf = name => data.HashOf(name);
-        _sizes = Array.ConvertAll(_spaces, space => context.Presence.Count(data, space));
+        _partitions = partitions;
+        _sizes = partitions.IsAll ? Array.ConvertAll(_spaces, space => context.Presence.Count(data, space)) : [];
         foreach ((KeyEntry entry, _) in data.Tombstones.All())
         {
             if (entry is { HasDoubtedDeadline: true, IsDropped: false })
@@ -78,7 +81,10 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         while (_heads!.MoveNext([]))
         {
             CountRow(file, cancellation);
-            Take(StorageKeys.NameIn(_heads.Key).ToArray(), ReadHead(), StorageKeys.HashIn(_heads.Key), _pagedValues!);
+            if (_partitions.Contains(KeyHash.PartitionOf(StorageKeys.HashIn(_heads.Key))))
+            {
+                Take(StorageKeys.NameIn(_heads.Key).ToArray(), ReadHead(), StorageKeys.HashIn(_heads.Key), _pagedValues!);
+            }
         }
 
         foreach ((byte[] name, byte[] bytes) in moved.Sorted())

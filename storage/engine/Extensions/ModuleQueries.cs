@@ -12,23 +12,11 @@ internal sealed class ModuleQueries(
     KeyspaceData data, CausalContext context, IReadOnlyList<IQueryHandler> handlers, bool runsInline, ILogger logger, CancellationToken stopping)
     : IScatterGather
 {
-    public async Task<IReadOnlyList<byte[]>> QueryAsync(string handler, int database, byte[] request, CancellationToken cancellation)
-    {
-        if (request.Length > Limits.QueryRequestBytesMax)
-        {
-            throw new QueryException($"ERR a query may have at most {Limits.QueryRequestBytesMax} bytes");
-        }
+    public Task<IReadOnlyList<byte[]>> QueryAsync(string handler, int database, byte[] request, CancellationToken cancellation) =>
+        GatherAsync(handler, database, PartitionSet.All, node: null, request, cancellation);
 
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
-        var query = new KeyQuery(data.Databases.SpaceOf(database), PartitionSet.All, From: 0, Limit: 1, Pattern: [])
-        {
-            Module = new ModuleQuery(handler, request, either.Token),
-        };
-        Task<KeyListing?> gathering = context.Cluster.Leases is { } cluster ? ScatterAsync(cluster, query) : AnswerAsync(query, either.Token);
-        KeyListing? result = await gathering.WaitAsync(either.Token).ConfigureAwait(false);
-        either.Token.ThrowIfCancellationRequested();
-        return result?.Error is { } error ? throw new QueryException(error) : result?.Answers ?? throw QueryErrors.Unavailable;
-    }
+    public async Task<byte[]> QueryNodeAsync(ushort node, string handler, PartitionSet partitions, byte[] request, CancellationToken cancellation) =>
+        (await GatherAsync(handler, database: 0, partitions, node, request, cancellation).ConfigureAwait(false))[0];
 
     /// <inheritdoc cref="IReplica.AnswerAsync"/>
     public async Task<KeyListing?> AnswerAsync(KeyQuery query, CancellationToken cancellation)
@@ -65,6 +53,27 @@ internal sealed class ModuleQueries(
             logger.LogError(e, "The query handler {Handler} failed.", name);
             return KeyListing.Failed($"ERR the '{name}' query failed on node {context.Origin.Node}; see its log");
         }
+    }
+
+    private async Task<IReadOnlyList<byte[]>> GatherAsync(
+        string handler, int database, PartitionSet partitions, ushort? node, byte[] request, CancellationToken cancellation)
+    {
+        if (request.Length > Limits.QueryRequestBytesMax)
+        {
+            throw new QueryException($"ERR a query may have at most {Limits.QueryRequestBytesMax} bytes");
+        }
+
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
+        var query = new KeyQuery(data.Databases.SpaceOf(database), partitions, From: 0, Limit: 1, Pattern: [])
+        {
+            Module = new ModuleQuery(handler, request, either.Token) { Node = node },
+        };
+        Task<KeyListing?> gathering = context.Cluster.Leases is { } cluster ? ScatterAsync(cluster, query)
+            : (node ?? context.Origin.Node) == context.Origin.Node ? AnswerAsync(query, either.Token)
+            : throw QueryErrors.Unavailable;
+        KeyListing? result = await gathering.WaitAsync(either.Token).ConfigureAwait(false);
+        either.Token.ThrowIfCancellationRequested();
+        return result?.Error is { } error ? throw new QueryException(error) : result?.Answers ?? throw QueryErrors.Unavailable;
     }
 
     private Task<KeyListing?> ScatterAsync(IKeyLeases cluster, KeyQuery query)

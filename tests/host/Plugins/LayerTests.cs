@@ -50,7 +50,7 @@ public sealed class LayerTests
 
     [TestMethod]
     public void RedisReplication_RdbReading_RefersToNoOtherFolder_AndOnlyImportRefersToImport() =>
-        AssertLayers(typeof(ReplicationNode).Assembly, "modules/redis-replication", [["RdbReading"], ["Following", "Replicas", ""], ["Import"]]);
+        AssertLayers(typeof(ReplicationNode).Assembly, "modules/redis-replication", [["RdbReading"], ["Following", "Replicas", "Sharding", ""], ["Import"]]);
 
     /// <summary>To understand one type of a cycle is to understand all.</summary>
     [TestMethod]
