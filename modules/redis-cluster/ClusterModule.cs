@@ -21,7 +21,8 @@ public sealed class ClusterModule(
 
     public void Register(IModuleRegistry registry)
     {
-        IEnumerable<CommandSpec> rows = [.. Asking(), .. OfSlots(), .. Rearranging(), .. new MaintenanceCommands(maintenance).Rows];
+        IEnumerable<CommandSpec> rows = [.. Asking(), .. OfSlots(), .. Rearranging()];
+        rows = [.. rows.Select(static row => row.Guarded(NotOnStandalonePort)), .. new MaintenanceCommands(maintenance).Rows];
         registry.AddCommands("cluster", [.. rows.Select(row => row.Guarded(OnlyInCluster))]);
     }
 
@@ -144,9 +145,12 @@ public sealed class ClusterModule(
             row.Name == "BUMPEPOCH" ? [Varying] : []));
     }
 
-    /// <summary>The standalone port, and a node that can have no others, answer as Redis does without cluster mode.</summary>
+    private static CommandHandler NotOnStandalonePort(CommandHandler handler) => (in CommandCall call) =>
+        call.Session is IClientSession { IsStandalone: true } ? Disabled : handler(call);
+
+    /// <summary>A node that can have no others answers as Redis does without cluster mode.</summary>
     private CommandHandler OnlyInCluster(CommandHandler handler) => (in CommandCall call) =>
-        cluster.IsDistributed && call.Session is not IClientSession { IsStandalone: true } ? handler(call) : Disabled;
+        cluster.IsDistributed ? handler(call) : Disabled;
 
     /// <summary>By this command a client that was not told of a cluster finds out whether there is one. Those that
     /// were told ask for SLOTS or SHARDS, most of them.</summary>

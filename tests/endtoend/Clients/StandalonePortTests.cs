@@ -44,6 +44,7 @@ public sealed class StandalonePortTests
         Assert.StartsWith("-NOAUTH", single.Run("INFO"));
         Assert.Contains("standalone", single.Run($"HELLO 3 AUTH default {Password}"));
         Assert.Contains("cluster support disabled", single.Run("CLUSTER SLOTS"));
+        Assert.AreEqual("+OK\r\n", single.Run("CLUSTER REPAIR"));
         Assert.EndsWith("no\r\n", single.Run("CONFIG GET cluster-enabled"));
         Assert.Contains("redis_mode:standalone", single.Run("EVAL \"return redis.call('INFO', 'server')\" 0"));
         using RespClient member = node.Connect();
