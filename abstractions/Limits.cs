@@ -173,6 +173,15 @@ public static class Limits
     /// <summary>Journal bytes that are kept for peers which are behind.</summary>
     public const long RetainedBytesMax = 1024 * 1024 * 1024;
 
+    /// <summary>A file of a cluster backup or of the journal archive ends after this many bytes, before compression.</summary>
+    public const int BackupBlockBytes = 4 * 1024 * 1024;
+
+    /// <summary>A backup consists of a full copy and its increments, at most this many in all.</summary>
+    public const int BackupLayersMax = 8;
+
+    /// <summary>How long a backup may hold up repair and sliced commands, while the nodes agree on its cut.</summary>
+    public const int BackupCutSeconds = 30;
+
     /// <summary>Slots that ARGETRANGE answers, as in Redis.</summary>
     public const int ArrayRangeSlotsMax = 1_000_000;
 

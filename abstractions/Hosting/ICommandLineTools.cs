@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Abstractions.Hosting;
@@ -42,4 +43,14 @@ public interface IToolCall
     /// <summary>Loads the certificates that a node would use, with <c>tls.replication</c> on.</summary>
     /// <exception cref="InvalidDataException">The settings or the files are invalid.</exception>
     INodeTls LoadTls();
+
+    /// <summary>Opens a store with the provider and the modules that a node would use.</summary>
+    /// <param name="directory">An empty directory, which the caller deletes afterwards.</param>
+    /// <param name="partitions">The partitions of the snapshot.</param>
+    /// <exception cref="InvalidDataException">The settings are invalid.</exception>
+    IScratchStore OpenScratchStore(string directory, PartitionSet partitions);
+
+    /// <summary>Runs another tool in this process, and returns its exit code.</summary>
+    /// <param name="arguments">Its name and its arguments.</param>
+    int RunTool(params string[] arguments);
 }

@@ -45,6 +45,22 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} detected data corruption in memory or on disk."
+      - alert: MarekvsArchiveFailing
+        expr: marekvs_module_archive_failing == 1
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot archive its journal; its log says why."
+      - alert: MarekvsArchiveGap
+        expr: increase(marekvs_module_archive_gaps_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has a gap; make a backup."
+      - alert: MarekvsBackupOld
+        expr: time() - max by (job) (marekvs_module_last_backup_timestamp_seconds > 0) > 2 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The last backup of {{ $labels.job }} is more than two days old."
       - alert: MarekvsPartitionsOutOfReach
         expr: max by (job) (marekvs_cluster_partitions_out_of_reach) > 0
         for: 1m

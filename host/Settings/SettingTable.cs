@@ -38,6 +38,40 @@ internal static class SettingTable
         "node.backup", "MAREKVS_BACKUP_DIR", "backupdir", Text,
         "Directory that BACKUP writes to, absolute or relative to node.data.");
 
+    public static readonly Setting<string> ArchiveLocation = new(
+        "archive.to", "MAREKVS_ARCHIVE_TO", "", Text,
+        "The directory or S3 URL of the backups, to which the journal is archived for point-in-time recovery; empty for none.");
+
+    public static readonly Setting<int> ArchiveIntervalMs = new(
+        "archive.intervalMs", "MAREKVS_ARCHIVE_INTERVAL_MS", "5000", Number(50, 3_600_000),
+        "Time between uploads to the archive.");
+
+    public static readonly Setting<string> S3Region = new(
+        "s3.region", "MAREKVS_S3_REGION", "us-east-1", Text,
+        "The region of the bucket, for which requests are signed.");
+
+    public static readonly Setting<string> S3AccessKey = new(
+        "s3.accessKeyId", "MAREKVS_S3_ACCESS_KEY_ID", "", Text,
+        "The access key for S3.");
+
+    public static readonly Setting<string> S3SecretKey = new(
+        "s3.secretAccessKey", "MAREKVS_S3_SECRET_ACCESS_KEY", "", Text,
+        "Its secret.")
+    { IsSecret = true };
+
+    public static readonly Setting<string> S3Secrets = new(
+        "s3.secrets", "MAREKVS_S3_SECRETS", "", Text,
+        "Instead of those two: a directory with the files access-key-id and secret-access-key, and optionally session-token, ca.crt, " +
+        "proxy-username and proxy-password. Keys and tokens are read for each request.");
+
+    public static readonly Setting<bool> S3IsVirtualHosted = new(
+        "s3.virtualHostedStyle", "MAREKVS_S3_VIRTUAL_HOSTED_STYLE", "false", TrueOrFalse,
+        "Name the bucket in the host name of requests instead of their path.");
+
+    public static readonly Setting<string> S3Proxy = new(
+        "s3.proxy", "MAREKVS_S3_PROXY", "", Text,
+        "The URL of an HTTP proxy for S3; empty for none.");
+
     public static readonly Setting<string> RdbFile = new(
         "node.rdb", "MAREKVS_RDB_FILE", "", Text,
         "The RDB file that SAVE and BGSAVE write, relative to node.data; empty: they write none.");
@@ -512,6 +546,7 @@ internal static class SettingTable
         ReplicaOf, MasterUser, MasterPassword, MasterDatabase, IsReplicaReadOnly, BacklogBytes,
         ClientsMax, IdleSeconds, BulkBytesMax, QueryBufferMax, TrackedKeysMax, OutputBytesMax, ClientMemoryMax, Events, RemoteEvents,
         Sync, SyncIntervalMs, SegmentBytes, CheckpointSeconds, CheckpointBytes,
+        ArchiveLocation, ArchiveIntervalMs, S3Region, S3AccessKey, S3SecretKey, S3Secrets, S3IsVirtualHosted, S3Proxy,
         Policy, DataMax, Samples, LogFactor, DecayMinutes,
         MemoryLimit, MemoryMax, ResidentElements, ReaderThreads, ScrubRecords,
         BusyMilliseconds,

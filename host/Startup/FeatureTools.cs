@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Services;
 using Marekvs.Host.Settings;
@@ -38,13 +39,14 @@ internal sealed class FeatureTools(IEnumerable<ICommandLineTools> features, IRea
 
         command.SetAction(parsed =>
         {
-            using var call = new ToolCall(parsed, parsed.GetRequiredValue(operands), environment, time);
+            using var call = new ToolCall(parsed, parsed.GetRequiredValue(operands), environment, time, Run);
             return tool.Run(call);
         });
         return command;
     }
 
-    private sealed class ToolCall(ParseResult parsed, string[] operands, IReadOnlyDictionary<string, string> environment, TimeProvider time)
+    private sealed class ToolCall(
+        ParseResult parsed, string[] operands, IReadOnlyDictionary<string, string> environment, TimeProvider time, Func<string[], int> run)
         : IToolCall, IDisposable
     {
         private NodeTls? _tls;
@@ -69,6 +71,10 @@ internal sealed class FeatureTools(IEnumerable<ICommandLineTools> features, IRea
             _tls = new NodeTls(settings, time, NullLogger.Instance) { Wanted = settings.Tls with { ToMaster = true } };
             return (errors.FirstOrDefault() ?? _tls.Apply()) is { } error ? throw new InvalidDataException(error) : _tls;
         }
+
+        public IScratchStore OpenScratchStore(string directory, PartitionSet partitions) => new ScratchStore(directory, partitions, environment, time);
+
+        public int RunTool(params string[] arguments) => run(arguments);
 
         public void Dispose() => _tls?.Dispose();
     }

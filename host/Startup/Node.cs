@@ -169,6 +169,7 @@ internal sealed class Node : IAsyncDisposable
             ResidentElementsMax = settings.Get(SettingTable.ResidentElements),
             ReaderThreads = settings.Get(SettingTable.ReaderThreads),
             ScrubRecordsPerSecond = settings.Get(SettingTable.ScrubRecords),
+            IsArchived = settings.Get(SettingTable.ArchiveLocation).Length > 0,
             Opening = blueprint.Data.Opening,
             Cluster = knowledge,
             Modules = blueprint.ModuleServices,

@@ -262,6 +262,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
     private void AddNodeServices(ServiceCollection services)
     {
         var keyspace = new KeyspaceService(Data, OpenStore);
+        var snapshots = new SnapshotService(Data, Shared);
         var clients = new ClientService(Clients);
         var rewrite = new ConfigRewrite(Settings, Clients.Users, Config, Logs.CreateLogger("config"));
         var drift = new ConfigurationDrift(_clusterUsers, _clusterParameters, Clients.Users, Config);
@@ -287,6 +288,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<IKeyspaceCalls>(keyspace)
             .AddSingleton<IKeyspaceStatistics>(keyspace)
             .AddSingleton<IBackupSource>(keyspace)
+            .AddSingleton<ISnapshotSource>(snapshots)
+            .AddSingleton<IJournalArchive>(snapshots)
             .AddSingleton<IRuntimeConfig>(Config)
             .AddSingleton<IConfigEditor>(new ConfigEditor(Config, rewrite, Tls, Data.FollowEviction))
             .AddSingleton<IKeyCostFeed>(Clients.Accounts)

@@ -4,7 +4,9 @@ using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Backups;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Execution;
@@ -62,6 +64,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     private readonly ModuleRuntime _modules;
     private readonly Upkeep _upkeep;
     private readonly EvictionRounds _eviction;
+    private readonly JournalArchive? _archive;
     private readonly Task _whenFailed;
 
     private Task _incarnationSaved = Task.CompletedTask;
@@ -178,6 +181,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.RunsInline);
         _rounds = new CheckpointRounds(_data, store, journal, pace, time, _state, _waits.Memory, () => RetainedFrom);
         Backup = new KeyspaceBackup(store, journal, _rounds, locks, _sliced.Commits);
+        Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _sliced.Commits, _exchange);
+        _archive = options.IsArchived ? new JournalArchive(_context, journal, options.JournalDirectory) : null;
         var feed = new ChangeFeed(_data, _context, _changes, _reader, () =>
             new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random)
             {
@@ -261,6 +266,12 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     /// <summary>Copies the data while it is in use.</summary>
     public KeyspaceBackup Backup { get; }
+
+    /// <summary>Copies partitions for a backup of the cluster.</summary>
+    public PartitionSnapshots Snapshots { get; }
+
+    /// <summary>Null without <see cref="KeyspaceOptions.IsArchived"/>.</summary>
+    public IJournalArchive? Archive => _archive;
 
     /// <summary>Hands the data to a Redis.</summary>
     public KeyspaceExport Export { get; }
@@ -886,6 +897,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         _context.IsReplaying = false;
+        _archive?.Begin(isNew: state is null);
         _sliced.Recover();
         _incarnations.Open();
         _copyStamps.Open(Clock.Last);
@@ -945,6 +957,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
     }
 
-    /// <summary>What a backup needs of the journal, and peers, as far as it is kept for them at all.</summary>
-    private long RetainedFrom => Math.Min(Backup.Retained, Math.Max(_journalReader.Retained, _journal.End - _options.RetainBytes));
+    /// <summary>What a backup needs of the journal, and peers and the archive, as far as it is kept for them at all.</summary>
+    private long RetainedFrom => Math.Min(
+        Math.Min(Backup.Retained, Snapshots.Retained),
+        Math.Max(Math.Min(_journalReader.Retained, _archive?.Retained ?? long.MaxValue), _journal.End - _options.RetainBytes));
 }

@@ -73,6 +73,9 @@ public sealed class KeyspaceOptions
     /// </summary>
     public long RetainBytes { get; init; } = Limits.RetainedBytesMax;
 
+    /// <summary>Whether the journal is also kept, within <see cref="RetainBytes"/>, until <see cref="Keyspace.Archive"/> has handed it out.</summary>
+    public bool IsArchived { get; init; }
+
     /// <summary>Records read again in a second, in the background, to see that digests are right; 0 for none.</summary>
     public int ScrubRecordsPerSecond { get; init; } = 1000;
 

@@ -157,6 +157,7 @@ public sealed class KeyspaceRunner : IAsyncDisposable
             Node = _settings.Node,
             SegmentBytes = _settings.SegmentBytes,
             RetainBytes = _settings.RetainBytes,
+            IsArchived = _settings.IsArchived,
             ScrubRecordsPerSecond = _settings.ScrubRecordsPerSecond,
             Shards = _settings.Shards,
             MemoryMax = _settings.MemoryMax,
@@ -263,6 +264,9 @@ public sealed record RunnerSettings(
 
     /// <summary>Whether newer record kinds stay unused until the test enables them, as in a cluster with older nodes.</summary>
     public bool NegotiatesKinds { get; init; }
+
+    /// <summary>See <see cref="KeyspaceOptions.IsArchived"/>.</summary>
+    public bool IsArchived { get; init; }
 
     /// <summary>See <see cref="KeyspaceOptions.Modules"/>.</summary>
     public ModuleServices? Modules { get; init; }

@@ -32,6 +32,9 @@ public static class Prerequisites
     /// <summary>The path of helm.</summary>
     public static string Helm => FromVariable("MAREKVS_TEST_HELM", "kubernetes-helm");
 
+    /// <summary>The path of weed, an S3 server.</summary>
+    public static string SeaweedFs => FromVariable("MAREKVS_TEST_SEAWEEDFS", "seaweedfs");
+
     /// <summary>The path of the library that shifts the clock of a process.</summary>
     public static string FakeTimeLibrary => (Directory.Exists("/usr/lib") ? Directory.GetDirectories("/usr/lib") : [])
         .Select(directory => Path.Combine(directory, "faketime", "libfaketimeMT.so.1"))

@@ -66,6 +66,18 @@ internal sealed class SharedMap(string name, TimeProvider time, ILogger logger) 
             .Concat(entries.Select(entry => KeyValuePair.Create(entry.Key, (byte[]?)entry.Value))));
     }
 
+    /// <summary>For a restore, which does not come from the map's owner: so the listeners are told.</summary>
+    public Task AddMissing(IReadOnlyDictionary<byte[], byte[]> entries)
+    {
+        lock (_telling)
+        {
+            Task spread = Change(before => entries.Where(entry => !before.ContainsKey(entry.Key))
+                .Select(entry => KeyValuePair.Create(entry.Key, (byte[]?)entry.Value)));
+            TellChanged([.. entries.Keys]);
+            return spread;
+        }
+    }
+
     public Task Refresh() => Spread(this, MapState.Empty);
 
     public void OnChange(Action changed) => _changed += _ => changed();

@@ -2,6 +2,8 @@ using Marekvs.Host.Plugins;
 using Marekvs.Modules.Administration.Backup;
 using Marekvs.Modules.Administration.Debugging;
 using Marekvs.Modules.Administration.Migration;
+using Marekvs.Modules.Backup.Node;
+using Marekvs.Modules.Backup.Tools;
 using Marekvs.Modules.Diagnostics;
 using Marekvs.Modules.Http;
 using Marekvs.Modules.RedisCluster;
@@ -19,6 +21,10 @@ using Marekvs.Modules.Tracking;
 [assembly: CompiledIn("features", "admin", typeof(BackupModule))]
 [assembly: CompiledIn("features", "admin", typeof(DebugModule))]
 [assembly: CompiledIn("features", "admin", typeof(MigrationModule))]
+[assembly: CompiledIn("features", "backup", typeof(SnapshotModule))]
+[assembly: CompiledIn("features", "backup", typeof(Archiver))]
+[assembly: CompiledIn("features", "backup", typeof(BackupReport))]
+[assembly: CompiledIn("features", "backup", typeof(BackupCommands))]
 [assembly: CompiledIn("features", "diagnostics", typeof(CommandLogModule))]
 [assembly: CompiledIn("features", "diagnostics", typeof(HotKeysModule))]
 [assembly: CompiledIn("features", "diagnostics", typeof(LatencyModule))]

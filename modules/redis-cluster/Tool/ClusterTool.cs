@@ -9,7 +9,7 @@ public sealed class ClusterTool(TimeProvider time) : ICommandLineTools
     private static readonly ToolParameter Operands = new("task", "status, remove NODE_ID or repair.");
 
     private static readonly ToolParameter Target = new(
-        "--to", $"Any node of the cluster, as host:port or a URL (or set its password in {NodeClient.PasswordVariable}).", "127.0.0.1:6379");
+        "--to", $"Any node of the cluster, as host:port or a URL (or set its password in {ServerLogin.PasswordVariable}).", "127.0.0.1:6379");
 
     private static readonly ToolParameter Json = new("--json", "Print the result as JSON.");
 
@@ -33,7 +33,7 @@ public sealed class ClusterTool(TimeProvider time) : ICommandLineTools
     {
         try
         {
-            var client = NodeClient.For(call.ValueOf(Target), call, time);
+            var client = new NodeClient(ServerLogin.Parse(call.ValueOf(Target), call), time);
             ToolResult result = await (call.Operands switch
             {
                 ["status"] => StatusReport.CreateAsync(client, TimeSpan.FromHours(NumberIn(call.ValueOf(BackupHours), "a number of hours"))),

@@ -9,38 +9,14 @@ using Marekvs.Abstractions.Services;
 namespace Marekvs.Modules.RedisCluster.Tool;
 
 /// <summary>Sends single commands to the nodes of a cluster, all with the same login.</summary>
-/// <param name="entry">The node that the command line names.</param>
-/// <param name="login">The arguments of AUTH; none without a password.</param>
-/// <param name="tls">The certificates; null without TLS.</param>
-/// <param name="time">The clock.</param>
-internal sealed class NodeClient(ServerAddress entry, string[] login, INodeTls? tls, TimeProvider time)
+internal sealed class NodeClient(ServerLogin login, TimeProvider time)
 {
-    public const string PasswordVariable = "MAREKVS_REQUIREPASS";
-
-    private const int DefaultPort = 6379;
-
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    public ServerAddress Entry => entry;
+    /// <summary>The node that the command line names.</summary>
+    public ServerAddress Entry => login.Address;
 
-    public bool IsEncrypted => tls is not null;
-
-    /// <summary>Reads <c>redis[s]://[[user]:password@]host[:port]</c>, or host and port alone.</summary>
-    /// <exception cref="InvalidDataException">The text is neither. The message does not repeat it, since it may have a password.</exception>
-    public static NodeClient For(string text, IToolCall call, TimeProvider time)
-    {
-        if (!Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : $"redis://{text}", UriKind.Absolute, out Uri? url) ||
-            url is not { Scheme: "redis" or "rediss" or "valkey" or "valkeys", PathAndQuery: "/", Fragment: "", Host.Length: > 0 })
-        {
-            throw new InvalidDataException("expected redis[s]://[[user]:password@]host[:port], without a database");
-        }
-
-        string[] given = [.. url.UserInfo.Split(':', 2).Select(Uri.UnescapeDataString)];
-        string password = given[^1].Length > 0 ? given[^1] : call.Environment.GetValueOrDefault(PasswordVariable, "");
-        string[] login = given is [{ Length: > 0 } user, _] ? [user, password] : password.Length > 0 ? [password] : [];
-        return new NodeClient(
-            new ServerAddress(url.IdnHost, url.Port < 0 ? DefaultPort : url.Port), login, url.Scheme is "rediss" or "valkeys" ? call.LoadTls() : null, time);
-    }
+    public bool IsEncrypted => login.Tls is not null;
 
     /// <summary>Runs a command whose reply is one string.</summary>
     /// <exception cref="IOException">The node is unreachable or has answered with an error.</exception>
@@ -52,11 +28,11 @@ internal sealed class NodeClient(ServerAddress entry, string[] login, INodeTls? 
         {
             await socket.ConnectAsync(node.Host, node.Port, timeout.Token);
             await using var plain = new NetworkStream(socket);
-            await using Stream stream = tls is null ? plain : await tls.ToMasterAsync(plain, node.Host, timeout.Token);
+            await using Stream stream = login.Tls is null ? plain : await login.Tls.ToMasterAsync(plain, node.Host, timeout.Token);
             using var reader = new StreamReader(stream, Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
-            if (login.Length > 0)
+            if (login.AuthArguments.Count > 0)
             {
-                await CallAsync(reader, ["AUTH", .. login], timeout.Token);
+                await CallAsync(reader, ["AUTH", .. login.AuthArguments], timeout.Token);
             }
 
             return await CallAsync(reader, command, timeout.Token);

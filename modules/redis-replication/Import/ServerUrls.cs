@@ -12,9 +12,7 @@ internal sealed record ServerUrl(ServerAddress Address, ServerAccess Access);
 internal sealed class ServerUrls(IToolCall call, TimeProvider time)
 {
     public const string SourcePassword = "MAREKVS_MASTERAUTH";
-    public const string TargetPassword = "MAREKVS_REQUIREPASS";
-
-    private const int UsualPort = 6379;
+    public const string TargetPassword = ServerLogin.PasswordVariable;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
@@ -25,20 +23,7 @@ internal sealed class ServerUrls(IToolCall call, TimeProvider time)
     /// <exception cref="InvalidDataException">It is none; the message does not repeat it, for its password.</exception>
     public ServerUrl Parse(string text, string password)
     {
-        if (!Uri.TryCreate(IsUrl(text) ? text : $"redis://{text}", UriKind.Absolute, out Uri? url) ||
-            url is not { Scheme: "redis" or "rediss" or "valkey" or "valkeys", PathAndQuery: "/", Fragment: "", Host.Length: > 0 })
-        {
-            throw new InvalidDataException("expected redis[s]://[[user]:password@]host[:port], without a database");
-        }
-
-        string[] login = [.. url.UserInfo.Split(':', 2).Select(Uri.UnescapeDataString)];
-        return new ServerUrl(
-            new ServerAddress(url.IdnHost, url.Port < 0 ? UsualPort : url.Port),
-            new ServerAccess(
-                login.Length > 1 ? login[0] : "",
-                login[^1].Length > 0 ? login[^1] : call.Environment.GetValueOrDefault(password, ""),
-                Timeout,
-                time,
-                url.Scheme is "rediss" or "valkeys" ? call.LoadTls() : null));
+        var login = ServerLogin.Parse(text, call, password);
+        return new ServerUrl(login.Address, new ServerAccess(login.User, login.Password, Timeout, time, login.Tls));
     }
 }

@@ -30,7 +30,7 @@ internal static class ClusterRename
         effects.Drop(destination);
         effects.SetRegister(source, default);
         effects.SetRegister(destination, default);
-        if (source.Elements!.IsVisible)
+        if (source.Elements is { IsVisible: true })
         {
             effects.SwapElements(source, destination);
             effects.Restamp(destination, restamp);

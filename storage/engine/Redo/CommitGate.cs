@@ -37,6 +37,20 @@ internal sealed class CommitGate
     /// <exception cref="IOException">One of the commands is stalled.</exception>
     public void Between(Action snapshot, CancellationToken cancellation)
     {
+        BeginSnapshot(cancellation);
+        try
+        {
+            snapshot();
+        }
+        finally
+        {
+            EndSnapshot();
+        }
+    }
+
+    /// <summary>The same for a snapshot that lasts until <see cref="EndSnapshot"/>, unless this throws.</summary>
+    public void BeginSnapshot(CancellationToken cancellation)
+    {
         try
         {
             lock (_committed)
@@ -49,16 +63,20 @@ internal sealed class CommitGate
                     }
                 }
             }
-
-            snapshot();
         }
-        finally
+        catch
         {
-            lock (_committed)
-            {
-                _snapshots--;
-                Monitor.PulseAll(_committed);
-            }
+            EndSnapshot();
+            throw;
+        }
+    }
+
+    public void EndSnapshot()
+    {
+        lock (_committed)
+        {
+            _snapshots--;
+            Monitor.PulseAll(_committed);
         }
     }
 

@@ -27,6 +27,16 @@ internal sealed class PartitionExchange(
     private readonly ulong[] _roots = new ulong[Limits.Partitions];
     private readonly long[] _rootVersions = new long[Limits.Partitions];
     private readonly RecordWriter _body = new();
+    private volatile PartitionSet _suspended = PartitionSet.None;
+
+    /// <summary>Refuses the repair of some partitions, in place of those named before. Running joins have ended when it returns.</summary>
+    public void Suspend(PartitionSet partitions)
+    {
+        using (applyLock.Exclusive())
+        {
+            _suspended = partitions;
+        }
+    }
 
     public long VersionOf(ushort partition) => data.Partitions.VersionOf(partition);
 
@@ -62,7 +72,7 @@ internal sealed class PartitionExchange(
     public IReadOnlyList<byte[]> ReadFlushes() => _removals.OfEverything();
 
     public ApplyOutcome JoinFlush(ReadOnlySpan<byte> chunk) => RemovalChunks.ClearIn(partition: 0, KeyChunk.Read(chunk)) is { IsOfEverything: true }
-        ? Join(partition: 0, chunk, new VersionVector())
+        ? Join(partition: 0, new ChunkList(chunk), new VersionVector(), () => _suspended.Count == 0, mayWait: true)!.Value
         : throw new RecordFormatException("invalid flush record");
 
     public IDisposable LoadRemovals(IEnumerable<ushort> partitions) => _parts.LoadTombstones(partitions);
@@ -114,6 +124,11 @@ internal sealed class PartitionExchange(
                 return true;
             }
 
+            if (behind.Exists(_suspended.Contains))
+            {
+                return false;
+            }
+
             context.Origins.Admit(theirs);
 
             _body.Clear();
@@ -141,7 +156,7 @@ internal sealed class PartitionExchange(
         ChunkJoins joins = _joins.Rent();
         try
         {
-            return joins.Join(partition, chunks, theirs, isWanted, mayWait);
+            return joins.Join(partition, chunks, theirs, () => !_suspended.Contains(partition) && isWanted?.Invoke() != false, mayWait);
         }
         finally
         {

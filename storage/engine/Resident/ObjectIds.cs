@@ -12,6 +12,8 @@ internal sealed class ObjectIds
     /// <summary>The lower bound of the IDs created in a partition, which are one key range.</summary>
     public static ulong FirstOf(int partition) => (ulong)partition << 48;
 
+    public static ushort PartitionOf(ulong id) => (ushort)(id >> 48);
+
     public ulong Next(ushort partition) => FirstOf(partition) | Interlocked.Increment(ref _last);
 
     /// <exception cref="StorageException">The store failed.</exception>

@@ -8,7 +8,7 @@ internal sealed class ScratchFiles(string directory)
     private long _created;
 
     /// <summary>The file is unlinked at once, so that a crash leaves no data behind.</summary>
-    public Stream Create()
+    public FileStream Create()
     {
         string path = Path.Combine(directory, $"scratch-{Interlocked.Increment(ref _created)}.tmp");
         var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Delete, BufferBytes);

@@ -33,6 +33,7 @@ public sealed class FeatureTests
     [DataRow("admin", "BACKUP STATUS")]
     [DataRow("admin", "DEBUG HELP")]
     [DataRow("admin", "MIGRATE")]
+    [DataRow("backup", "SNAPSHOT HELP")]
     [DataRow("diagnostics", "SLOWLOG LEN")]
     [DataRow("diagnostics", "MEMORY STATS")]
     [DataRow("redis-cluster", "CLUSTER INFO")]

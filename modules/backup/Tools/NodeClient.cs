@@ -1,0 +1,123 @@
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Abstractions.Services;
+using Marekvs.Modules.Backup.Format;
+
+namespace Marekvs.Modules.Backup.Tools;
+
+/// <summary>A failure that may pass within seconds.</summary>
+internal sealed class TransientException(string message) : IOException(message);
+
+/// <summary>A blocking connection to a node, for replies that are no arrays. Every failure is an <see cref="IOException"/> that names the node.</summary>
+internal sealed class NodeClient : IDisposable
+{
+    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(10);
+
+    /// <summary>A checkpoint or a long sliced command may come before a reply.</summary>
+    private static readonly TimeSpan ReplyWithin = TimeSpan.FromMinutes(10);
+
+    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly ServerAddress _address;
+    private readonly ServerLogin _login;
+    private readonly TimeProvider _time;
+    private Stream _stream = Stream.Null;
+    private BufferedStream? _replies;
+
+    public NodeClient(ServerLogin login, TimeProvider time, ServerAddress? address = null)
+    {
+        (_address, _login, _time) = (address ?? login.Address, login, time);
+        try
+        {
+            Open();
+            if (login.AuthArguments.Count > 0)
+            {
+                Call(["AUTH", .. login.AuthArguments]);
+            }
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Connects to another node as the same user.</summary>
+    public NodeClient ConnectTo(string host, int port) =>
+        new(_login, _time, ServerAddress.Parse($"{host} {port}") ?? throw new IOException("it announces no address for clients"));
+
+    public NodeClient ConnectAgain() => new(_login, _time, _address);
+
+    public NodeFacts Describe() => JsonSerializer.Deserialize(Call("SNAPSHOT", "INFO"), BackupJson.Default.NodeFacts)!;
+
+    public byte[] Call(params string[] command) => Call(Array.ConvertAll(command, Encoding.UTF8.GetBytes));
+
+    /// <returns>A string, or the digits of a number.</returns>
+    public byte[] Call(byte[][] command)
+    {
+        var request = new RespWriter(capacity: 128);
+        request.Array(command.Length);
+        Array.ForEach(command, argument => request.Bulk(argument));
+        (int type, byte[] reply) = Exchange(request);
+        string error = type == '-' ? $"{this} refuses {Encoding.UTF8.GetString(command[0])}: {Encoding.UTF8.GetString(reply)}" : "";
+        return type != '-' ? reply
+            : reply.AsSpan().StartsWith("TRYAGAIN "u8) || reply.AsSpan().StartsWith("LOADING "u8) ? throw new TransientException(error)
+            : throw new IOException(error);
+    }
+
+    public override string ToString() => $"{_address}";
+
+    public void Dispose()
+    {
+        _socket.Dispose();
+        _stream.Dispose();
+        _replies?.Dispose();
+    }
+
+    private void Open()
+    {
+        using var timeout = new CancellationTokenSource(ConnectWithin, _time);
+        try
+        {
+            _socket.ConnectAsync(_address.Host, _address.Port, timeout.Token).AsTask().GetAwaiter().GetResult();
+            _stream = new NetworkStream(_socket) { ReadTimeout = (int)ReplyWithin.TotalMilliseconds, WriteTimeout = (int)ReplyWithin.TotalMilliseconds };
+            _stream = _login.Tls?.ToMasterAsync(_stream, _address.Host, timeout.Token).GetAwaiter().GetResult() ?? _stream;
+            _replies = new BufferedStream(_stream);
+        }
+        catch (Exception e) when (e is SocketException or IOException or OperationCanceledException)
+        {
+            throw new IOException($"{this} cannot be reached: {(timeout.IsCancellationRequested ? "it does not answer" : e.Message)}", e);
+        }
+    }
+
+    private (int Type, byte[] Reply) Exchange(RespWriter request)
+    {
+        try
+        {
+            _stream.Write(request.Written);
+            List<byte> line = [];
+            for (int next; (next = _replies!.ReadByte()) != '\n';)
+            {
+                line.Add(next >= 0 && line.Count < Limits.InlineBytesMax ? (byte)next : throw new EndOfStreamException("the node has closed it"));
+            }
+
+            byte[] text = line is [(byte)'+' or (byte)'-' or (byte)':' or (byte)'$', .., (byte)'\r'] ? [.. line[1..^1]] : throw new IOException("the reply is not RESP");
+            if (line[0] == '$')
+            {
+                text = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int length) ? new byte[length] : throw new IOException("the reply is null");
+                _replies.ReadExactly(text);
+                _replies.ReadExactly(stackalloc byte[2]);
+            }
+
+            return (line[0], text);
+        }
+        catch (IOException e)
+        {
+            throw new IOException($"the connection to {this} broke: {e.GetBaseException().Message}", e);
+        }
+    }
+}

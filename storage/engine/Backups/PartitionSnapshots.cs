@@ -1,0 +1,66 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Services;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Checkpoints;
+using Marekvs.Storage.Engine.Journal;
+using Marekvs.Storage.Engine.Redo;
+using Marekvs.Storage.Engine.Replication;
+
+namespace Marekvs.Storage.Engine.Backups;
+
+/// <summary>Opens the snapshots of a cluster backup, one at a time.</summary>
+public sealed class PartitionSnapshots
+{
+    private readonly CausalContext _context;
+    private readonly IStore _store;
+    private readonly JournalLog _journal;
+    private readonly CheckpointRounds _rounds;
+    private readonly CommitGate _commits;
+    private readonly PartitionExchange _repair;
+    private long _retained = long.MaxValue;
+
+    internal PartitionSnapshots(
+        CausalContext context, IStore store, JournalLog journal, CheckpointRounds rounds, CommitGate commits, PartitionExchange repair) =>
+        (_context, _store, _journal, _rounds, _commits, _repair) = (context, store, journal, rounds, commits, repair);
+
+    /// <inheritdoc cref="ISnapshotSource.Held"/>
+    public PartitionSet Held => PartitionSet.Where(_context.Presence.IsHeld);
+
+    /// <summary>The first journal position that the open snapshot needs.</summary>
+    internal long Retained => Volatile.Read(ref _retained);
+
+    /// <inheritdoc cref="ISnapshotSource.Open"/>
+    public IPartitionSnapshot Open(PartitionSet partitions, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(partitions);
+        _commits.BeginSnapshot(cancellation);
+        try
+        {
+            _repair.Suspend(partitions);
+            return partitions.IsWithin(Held)
+                ? _rounds.Between(() => Create(partitions), cancellation)
+                : throw new IOException("a partition has moved to another node");
+        }
+        catch
+        {
+            Resume();
+            Retain(long.MaxValue);
+            throw;
+        }
+    }
+
+    private PartitionSnapshot Create(PartitionSet partitions)
+    {
+        Retain((long)_store.Watermark);
+        return new PartitionSnapshot(_context, _journal, partitions, new PartitionRows(_store, partitions), Retained, Retain, Resume);
+    }
+
+    private void Retain(long position) => Volatile.Write(ref _retained, position);
+
+    private void Resume()
+    {
+        _repair.Suspend(PartitionSet.None);
+        _commits.EndSnapshot();
+    }
+}
