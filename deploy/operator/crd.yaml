@@ -141,8 +141,9 @@ spec:
                     everyHours: {type: integer, minimum: 1, maximum: 8784}
                     request: {type: string, pattern: "^[-_.:A-Za-z0-9]{1,63}$", description: Each new value makes one backup.}
                     beforeDeletion: {type: boolean, description: Deleting the resource waits for a last backup.}
+                    archive: {type: boolean, description: "Nodes archive their journals beside the backups, for point-in-time recovery."}
                     keep: {type: integer, default: 7, minimum: 1, maximum: 100000, description: Number of backups to retain.}
-                    timeoutMinutes: {type: integer, default: 360, minimum: 1, maximum: 10080, description: Timeout per node.}
+                    timeoutMinutes: {type: integer, default: 360, minimum: 1, maximum: 10080, description: Timeout of a Job.}
                 restore:
                   type: object
                   description: The backup to restore into a new cluster.
@@ -150,7 +151,8 @@ spec:
                   properties:
                     from: *store
                     backup: {type: string, pattern: "^[-_A-Za-z0-9]+(/[-_A-Za-z0-9]+)*$", description: The backup's name.}
-                    timeoutMinutes: {type: integer, default: 1440, minimum: 1, maximum: 10080, description: Timeout per node.}
+                    until: {type: string, pattern: "^[0-9]{4}-[-+:.0-9TZ]+$", description: "Replay the archive up to this time, such as 2026-01-31T04:00:00Z."}
+                    timeoutMinutes: {type: integer, default: 1440, minimum: 1, maximum: 10080, description: Timeout of a Job.}
                 paused: {type: boolean, description: The operator changes nothing while it is set.}
                 settings: {type: object, additionalProperties: {type: string}, description: Further MAREKVS_ variables.}
                 resources:

@@ -81,6 +81,9 @@ internal sealed class Bucket : IAsyncDisposable
         {
             case ("GET", _):
                 return key == "" ? List($"{request.Query["prefix"]}", $"{request.Query["continuation-token"]}") : Files[key];
+            case ("PUT", false):
+                Files[key] = body;
+                return [];
             case ("POST", false):
                 Uploads[key] = [];
                 return Xml("InitiateMultipartUploadResult", "<UploadId>1</UploadId>");

@@ -40,13 +40,24 @@ internal sealed class JobController(ObjectStore store, IKubelet kubelet)
         }
     }
 
-    private async Task RunAsync(V1Job job, V1Pod pod)
+    /// <summary>The pod that a Job connects to, or else whose volume it mounts.</summary>
+    private string NodeOf(V1Pod pod)
     {
+        if (pod.Spec.Affinity is null)
+        {
+            Assert.DoesNotContain(volume => volume.PersistentVolumeClaim?.ClaimName.StartsWith("data-", StringComparison.Ordinal) == true, pod.Spec.Volumes);
+            return new Uri(pod.Spec.Containers[0].Args[3].Split('=')[1]).Host.Split('.')[0];
+        }
+
         V1PodAffinityTerm beside = pod.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution.Single();
         V1Pod node = store.All<V1Pod>().Single(other => !beside.LabelSelector.MatchLabels.Except(other.Labels()).Any());
         Assert.AreEqual($"data-{node.Name()}", pod.Spec.Volumes[0].PersistentVolumeClaim.ClaimName, "the volume is on another machine");
+        return node.Name();
+    }
 
-        string? failure = await kubelet.RunAsync(Objects.Names.Ordinal(node.Name(), World.Name), pod, store);
+    private async Task RunAsync(V1Job job, V1Pod pod)
+    {
+        string? failure = await kubelet.RunAsync(Objects.Names.Ordinal(NodeOf(pod), World.Name), pod, store);
         pod.Status = new()
         {
             Phase = failure is null ? "Succeeded" : "Failed",

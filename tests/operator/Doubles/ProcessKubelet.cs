@@ -70,18 +70,17 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
 
     public async Task<string?> RunAsync(int id, V1Pod pod, ObjectStore store)
     {
-        string[] arguments = [.. pod.Spec.Containers[0].Args.Select(argument => argument.Split('=') switch
+        V1Container tool = pod.Spec.Containers[0];
+        string[] arguments = [.. tool.Args.Select(argument => argument.Split('=') switch
         {
-            ["--host", _] => "--host=127.0.0.1",
-            ["--port", _] => $"--port={TlsPort(id)}",
+            [("--from" or "--to") and string option, _] => $"{option}=rediss://127.0.0.1:{TlsPort(id)}",
             ["--warning-file", _] => $"--warning-file={_volumes.Combine("termination-log")}",
             [string option, ['/', ..] path] => $"{option}={Mount(path, pod, store)}",
             _ => argument,
         })];
-        using var output = new StringWriter();
-        int status = await OperatorCommand.Create(TimeProvider.System).Parse(arguments)
-            .InvokeAsync(new() { Error = output, ProcessTerminationTimeout = null });
-        return status == 0 ? null : output.ToString();
+        Dictionary<string, string> variables = tool.Env.ToDictionary(variable => variable.Name, variable => Resolve(variable, pod, store)!);
+        NodeExit exit = await NodeProcess.RunToExitAsync(new NodeSettings { DataDirectory = null, Arguments = arguments, Environment = variables });
+        return exit.ExitCode == 0 ? null : exit.Output;
     }
 
     public string GossipAddress(int id) => Address("MAREKVS_GOSSIP_ADDR", id);
@@ -106,7 +105,7 @@ internal sealed class ProcessKubelet(V1Secret tls) : IKubelet, IDisposable
     {
         V1VolumeMount mount = pod.Spec.Containers[0].VolumeMounts.Single(found => $"/{path.Split('/')[1]}" == found.MountPath);
         V1Volume? volume = pod.Spec.Volumes.SingleOrDefault(found => found.Name == mount.Name);
-        string folder = _volumes.Combine(volume?.Secret?.SecretName ?? volume?.PersistentVolumeClaim.ClaimName ?? $"{mount.Name}-{pod.Name()}");
+        string folder = _volumes.Combine(volume?.Secret?.SecretName ?? volume?.PersistentVolumeClaim?.ClaimName ?? $"{mount.Name}-{pod.Name()}");
         if (!Directory.Exists(folder))
         {
             Directory.CreateDirectory(Path.Combine(folder, "lost+found"));

@@ -5,8 +5,8 @@ using Marekvs.Operator.Objects;
 
 namespace Marekvs.Operator.Decisions;
 
-/// <summary>Decides when a backup begins, and leads it from node to node. No node is added or removed meanwhile, so no
-/// partition can move from a node that is yet to be copied to one that has been.</summary>
+/// <summary>Decides when a backup begins. That is one Job, unless a node predates <c>marekvs backup</c>: then the volumes are copied
+/// in turn. No node is added, removed or restarted meanwhile.</summary>
 internal static class Backups
 {
     /// <summary>After a failure, scaling and rolling have their turn for so long.</summary>
@@ -31,7 +31,7 @@ internal static class Backups
                 Phase.BackingUp, $"Deletion will {(isWanted ? "" : "not ")}wait for a backup", new Step.SetFinalizer(isWanted));
         }
 
-        bool hasNodes = seen.OwnsSet && seen.Set.DeletionTimestamp() is null && !Restores.IsUnderWay(seen);
+        bool hasNodes = seen.OwnsSet && seen.Set.DeletionTimestamp() is null && !Restores.IsUnderWay(seen) && !NetworkRestores.IsUnderWay(seen);
         return Status(seen).Last is { Request: Deletion } last ? LetGo($"after the backup {last.Name}")
             : isWanted && hasNodes ? null
             : LetGo("without a last backup");
@@ -40,14 +40,16 @@ internal static class Backups
     }
 
     public static V1Job? WantedJob(Observation seen) =>
-        (seen.Spec.Backups, Status(seen).Running) is ({ } backups, { } running) ? TransferJob.Backup(seen, backups, running) : null;
+        (seen.Spec.Backups, Status(seen).Running) is not ({ } backups, { } running) ? null
+        : ToolJob.Handles(running.Name) ? ToolJob.Backup(seen.Cluster, backups, running.Name)
+        : TransferJob.Backup(seen, backups, running);
 
     /// <summary>Notes how a Job has ended, however the cluster is.</summary>
     public static Decision? Conclude(Observation seen) => Status(seen).Running switch
     {
         null => null,
         _ when seen.Spec.Backups is null => Fail(seen, "spec.backups was removed"),
-        var running when running.Nodes != seen.NodesWithAllData => Fail(seen, "the size of the cluster has changed"),
+        var running when !ToolJob.Handles(running.Name) && running.Nodes != seen.NodesWithAllData => Fail(seen, "the size of the cluster has changed"),
         var running => seen.Job switch
         {
             { HasSucceeded: true } when running.Done + 1 == running.Nodes =>
@@ -65,7 +67,7 @@ internal static class Backups
     {
         null => Request(seen) is string request && request != Status(seen).Last?.Request ? Begin(seen) : null,
         var running when seen.Job is not null => new(Phase.BackingUp, Doing(seen, running)),
-        var running when Unmet(seen, seen.NextNode(running)) is string why => Fail(seen, why),
+        var running when Unmet(seen, running) is string why => Fail(seen, why),
         var running => new(Phase.BackingUp, Doing(seen, running), new Step.Create(WantedJob(seen)!)),
     };
 
@@ -81,17 +83,16 @@ internal static class Backups
     {
         (_, Transfer? last, BackupFailure? failure) = Status(seen);
         bool isResting = seen.Now - failure?.At < RetryAfter && failure?.Generation == seen.Cluster.Generation();
-
-        // A resource that is made anew, perhaps empty, begins its own series, and so never prunes that of the former.
-        string name = string.Create(
-            CultureInfo.InvariantCulture, $"{seen.Cluster.Name()}-{seen.Cluster.Uid().Split('-')[0]}/{seen.Now:yyyyMMdd-HHmmss}");
-        return isResting || name == last?.Name ? null : Proceed(seen, new(name, seen.Now, seen.NodesWithAllData, Request: Request(seen)));
+        bool hasTool = seen.Nodes.All(node => node.Report?.Backup is not null);
+        string name = $"{Names.Series(seen.Cluster)}/{seen.Now.ToString(hasTool ? "yyyyMMdd'T'HHmmss'Z'" : "yyyyMMdd-HHmmss", CultureInfo.InvariantCulture)}";
+        return isResting || name == last?.Name ? null : Proceed(seen, new(name, seen.Now, hasTool ? 1 : seen.NodesWithAllData, Request: Request(seen)));
     }
 
-    private static string? Unmet(Observation seen, int node)
+    private static string? Unmet(Observation seen, Transfer running)
     {
+        int node = seen.NextNode(running);
         decimal capacity = (seen.Volumes.GetValueOrDefault(node)?.Status?.Capacity?["storage"] ?? seen.Spec.Storage.Size).ToDecimal();
-        return seen.Node(node)!.Report!.Store.Bytes > capacity * StorePercentMax / 100
+        return !ToolJob.Handles(running.Name) && seen.Node(node)!.Report!.Store.Bytes > capacity * StorePercentMax / 100
             ? $"node {node} has no room for a backup: its store uses over {StorePercentMax}% of its volume"
             : Preconditions.OfStore(seen, seen.Spec.Backups!.To);
     }
@@ -100,7 +101,8 @@ internal static class Backups
 
     private static BackupsStatus Status(Observation seen) => seen.Cluster.Status?.Backups ?? new();
 
-    private static string Doing(Observation seen, Transfer running) => $"Backing up node {seen.NextNode(running)} to {running.Name}";
+    private static string Doing(Observation seen, Transfer running) =>
+        $"Backing up {(ToolJob.Handles(running.Name) ? "" : $"node {seen.NextNode(running)} ")}to {running.Name}";
 
     private static Decision Proceed(Observation seen, Transfer running) => Note(Doing(seen, running), Status(seen) with { Running = running });
 

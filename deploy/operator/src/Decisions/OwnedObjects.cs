@@ -27,7 +27,7 @@ internal static class OwnedObjects
     }
 
     public static Decision? CreateCompanion(Observation seen) => ClusterObjects.Companions(seen.Cluster)
-        .Where(wanted => Find(seen, wanted) is null)
+        .Where(wanted => Find(seen, wanted) is null && !(wanted is V1Service { Spec.ClusterIP: null } && NetworkRestores.IsUnderWay(seen)))
         .Select(wanted => new Decision(Phase.Creating, $"Creating the {wanted.Kind} {wanted.Name()}", new Step.Create(wanted)))
         .FirstOrDefault();
 

@@ -13,6 +13,7 @@ internal static class Planner
         Backups.GuardDeletion(seen) ??
         Pause(seen) ??
         OwnedObjects.Adopt(seen) ??
+        NetworkRestores.Begin(seen) ??
         OwnedObjects.CreateCompanion(seen) ??
         Bootstrap.Update(seen) ??
         OwnedObjects.CreateSet(seen) ??
@@ -30,6 +31,7 @@ internal static class Planner
         RestartIsolated(seen) ??
         FinishRemoval(seen) ??
         Await(Health.Trouble(seen, seen.Last)) ??
+        NetworkRestores.Advance(seen) ??
         Volumes.Retire(seen) ??
         Backups.Advance(seen) ??
         Roll(seen) ??
@@ -72,8 +74,8 @@ internal static class Planner
     /// <summary>Clears away a Job that has done its part or is no longer wanted, so later rules see the wanted one or none.</summary>
     private static Decision? DeleteJob(Observation seen)
     {
-        V1Job? wanted = Restores.WantedJob(seen) ?? Backups.WantedJob(seen);
-        Phase phase = seen.Nodes.Any(node => NodePod.IsHeld(node.Pod.Spec)) ? Phase.Restoring : Phase.BackingUp;
+        V1Job? wanted = Restores.WantedJob(seen) ?? NetworkRestores.WantedJob(seen) ?? Backups.WantedJob(seen);
+        Phase phase = NetworkRestores.IsUnderWay(seen) || seen.Nodes.Any(node => NodePod.IsHeld(node.Pod.Spec)) ? Phase.Restoring : Phase.BackingUp;
         return seen.Job?.Job switch
         {
             null => null,

@@ -13,6 +13,7 @@ internal static class Preconditions
         OfSpec(seen.Cluster) ??
         OfRegion(seen) ??
         SecretRotation.RefuseSkippedStep(seen) ??
+        (seen.Spec.Backups is { Archive: true, To: var archive } ? OfStore(seen, archive) : null) ??
         OfSecret(seen, seen.Spec.SecretName, [Names.PasswordKey, .. seen.Spec.ClusterSecret.Keys(), .. SecretRotation.Current(seen).Keys()]) ??
         OfSecret(seen, seen.Spec.TlsSecretName, "tls.crt", "tls.key", Names.AuthoritiesKey) ??
         OfAuthorities(seen, seen.Spec.TlsSecretName);
@@ -32,6 +33,7 @@ internal static class Preconditions
             "Autoscaling by memory or disk needs sharding, but spec.partial is false",
         var spec when NodeVariables.Reserved(cluster).Find(own => spec.Settings.ContainsKey(own.Name)) is { } variable =>
             $"spec.settings may not have {variable.Name}: the operator sets it",
+        { Restore: { Until: not null } restore } when !ToolJob.Handles(restore.Backup) => "spec.restore.until needs a backup whose name ends in Z",
         var spec when spec.Settings.ContainsKey("MAREKVS_REGION") => "spec.settings may not have MAREKVS_REGION: use spec.region",
         var spec when spec.Settings.ContainsKey(NodeVariables.AcceptedSecret) =>
             $"spec.settings may not have {NodeVariables.AcceptedSecret}: use spec.clusterSecret",
@@ -44,7 +46,7 @@ internal static class Preconditions
     private static string? OfRegion(Observation seen) =>
         seen.Volumes.FirstOrDefault(volume => seen.SizeThrough(volume.Key) is < 1 or > RegionSpec.NodesMax).Value is { } foreign
             ? $"{foreign.Name()} belongs to another spec.region.index"
-        : Restores.IsUnderWay(seen) && seen.Spec.Region?.Seeds is [_, ..]
+        : (Restores.IsUnderWay(seen) || NetworkRestores.IsUnderWay(seen)) && seen.Spec.Region?.Seeds is [_, ..]
             ? "A restore founds a new cluster, which cannot join running regions: remove spec.restore or spec.region.seeds"
         : null;
 

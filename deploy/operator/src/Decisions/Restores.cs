@@ -4,16 +4,18 @@ using Marekvs.Operator.Objects;
 
 namespace Marekvs.Operator.Decisions;
 
-/// <summary>Fills the volumes of a new cluster from a backup. Its pods are there meanwhile, so that the volumes are made
+/// <summary>Fills the volumes of a new cluster from copies of volumes. Its pods are there meanwhile, so that the volumes are made
 /// where the nodes are to run, but are held before their nodes start.</summary>
 internal static class Restores
 {
     /// <summary>Never for a cluster whose nodes have been let start.</summary>
     public static bool IsUnderWay(Observation seen) =>
-        seen.Spec.Restore is not null && !(seen.Cluster.Status?.Restore is { } restore && restore.Done == restore.Nodes) &&
+        seen.Spec.Restore is { } spec && !ToolJob.Handles(spec.Backup) && !(seen.Cluster.Status?.Restore is { } restore && restore.Done == restore.Nodes) &&
         (seen.Set is null || NodePod.IsHeld(seen.Set.Spec.Template.Spec));
 
-    public static Decision? RefuseVolumes(Observation seen) => IsUnderWay(seen) && seen.Volumes.Values.FirstOrDefault() is { } volume
+    public static Decision? RefuseVolumes(Observation seen) => IsUnderWay(seen) ? RequireNewVolumes(seen) : null;
+
+    public static Decision? RequireNewVolumes(Observation seen) => seen.Volumes.Values.FirstOrDefault() is { } volume
         ? new(Phase.Paused, $"A restore needs new volumes, and {volume.Name()} exists: delete it, or remove spec.restore")
         : null;
 
@@ -38,12 +40,17 @@ internal static class Restores
         }
 
         Transfer restore = Progress(seen);
-        string doing = $"Restoring node {seen.NextNode(restore)} from {restore.Name}";
+        return Follow(seen, restore, $"Restoring node {seen.NextNode(restore)} from {restore.Name}", WantedJob(seen)!);
+    }
+
+    /// <summary>Runs the Job for the next step of a restore, and notes its end.</summary>
+    public static Decision Follow(Observation seen, Transfer restore, string doing, V1Job wanted)
+    {
         return seen.Job switch
         {
             _ when restore != seen.Cluster.Status?.Restore => new(Phase.Restoring, doing, new Step.NoteRestore(restore)),
             null when Preconditions.OfStore(seen, seen.Spec.Restore!.From) is string why => new(Phase.Paused, why),
-            null => new(Phase.Restoring, doing, new Step.Create(WantedJob(seen)!)),
+            null => new(Phase.Restoring, doing, new Step.Create(wanted)),
             { HasSucceeded: true } => new(Phase.Restoring, doing, new Step.NoteRestore(restore with { Done = restore.Done + 1 })),
             { Failure: string why, Job: var job } =>
                 new(Phase.Paused, $"{doing} failed: {why}. Fix the spec, or delete the Job {job.Name()} to try again"),

@@ -91,10 +91,10 @@ internal sealed record AutoscalingSpec(
 /// <summary>When backups are made, and where they go.</summary>
 internal sealed record BackupsSpec(
     StoreSpec To, int? EveryHours = null, string? Request = null, bool BeforeDeletion = false, int Keep = 7,
-    int TimeoutMinutes = 360);
+    int TimeoutMinutes = 360, bool Archive = false);
 
 /// <summary>The backup that a new cluster begins with.</summary>
-internal sealed record RestoreSpec(StoreSpec From, string Backup, int TimeoutMinutes = 1440);
+internal sealed record RestoreSpec(StoreSpec From, string Backup, int TimeoutMinutes = 1440, string? Until = null);
 
 /// <summary>Where backups lie: on a volume or in a bucket.</summary>
 internal sealed record StoreSpec(string? ClaimName = null, S3Spec? S3 = null);

@@ -35,6 +35,9 @@ internal static class Names
 
     public static string Bootstrap(MarekvsCluster cluster) => $"{cluster.Name()}-bootstrap";
 
+    /// <summary>The folder of its backups. A resource that is made anew, perhaps empty, has its own, and so never prunes that of the former.</summary>
+    public static string Series(MarekvsCluster cluster) => $"{cluster.Name()}-{cluster.Uid().Split('-')[0]}";
+
     public static string Job(MarekvsCluster cluster) => $"{cluster.Name()}-transfer";
 
     public static Dictionary<string, string> Labels(MarekvsCluster cluster) => new()

@@ -55,6 +55,15 @@ internal static class NodePod
         Volumes = [],
     };
 
+    public static void MountCertificates(V1PodSpec pod, ClusterSpec spec)
+    {
+        if (spec.TlsSecretName is string secret)
+        {
+            pod.Volumes.Add(new() { Name = "tls", Secret = new() { SecretName = secret } });
+            pod.Containers[0].VolumeMounts.Add(new() { Name = "tls", MountPath = "/tls", ReadOnlyProperty = true });
+        }
+    }
+
     private static V1PodSecurityContext Security(SecuritySpec? own) => new()
     {
         RunAsNonRoot = true,
@@ -75,10 +84,10 @@ internal static class NodePod
         pod.TopologySpreadConstraints = [Spread(peers, "topology.kubernetes.io/zone"), Spread(peers, Machine)];
         pod.Affinity = new() { PodAntiAffinity = Apart(peers) };
         pod.Volumes.Add(new() { Name = "tmp", EmptyDir = new() });
-        if (cluster.Spec.TlsSecretName is string secret)
+        MountCertificates(pod, cluster.Spec);
+        if (cluster.Spec.Backups is { Archive: true, To: var store })
         {
-            pod.Volumes.Add(new() { Name = "tls", Secret = new() { SecretName = secret } });
-            pod.Containers[0].VolumeMounts.Add(new() { Name = "tls", MountPath = "/tls", ReadOnlyProperty = true });
+            BackupStore.Mount(pod, store, isWritten: true);
         }
 
         return pod;

@@ -53,6 +53,9 @@ internal static class NodeVariables
                 .Select(port => Value($"MAREKVS_{port.Name.ToUpperInvariant()}_ADDR", $"*:{port.ContainerPort}")),
             Value(Fallback + "MAREKVS_PORT_STANDALONE", $"{NodePod.Standalone.ContainerPort}"),
             .. spec.TlsSecretName is null ? [] : Tls(),
+            .. spec.Backups is { Archive: true, To: var store }
+                ? BackupStore.Variables(store).Prepend(Value("MAREKVS_ARCHIVE_TO", BackupStore.Location(store, Names.Series(cluster))))
+                : [],
         ];
     }
 
@@ -62,16 +65,21 @@ internal static class NodeVariables
         Value("MAREKVS_PORT_TLS", $"{NodePod.Resp.ContainerPort}"),
         Value("MAREKVS_TLS_CLUSTER", "yes"),
         Value("MAREKVS_TLS_HTTP", "true"),
+        .. Certificates(),
+    ];
+
+    public static V1EnvVar[] Certificates() =>
+    [
         Value("MAREKVS_TLS_CERT_FILE", "/tls/tls.crt"),
         Value("MAREKVS_TLS_KEY_FILE", "/tls/tls.key"),
         Value("MAREKVS_TLS_CA_CERT_FILE", $"/tls/{Names.AuthoritiesKey}"),
     ];
 
-    private static V1EnvVar Value(string name, string value) => new() { Name = name, Value = value };
+    public static V1EnvVar Value(string name, string value) => new() { Name = name, Value = value };
 
     private static V1EnvVar Field(string name, string path) =>
         new() { Name = name, ValueFrom = new() { FieldRef = new() { FieldPath = path } } };
 
-    private static V1EnvVar Secret(string name, ClusterSpec spec, string key, bool? isOptional = null) =>
+    public static V1EnvVar Secret(string name, ClusterSpec spec, string key, bool? isOptional = null) =>
         new() { Name = name, ValueFrom = new() { SecretKeyRef = new() { Name = spec.SecretName, Key = key, Optional = isOptional } } };
 }

@@ -4,7 +4,7 @@ using Marekvs.Operator.Model;
 
 namespace Marekvs.Operator.Objects;
 
-/// <summary>The Job that backs up or restores the next node. It runs on that node's machine, to mount its volume.</summary>
+/// <summary>The Job that copies the next volume, for nodes and backups that predate <c>marekvs backup</c>. It runs on that node's machine, to mount its volume.</summary>
 /// <remarks>All Jobs of a cluster have one name, so there is one at a time; the revision tells them apart.</remarks>
 internal static class TransferJob
 {
@@ -32,7 +32,7 @@ internal static class TransferJob
     public static V1Job Restore(Observation seen, RestoreSpec spec, Transfer restore) =>
         Job(seen.Cluster, Pod(seen, restore, spec.From, isRestore: true), spec.TimeoutMinutes * 60);
 
-    private static V1Job Job(MarekvsCluster cluster, V1PodSpec pod, int seconds)
+    public static V1Job Job(MarekvsCluster cluster, V1PodSpec pod, int seconds)
     {
         var spec = new V1JobSpec
         {
