@@ -1,4 +1,5 @@
 using Marekvs.Benchmarks;
+using Marekvs.Benchmarks.Backup;
 using Marekvs.Benchmarks.Cluster;
 using Marekvs.Benchmarks.Cold;
 using Marekvs.Benchmarks.Compare;
@@ -55,6 +56,9 @@ const string Usage = """
       export    a snapshot with redis-cli --rdb, and the cost per write of feeding a Redis replica
                   --keys 1000000         strings in the snapshot
                   --memory 128           memory limit in MB
+      backup    a full backup, an increment, a check and a restore, compared with an RDB file of redis-server
+                  --keys 10000000        strings
+                  --memory 1024          memory limit in MB
       large     one collection far larger than memory: large [hash] [set] [zset] [list] (default: all four)
                   --elements 10000000    elements in the collection
                   --memory 128           memory limit in MB
@@ -117,6 +121,9 @@ try
             return 0;
         case "export":
             await ExportRun.RunAsync(options);
+            return 0;
+        case "backup":
+            await BackupRun.RunAsync(options);
             return 0;
         case "large":
             await LargeRun.RunAsync(LargeOptions.From(words, options));
