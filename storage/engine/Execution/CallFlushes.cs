@@ -53,6 +53,24 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
         return isUnswept;
     }
 
+    /// <summary>Makes the call wait if a peer's flush has yet to be applied to a key.</summary>
+    public bool AwaitsSweep(byte[] name)
+    {
+        if (data.Unswept.IsEmpty)
+        {
+            return false;
+        }
+
+        var key = new ColdKey(data.HashOf(name), KeyspaceData.PartitionOf(name), name);
+        bool isStale = data.Unswept.IsStale(data.ShardOf(key.Partition), key.Hash, name);
+        if (isStale)
+        {
+            call.Needs.Add(key);
+        }
+
+        return isStale;
+    }
+
     /// <summary>Whether a flush of this call deletes an entry.</summary>
     public bool Deletes(KeyEntry entry) => WrittenSince(StoredName.SpaceOf(entry.Name)) is { } written && written.GetValueOrDefault(entry.Name) != entry;
 

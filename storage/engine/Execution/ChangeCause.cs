@@ -21,6 +21,6 @@ internal enum ChangeCause
     /// <summary>A record was written down in another way and says the same.</summary>
     Upkeep,
 
-    /// <summary>Records that a peer's flush deleted were removed. Watching and tracking clients were notified with the flush.</summary>
+    /// <summary>Records that a peer's flush deleted were removed. Tracking clients were notified with the flush.</summary>
     Sweep,
 }

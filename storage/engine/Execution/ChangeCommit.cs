@@ -55,7 +55,13 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
                 shard.Waiters.Offer(entry.Name, entry.IsCounted ? data.Types.TypeOf(entry) : null);
             }
 
-            if (cause == ChangeCause.Sweep || digests?.GetValueOrDefault(entry) == 0)
+            if (cause == ChangeCause.Sweep)
+            {
+                shard.Watches.ChangeExisting(entry.Name);
+                continue;
+            }
+
+            if (digests?.GetValueOrDefault(entry) == 0)
             {
                 // What the peer brought was known, or nobody sees it.
                 continue;

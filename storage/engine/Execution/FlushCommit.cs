@@ -36,10 +36,13 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
 
         // After the slices are marked, which keeps it from being forgotten.
         context.Clears.Add(flush);
+
+        // A key of an unswept slice may survive, so its clients are told by the sweep.
+        bool IsDropped(byte[] name) => vector.Reaches(name) && !data.Unswept.Contains(StoredName.SpaceOf(name), KeyspaceData.PartitionOf(name));
         foreach (Shard shard in data.Shards)
         {
-            shard.Watches.ChangeExisting(name => vector.Reaches(name));
-            shard.Waiters.OfferLoss(name => vector.Reaches(name) && !data.Unswept.Contains(StoredName.SpaceOf(name), KeyspaceData.PartitionOf(name)));
+            shard.Watches.ChangeExisting(IsDropped);
+            shard.Waiters.OfferLoss(IsDropped);
             shard.TrimFilter();
         }
 

@@ -146,7 +146,7 @@ internal readonly struct TransactionWork(Transaction transaction, TimeProvider t
     {
         foreach (KeyWatch watch in transaction.Watches)
         {
-            if (watch.HasChangedBy(call.Moment.Passed))
+            if (watch.HasChangedBy(call.Moment.Passed) || (watch.Existed && call.Flushes.AwaitsSweep(watch.Name)))
             {
                 return false;
             }

@@ -106,7 +106,7 @@ public sealed class ChangeCommitTests
         Assert.IsTrue(watch.IsChanged);
     }
 
-    private static KeyWatch Watch(KeyspaceRunner site, string name)
+    internal static KeyWatch Watch(KeyspaceRunner site, string name)
     {
         byte[] key = Encoding.UTF8.GetBytes(name);
         Shard shard = site.Keyspace.Data.ShardOf(KeyAddress.PartitionOf(key));

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Testing;
 
@@ -28,6 +29,36 @@ public sealed class FlushSweepTests
             sites.B.Keyspace.Context.Forget();
             Assert.AreEqual(expected, sites.B.Run(line));
         }
+    }
+
+    [TestMethod]
+    [DataRow("{p}old", true)]
+    [DataRow("{p}both", true)]
+    [DataRow("{p}new", false)]
+    public async Task Exec_AfterAPeersFlush_AbortsOnlyIfTheWatchedKeyLostSomething(string key, bool aborts)
+    {
+        await using var sites = new Sites(2);
+        Array.ForEach(["SET {p}old v", "BAG.PUT {p}both old v"], line => sites.A.Run(line));
+        sites.PullAll();
+        Array.ForEach(["SET {p}new v", "BAG.PUT {p}both new v"], line => sites.B.Run(line));
+        Transaction transaction = Watch(sites.B, key);
+        sites.A.Run("FLUSHDB");
+        Sites.Pull(sites.B, sites.A);
+        Assert.AreEqual(aborts, await IsAbortedAsync(sites.B, transaction));
+    }
+
+    [TestMethod]
+    public async Task Exec_AfterTheStreamRepeatsAFlushThatRepairBrought_Commits()
+    {
+        await using var sites = new Sites(2);
+        sites.A.Run("SET k old");
+        sites.PullAll();
+        sites.A.Run("FLUSHALL");
+        Sites.Exchange(sites.B, sites.A);
+        Assert.AreEqual("+OK\r\n", sites.B.Run("SET k new NX"));
+        Transaction transaction = Watch(sites.B, "k");
+        Sites.Pull(sites.B, sites.A);
+        Assert.IsFalse(await IsAbortedAsync(sites.B, transaction));
     }
 
     [TestMethod]
@@ -154,6 +185,24 @@ public sealed class FlushSweepTests
         sites.PullAll();
         await Task.WhenAll(sites.All.Select(static site => site.Keyspace.TickAsync()));
         sites.AssertSame();
+    }
+
+    private static Transaction Watch(KeyspaceRunner site, string key)
+    {
+        var transaction = new Transaction();
+        transaction.Add(ChangeCommitTests.Watch(site, key));
+        return transaction;
+    }
+
+    private static async Task<bool> IsAbortedAsync(KeyspaceRunner site, Transaction transaction)
+    {
+        while (site.Keyspace.Execute(transaction, site.Connection, new RespWriter(), site.Connection.Ticket) == ExecuteOutcome.Parked)
+        {
+            await site.Connection.Ticket.WhenReady();
+            await Task.Yield();
+        }
+
+        return transaction.IsAborted;
     }
 
     /// <summary>B has received a flush that did not see one of its elements.</summary>
