@@ -18,8 +18,8 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
     private const int RetryMilliseconds = 1000;
 
-    /// <summary>A sweep replaces leaves all the time. Collected whenever it has allocated this much, few survive at once, so the pauses stay short.</summary>
-    private const long YoungBytes = 384 * 1024;
+    /// <summary>The leaves that are compacted while a lock is held.</summary>
+    private const int CompactedLeaves = 256;
 
     /// <summary>The memory budget for each empty record that may await a checkpoint; they then take about a sixteenth.</summary>
     private const int BudgetPerEmptied = 4096;
@@ -38,7 +38,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     private readonly Lock _lock = new();
     private readonly ManualResetEventSlim _stopped = new(initialState: false, spinCount: 0);
     private readonly List<(KeyEntry Entry, byte[] Suffix)> _emptied = [];
-    private long _allocated;
+    private readonly SweepCollection _collection = new();
     private Task? _thread;
     private bool _hasBegun;
 
@@ -174,6 +174,12 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
             slices.Run(sweep, _emptied);
             Pause();
+            if (sweep.Tombstone.IsSwept)
+            {
+                _collection.Restart();
+                Compact(sweep.Uncompacted);
+            }
+
             if (data.RangeSweeps.IsEmpty)
             {
                 if (_emptied.Count >= EmptiedMin)
@@ -183,6 +189,24 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
 
                 _emptied.Clear();
                 _emptied.TrimExcess();
+            }
+        }
+    }
+
+    private void Compact(KeyEntry? entry)
+    {
+        for (byte[]? from = []; entry is not null && from is not null && !_stopped.IsSet; Pause())
+        {
+            Shard shard = data.ShardOf(entry.Partition);
+            lock (shard.Lock)
+            {
+                if (entry is not { IsDropped: false, Elements: { } elements })
+                {
+                    return;
+                }
+
+                from = elements.Tree.Compact(from, CompactedLeaves);
+                shard.Account(entry);
             }
         }
     }
@@ -217,15 +241,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     {
         if (_hasBegun && options.BackgroundWork)
         {
-            // The difference is negative on a new thread.
-            long allocated = GC.GetAllocatedBytesForCurrentThread();
-            if (Math.Abs(allocated - _allocated) >= YoungBytes)
-            {
-                // Survivors would otherwise pile up in generation 1, and be promoted in one long pause.
-                GC.Collect(1, GCCollectionMode.Forced);
-                _allocated = allocated;
-            }
-
+            _collection.Look();
             _stopped.Wait(PauseMilliseconds);
         }
     }

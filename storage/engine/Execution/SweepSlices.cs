@@ -88,6 +88,9 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         // A sweep that is not hidden may remove the elements of those that are.
         HiddenRanges? hidden = elements.Hidden?.Sweeps.Contains(sweep) == true ? elements.Hidden : null;
         elements.Hidden = null;
+
+        // An index leads to all leaves in turn. If most elements go, each leaf would be copied several times before it is empty.
+        sweep.Uncompacted ??= isByIndex && !elements.IsPaged && 2 * sweep.Tombstone.Count > elements.CountOf(sweep.Kind.Tag) ? entry : null;
         int removed = Remove(sweep, entry, count, emptied);
         (elements.Hidden, sweep.Remaining, sweep.Refusal) = (hidden, sweep.Remaining - removed, null);
         if (elements.IsPaged && removed == count)
@@ -168,6 +171,7 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         (Collection elements, CallEffects effects, int removed) = (entry.Elements!, call.Effects, 0);
         try
         {
+            elements.Tree.DeferCompaction(sweep.Uncompacted is not null);
             for (int i = 0; i < count; i++)
             {
                 (byte[] suffix, RecordState state) = _records[i];
@@ -190,6 +194,10 @@ internal sealed class SweepSlices(KeyspaceData data, ColdReader reader, ChangeCo
         {
             effects.Undo();
             throw;
+        }
+        finally
+        {
+            elements.Tree.DeferCompaction(false);
         }
     }
 }

@@ -164,6 +164,15 @@ internal sealed class ElementLeaf : ElementNode
         Shrink();
     }
 
+    /// <summary>Replaces a block that is mostly empty.</summary>
+    public void Shrink()
+    {
+        if (Count > 0 && !_row.DefersCompaction && Block.Length > Math.Max(ShrinkFrom, 4 * _used))
+        {
+            Renew(room: _used / 2);
+        }
+    }
+
     /// <summary>The block, to be changed: the leaf is folded no longer.</summary>
     public byte[] Open()
     {
@@ -349,14 +358,6 @@ internal sealed class ElementLeaf : ElementNode
         (right._used, right.Count) = (used - _used, Count - from);
         Weight -= right.Weight;
         Count = from;
-    }
-
-    private void Shrink()
-    {
-        if (Count > 0 && Block.Length > Math.Max(ShrinkFrom, 4 * _used))
-        {
-            Renew(room: _used / 2);
-        }
     }
 
     /// <summary>Moves the elements into a new block, in order.</summary>

@@ -111,6 +111,9 @@ internal sealed class RangeSweep(ushort partition, byte[] name, RangeTombstone t
     /// without its base value, possibly outside the range.</summary>
     public bool NeedsCheckpoint { get; set; } = tombstone.WithCounters;
 
+    /// <summary>Its key, if it has left the leaves to be compacted at its end.</summary>
+    public KeyEntry? Uncompacted { get; set; }
+
     /// <summary>Keeps the key in memory.</summary>
     public CallSupplies Pins { get; } = new();
 

@@ -13,6 +13,11 @@ internal sealed class RemovedElements
     /// <summary>A part of so many bytes is followed by a new one.</summary>
     private const int PartBytes = 32 * 1024;
 
+    /// <summary>Later parts are on the large object heap, where young collections do not have to promote them.</summary>
+    private const int LargePartBytes = 128 * 1024;
+
+    private const int SmallParts = 8;
+
     private readonly List<RecordWriter> _parts = [new(64)];
     private byte[] _tags = [];
 
@@ -44,13 +49,15 @@ internal sealed class RemovedElements
             _tags = [.. _tags, suffix[0]];
         }
 
-        if (_parts[^1].Length + suffix.Length + sizeof(int) > PartBytes)
+        if (_parts[^1].Length + suffix.Length + sizeof(int) > BytesOfPart(_parts.Count - 1))
         {
-            _parts.Add(new RecordWriter(PartBytes));
+            _parts.Add(new RecordWriter(BytesOfPart(_parts.Count)));
         }
 
         _parts[^1].WriteLength(suffix.Length);
         _parts[^1].WriteBytes(suffix);
         Count++;
     }
+
+    private static int BytesOfPart(int index) => index < SmallParts ? PartBytes : LargePartBytes;
 }

@@ -46,6 +46,24 @@ public sealed class RangeTombstoneTests
         sites.AssertSame();
     }
 
+    /// <summary>Such a sweep leaves the leaves as they are, and compacts them at its end.</summary>
+    [TestMethod]
+    public async Task Sweep_OfMostOfASortedSet_GivesItsMemoryBack()
+    {
+        await using var sites = new Sites(1, new RunnerSettings(Shards: 1) { RunsInline = true });
+        foreach (int[] scores in Enumerable.Range(0, 40_000).Chunk(500))
+        {
+            sites.A.Run($"ZADD k {string.Join(' ', scores.Select(static score => $"{score} m{score}"))}");
+        }
+
+        long before = sites.A.Keyspace.Data.Shards[0].ResidentBytes;
+        Assert.AreEqual(Resp.Integer(38_000), sites.A.Run("ZREMRANGEBYSCORE k 2000 +inf"));
+        SweepsOf(sites.A).FinishAll();
+
+        Assert.IsLessThan(before / 8, sites.A.Keyspace.Data.Shards[0].ResidentBytes);
+        Assert.IsTrue(Enumerable.Range(0, 2000).All(score => sites.A.Run($"ZRANK k m{score}") == Resp.Integer(score)));
+    }
+
     [TestMethod]
     [DataRow(1, true)]
     [DataRow(2, true)]

@@ -1,0 +1,39 @@
+namespace Marekvs.Storage.Engine;
+
+/// <summary>Collects the young generations for a range sweep. Survivors would otherwise pile up there, and be promoted in one long pause.
+/// But each collection stops all clients for a millisecond or more, so they become rare while little survives.</summary>
+/// <param name="allocatedBytes">What the sweep's thread has allocated.</param>
+/// <param name="collectYoung">Collects generations 0 and 1, and returns the bytes that survived.</param>
+internal sealed class SweepCollection(Func<long> allocatedBytes, Func<long> collectYoung)
+{
+    private const long IntervalBytesMin = 384 * 1024;
+    private const long IntervalBytesMax = 16 * IntervalBytesMin;
+
+    private long _intervalBytes = IntervalBytesMin;
+    private long _allocated;
+
+    public SweepCollection()
+        : this(GC.GetAllocatedBytesForCurrentThread, static () =>
+        {
+            GC.Collect(1, GCCollectionMode.Forced);
+            return GC.GetGCMemoryInfo(GCKind.Ephemeral).PromotedBytes;
+        })
+    {
+    }
+
+    /// <summary>Other work follows, of which more may survive.</summary>
+    public void Restart() => _intervalBytes = IntervalBytesMin;
+
+    /// <summary>Called between two slices.</summary>
+    public void Look()
+    {
+        // The difference is negative on a new thread.
+        long allocated = allocatedBytes();
+        if (Math.Abs(allocated - _allocated) >= _intervalBytes)
+        {
+            // Aims at as many survivors as the shortest interval can have, but only doubles at a time.
+            long fitting = _intervalBytes * IntervalBytesMin / Math.Max(IntervalBytesMin / 2, collectYoung());
+            (_intervalBytes, _allocated) = (Math.Clamp(fitting, IntervalBytesMin, IntervalBytesMax), allocated);
+        }
+    }
+}
