@@ -19,4 +19,8 @@ public enum Slicing
     /// <summary>When it removes a long range of its only key, and no range tombstone can be written. Its reads are atomic, and
     /// <see cref="Key.Exists"/> sees the removed ranges.</summary>
     Ranges,
+
+    /// <summary>As <see cref="Replacement"/>, for a command that deletes its key and then writes content from its request. After the delete, lookups
+    /// and counts see only that content, which is kept in memory. A walk over it, or an increment that is read back, refuses the command.</summary>
+    Content,
 }

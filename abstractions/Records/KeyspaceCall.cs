@@ -142,6 +142,13 @@ public abstract class KeyspaceCall
     /// sliced run itself.</returns>
     public virtual bool TryRunInSlices() => false;
 
+    /// <summary>Makes this sliced run only a preparation: once its writes are applied, its reply is discarded, and the command runs again as
+    /// an ordinary call. Other commands may run in between.</summary>
+    public virtual void RunAgainAfterSlices() => throw new InvariantException("only a sliced run prepares a command");
+
+    /// <summary>Whether the handler runs as a result of <see cref="RunAgainAfterSlices"/>.</summary>
+    public virtual bool HasRunInSlices => false;
+
     /// <summary>Whether <see cref="Key.Discard"/> should run in slices: in a cluster, it resets each counter of a collection by name.</summary>
     /// <param name="key">The key.</param>
     public virtual bool IsCostlyToDiscard(Key key) => false;
@@ -168,6 +175,10 @@ public abstract class KeyspaceCall
 
     /// <summary>The memory that a handler may hold besides its request and its reply.</summary>
     public virtual long WorkingBytes => long.MaxValue;
+
+    /// <summary>The memory that an open collection and a cursor over it take, as far as nothing else limits it. See <see cref="Operands"/>.</summary>
+    /// <param name="key">The key.</param>
+    public virtual long HeldBytes(Key key) => 0;
 
     /// <summary>Creates a seekable file for intermediate results beyond <see cref="WorkingBytes"/>. Disposing it deletes it.</summary>
     /// <exception cref="IOException">The disk failed.</exception>

@@ -83,7 +83,7 @@ public sealed class HashesModule : IModule
         Row("HIMPORT|PREPARE", -4, OfConnection | DenyOom, KeySpec.None, HashImports.Prepare, "8.10.0", EachField,
             "Defines a named list of fields for this connection.").Repeatable(),
         Row("HIMPORT|SET", -5, OfConnection | Write | DenyOom, KeySpec.Range(2, 2).Used(OW | Update), HashImports.Set,
-            "8.10.0", EachField, "Replaces a hash by values for the fields of a fieldset."));
+            "8.10.0", EachField, "Replaces a hash by values for the fields of a fieldset.").Sliced(Slicing.Content));
 
     /// <summary>The commands that know of times to live of fields.</summary>
     private static void RegisterExpiry(IModuleRegistry registry) => registry.AddCommands(

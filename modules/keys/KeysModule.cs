@@ -87,7 +87,7 @@ public sealed class KeysModule : IModule
                 "Renames a key unless the new name exists.").Routed(CommandRouting.AllKeys),
             Row("RESTORE", -4, Write | DenyOom | Dangerous, KeySpec.One.Used(OW | Update), KeyDumps.Restore, "2.6.0",
                 "O(N) where N is the size of the value.",
-                "Creates a key from what DUMP returned."),
+                "Creates a key from what DUMP returned.").Sliced(Slicing.Content),
             Row("SCAN", -2, ReadOnly | WholeKeyspace, KeyWalks.Scan, "2.8.0",
                 "O(1) for each call, O(N) for iterating over all keys.",
                 "Iterates incrementally over the keys."),
@@ -123,6 +123,6 @@ public sealed class KeysModule : IModule
             "server",
             Row("RESTORE-ASKING", -4, Write | DenyOom | Dangerous, KeySpec.One.Used(OW | Update), KeyDumps.Restore, "3.0.0",
                 "O(N) where N is the size of the value.",
-                "RESTORE as MIGRATE sends it from a node of a Redis Cluster.").InCategories("keyspace"));
+                "RESTORE as MIGRATE sends it from a node of a Redis Cluster.").Sliced(Slicing.Content).InCategories("keyspace"));
     }
 }

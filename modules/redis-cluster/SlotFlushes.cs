@@ -7,7 +7,7 @@ using Marekvs.Abstractions.Services;
 namespace Marekvs.Modules.RedisCluster;
 
 /// <summary>SFLUSH and CLUSTER FLUSHSLOT. Each is one DEL of the keys that this node has in the slots: they go on all
-/// nodes, and what others write meanwhile stays. Too many keys for one call are left to a <see cref="SlotSweep"/>.</summary>
+/// nodes, and what others write meanwhile stays. Too many keys or counters for one call are left to a <see cref="SlotSweep"/>.</summary>
 internal sealed class SlotFlushes(IClusterTopology cluster, IKeyspaceCalls calls, IBackgroundTasks tasks)
 {
     /// <summary>Empties those of some slots that this node is the first owner of, in the selected database.</summary>
@@ -113,20 +113,21 @@ internal sealed class SlotFlushes(IClusterTopology cluster, IKeyspaceCalls calls
             });
         }
 
-        if (room < 0)
+        bool isDone = room >= 0;
+        for (int i = 0; isDone && i < keys.Count; i++)
+        {
+            keyspace.Database = keys[i].Database;
+            isDone = SlotSweep.TryDelete(keyspace, keys[i].Name, maySweep: waiting is not null);
+        }
+
+        keyspace.Database = selected;
+        if (!isDone)
         {
             var sweep = new SlotSweep(calls, slots, waiting!);
             keyspace.AfterCommit(() => waiting!.ReplyLater(tasks.Run(async stop => await sweep.RunAsync(databases, stop) ?? reply)));
             return Reply.None;
         }
 
-        foreach ((int database, byte[] name) in keys)
-        {
-            keyspace.Database = database;
-            SlotSweep.Delete(keyspace, name);
-        }
-
-        keyspace.Database = selected;
         call.Writer.Raw(reply);
         return Reply.Written;
     }

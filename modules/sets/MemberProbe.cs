@@ -11,14 +11,14 @@ internal sealed class MemberProbe
     /// <summary>Steps of a walk that cost about as much as looking up one member of a large set.</summary>
     private const long StepsPerLookup = 8;
 
-    private readonly SetOperand _set;
+    private readonly Operand _set;
     private readonly ElementCursor? _walk;
     private bool _isOnMember;
 
     /// <summary>Prepares for questions.</summary>
     /// <param name="set">The set.</param>
     /// <param name="questions">How many there will be, at most.</param>
-    internal MemberProbe(SetOperand set, long questions)
+    internal MemberProbe(Operand set, long questions)
     {
         _set = set;
         if (set.Count / StepsPerLookup < questions)
@@ -33,12 +33,12 @@ internal sealed class MemberProbe
     {
         if (_walk is null)
         {
-            return _set.Has(member.Element);
+            return _set.Key.TryGet(SetRecord.Kind, member.Element, out _);
         }
 
         while (_isOnMember)
         {
-            int order = MemberOrder.Compare(_walk, member);
+            int order = ScoredCursor.Compare(_walk, member);
             if (order >= 0)
             {
                 return order == 0;

@@ -7,17 +7,17 @@ namespace Marekvs.Modules.Sets;
 /// <summary>SINTER, SUNION and SDIFF, their forms that store, and those that count.</summary>
 internal static class SetAlgebra
 {
-    private delegate MemberWalk Combination(SetOperand[] sets);
+    private delegate ElementCursor Combination(Operands operands, Operand[] sets);
 
     internal static Reply Intersect(in CommandCall call) => Answer(call, FilteredWalk.Intersection);
 
     internal static Reply StoreIntersection(in CommandCall call) =>
         Store(call, FilteredWalk.Intersection, "sinterstore");
 
-    internal static Reply Unite(in CommandCall call) => Answer(call, static sets => new UnionWalk(sets));
+    internal static Reply Unite(in CommandCall call) => Answer(call, Union);
 
     internal static Reply StoreUnion(in CommandCall call) =>
-        Store(call, static sets => new UnionWalk(sets), "sunionstore");
+        Store(call, Union, "sunionstore");
 
     internal static Reply Difference(in CommandCall call) => Answer(call, FilteredWalk.Difference);
 
@@ -27,10 +27,28 @@ internal static class SetAlgebra
         Count(call, FilteredWalk.Intersection, mayEstimate: false);
 
     internal static Reply CountUnion(in CommandCall call) =>
-        Count(call, static sets => new UnionWalk(sets), mayEstimate: true);
+        Count(call, Union, mayEstimate: true);
 
     internal static Reply CountDifference(in CommandCall call) =>
         Count(call, FilteredWalk.Difference, mayEstimate: false);
+
+    private static ScoredCursor Union(Operands operands, Operand[] sets) => operands.Union(sets);
+
+    /// <returns>False if one of the keys holds another type. An absent key is an empty set.</returns>
+    private static bool TryOpen(in CommandCall call, Operands operands, int first, int count, out Operand[] sets)
+    {
+        sets = new Operand[count];
+        for (int i = 0; i < count; i++)
+        {
+            sets[i] = operands.Open(call.Args[first + i]);
+            if (sets[i].Type is { } type && type != SetRecord.Type)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     /// <summary>Counts members of a result; one that may be estimated is counted too.</summary>
     private static Reply Count(in CommandCall call, Combination combine, bool mayEstimate)
@@ -65,12 +83,13 @@ internal static class SetAlgebra
             }
         }
 
-        if (!SetOperand.TryOpen(call, 2, (int)keys, out SetOperand[] sets))
+        using var operands = new Operands(call.Keyspace);
+        if (!TryOpen(call, operands, 2, (int)keys, out Operand[] sets))
         {
             return Reply.WrongType;
         }
 
-        MemberWalk walk = combine(sets);
+        ElementCursor walk = combine(operands, sets);
         long count = 0;
         while ((limit == 0 || count < limit) && walk.MoveNext())
         {
@@ -82,12 +101,13 @@ internal static class SetAlgebra
 
     private static Reply Answer(in CommandCall call, Combination combine)
     {
-        if (!SetOperand.TryOpen(call, 1, call.Args.Count - 1, out SetOperand[] sets))
+        using var operands = new Operands(call.Keyspace);
+        if (!TryOpen(call, operands, 1, call.Args.Count - 1, out Operand[] sets))
         {
             return Reply.WrongType;
         }
 
-        Gather(combine(sets)).WriteTo(call.Writer, asSet: true);
+        Gather(combine(operands, sets)).WriteTo(call.Writer, asSet: true);
         return Reply.Written;
     }
 
@@ -95,14 +115,16 @@ internal static class SetAlgebra
     /// </summary>
     private static Reply Store(in CommandCall call, Combination combine, string eventName)
     {
-        if (!SetOperand.TryOpen(call, 2, call.Args.Count - 2, out SetOperand[] sets))
+        using var operands = new Operands(call.Keyspace);
+        if (!TryOpen(call, operands, 2, call.Args.Count - 2, out Operand[] sets))
         {
             return Reply.WrongType;
         }
 
         Key destination = call.Open(call.Args[1]);
         KeyType? before = destination.Type;
-        if ((call.Keyspace.IsSliced ? WriteSliced(destination, combine, sets) : Write(call, destination, combine(sets))) is not long count)
+        long? stored = call.Keyspace.IsSliced ? WriteSliced(destination, () => combine(operands, sets)) : Write(call, destination, combine(operands, sets));
+        if (stored is not long count)
         {
             return Reply.None;
         }
@@ -122,13 +144,13 @@ internal static class SetAlgebra
 
     /// <summary>Gathers the result first, because the destination may be a source.</summary>
     /// <returns>The number of members, or null if the command has to run in slices.</returns>
-    private static long? Write(in CommandCall call, Key destination, MemberWalk walk)
+    private static long? Write(in CommandCall call, Key destination, ElementCursor walk)
     {
         var meter = new WriteMeter(call.Keyspace);
         var result = new MemberBuffer();
         while (walk.MoveNext())
         {
-            ReadOnlySpan<byte> member = walk.Current.Element;
+            ReadOnlySpan<byte> member = walk.Element;
             result.Add(member);
             if (!meter.TryAdd(member.Length))
             {
@@ -145,24 +167,24 @@ internal static class SetAlgebra
         return result.Count;
     }
 
-    private static long WriteSliced(Key destination, Combination combine, SetOperand[] sets)
+    private static long WriteSliced(Key destination, Func<ElementCursor> combine)
     {
         destination.Delete();
         long count = 0;
-        for (MemberWalk walk = combine(sets); walk.MoveNext(); count++)
+        for (ElementCursor walk = combine(); walk.MoveNext(); count++)
         {
-            destination.Put(SetRecord.Kind, walk.Current.Element, default);
+            destination.Put(SetRecord.Kind, walk.Element, default);
         }
 
         return count;
     }
 
-    private static MemberBuffer Gather(MemberWalk walk)
+    private static MemberBuffer Gather(ElementCursor walk)
     {
         var members = new MemberBuffer();
         while (walk.MoveNext())
         {
-            members.Add(walk.Current.Element);
+            members.Add(walk.Element);
         }
 
         return members;

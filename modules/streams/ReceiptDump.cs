@@ -17,9 +17,8 @@ internal static class ReceiptDump
     {
         writer.WriteLength((ulong)window.Seconds);
         writer.WriteLength((ulong)window.IdsMax);
-        List<Producer> producers = ProducersOf(key);
-        writer.WriteLength((ulong)producers.Count);
-        foreach (Producer producer in producers)
+        writer.WriteLength((ulong)ProducersOf(key.Scan(StreamRecords.Receipt)).LongCount());
+        foreach (Producer producer in ProducersOf(key.Scan(StreamRecords.Receipt)))
         {
             // Nodes that were cut off from each other may have kept more together than the window allows.
             var receipts = producer.Receipts.OrderBy(receipt => receipt.Id).TakeLast((int)window.IdsMax).ToList();
@@ -62,23 +61,18 @@ internal static class ReceiptDump
         }
     }
 
-    private static List<Producer> ProducersOf(Key key)
+    private static IEnumerable<Producer> ProducersOf(ElementCursor receipts)
     {
-        List<Producer> producers = [];
-        ElementCursor walk = key.Scan(StreamRecords.Receipt);
-        while (walk.MoveNext())
+        for (bool hasMore = receipts.MoveNext(); hasMore;)
         {
-            ReadOnlySpan<byte> name = StreamRecords.ProducerIn(walk.Element);
-            if (producers.Count == 0 || !name.SequenceEqual(producers[^1].Name))
+            var producer = new Producer(StreamRecords.ProducerIn(receipts.Element).ToArray(), []);
+            for (; hasMore && StreamRecords.ProducerIn(receipts.Element).SequenceEqual(producer.Name); hasMore = receipts.MoveNext())
             {
-                producers.Add(new Producer(name.ToArray(), []));
+                producer.Receipts.Add((StreamRecords.IdempotentIdIn(receipts.Element).ToArray(), StreamId.FromBytes(receipts.Value.Payload)));
             }
 
-            producers[^1].Receipts.Add(
-                (StreamRecords.IdempotentIdIn(walk.Element).ToArray(), StreamId.FromBytes(walk.Value.Payload)));
+            yield return producer;
         }
-
-        return producers;
     }
 
     private sealed record Producer(byte[] Name, List<(byte[] IdempotentId, StreamId Id)> Receipts);

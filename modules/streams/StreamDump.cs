@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Rdb;
@@ -36,12 +35,12 @@ internal static class StreamDump
 
     internal static void Write(Key key, RdbWriter writer)
     {
-        List<StreamGroup> groups = StreamGroup.AllIn(key);
         ProducerWindow? window = ProducerWindow.Find(key);
         bool isExtended = window is not null;
-        foreach (StreamGroup group in groups)
+        ulong groups = 0;
+        for (ElementCursor walk = key.Scan(StreamRecords.Group); walk.MoveNext(); groups++)
         {
-            isExtended = isExtended || group.Released(key).Count > 0;
+            isExtended = isExtended || StreamGroup.Find(key, walk.Element)?.CountReleased(key) > 0;
         }
 
         writer.BeginValue(
@@ -63,10 +62,14 @@ internal static class StreamDump
         WriteId(writer, first);
         WriteId(writer, head.DeletedId);
         writer.WriteLength((ulong)(head.Removed + length));
-        writer.WriteLength((ulong)groups.Count);
-        foreach (StreamGroup group in groups)
+        writer.WriteLength(groups);
+        for (ElementCursor walk = key.Scan(StreamRecords.Group); walk.MoveNext();)
         {
-            WriteGroup(writer, key, group, isExtended);
+            // None is found while its record is on disk only; the call runs again then.
+            if (StreamGroup.Find(key, walk.Element) is { } group)
+            {
+                GroupDump.Write(writer, key, group, isExtended);
+            }
         }
 
         if (isExtended)
@@ -136,95 +139,6 @@ internal static class StreamDump
         }
 
         return listpack.Complete().ToArray();
-    }
-
-    private static void WriteGroup(RdbWriter writer, Key key, StreamGroup group, bool isExtended)
-    {
-        writer.WriteString(group.Name);
-        WriteId(writer, group.LastId);
-        writer.WriteLength((ulong)group.EntriesRead);
-        writer.WriteLength((ulong)PendingOf(group, group.ScanPending(key, StreamId.Zero), repeats: null).LongCount());
-        List<StreamConsumer> consumers = group.Consumers(key);
-        var owners = consumers.Select(static consumer => consumer.Name).ToHashSet(BytesComparer.Instance);
-        HashSet<(StreamId, uint)> repeats = [];
-        List<(long Order, StreamId Id)> released = [];
-        foreach ((StreamId id, PendingEntry pending, byte[] owner) in PendingOf(group, group.ScanPending(key, StreamId.Zero), repeats))
-        {
-            writer.WriteBytes(id.ToBytes());
-            writer.WriteInt64(pending.ShownTime);
-            writer.WriteLength(pending.Deliveries);
-            if (pending.IsReleased)
-            {
-                released.Add((pending.DeliveredAt, id));
-            }
-            else if (owners.Add(owner))
-            {
-                // Its consumer was deleted on another node meanwhile; in Redis it has to have one.
-                consumers.Add(StreamConsumer.New(group, owner));
-            }
-        }
-
-        writer.WriteLength((ulong)consumers.Count);
-        foreach (StreamConsumer consumer in consumers)
-        {
-            writer.WriteString(consumer.Name);
-            writer.WriteInt64(consumer.SeenAt);
-            if (isExtended)
-            {
-                writer.WriteInt64(consumer.ActiveAt);
-            }
-
-            WriteOwned(writer, key, consumer, repeats);
-        }
-
-        if (isExtended)
-        {
-            WriteIds(writer, [.. released.Order().Select(static entry => entry.Id)]);
-        }
-    }
-
-    /// <summary>Writes the IDs that are pending with a consumer, from the index. Their number comes first, so it takes two passes.</summary>
-    private static void WriteOwned(RdbWriter writer, Key key, StreamConsumer consumer, HashSet<(StreamId, uint)> repeats)
-    {
-        ulong count = 0;
-        for (ElementCursor walk = consumer.ScanPending(key, StreamId.Zero); consumer.TryNextPending(key, walk, StreamId.Max, out var next);)
-        {
-            count += repeats.Contains(next) ? 0UL : 1;
-        }
-
-        writer.WriteLength(count);
-        for (ElementCursor walk = consumer.ScanPending(key, StreamId.Zero); consumer.TryNextPending(key, walk, StreamId.Max, out var next);)
-        {
-            if (!repeats.Contains(next))
-            {
-                writer.WriteBytes(next.Id.ToBytes());
-            }
-        }
-    }
-
-    /// <summary>What is pending, each id once. The entries of further origins with that id go to <paramref name="repeats"/>.</summary>
-    private static IEnumerable<(StreamId Id, PendingEntry Entry, byte[] Consumer)> PendingOf(
-        StreamGroup group, ElementCursor walk, HashSet<(StreamId, uint)>? repeats)
-    {
-        for (StreamId? last = null; walk.MoveNext() && group.IsPending(walk);)
-        {
-            StreamId id = StreamRecords.PendingId(walk.Element);
-            if (id != last)
-            {
-                last = id;
-                yield return (id, PendingEntry.Decode(walk.Value.Payload), PendingEntry.ConsumerIn(walk.Value.Payload).ToArray());
-            }
-            else
-            {
-                repeats?.Add((id, StreamRecords.PendingOrigin(walk.Element)));
-            }
-        }
-    }
-
-    private static void WriteIds(RdbWriter writer, List<StreamId> ids)
-    {
-        writer.WriteLength((ulong)ids.Count);
-        ids.ForEach(id => writer.WriteBytes(id.ToBytes()));
     }
 
     private static List<byte[]> PartsOf(byte[] payload, bool everySecond)

@@ -48,6 +48,15 @@ internal static class StreamEntries
             return TooSmall;
         }
 
+        // The sliced run cannot append in two cases: in a cluster, readers could pass a generated ID before the slices are applied, and
+        // a range is found by ranks that lack the new entry. It only trims then, and the command runs again.
+        if (call.Keyspace.IsSliced && !(options.Trim.ConcernsGroups && (call.Keyspace.IsAlone || options.Id.HasMilliseconds)))
+        {
+            NotifyTrim(call, stream, stream.Trim(options.Trim, mayRunInSlices: false));
+            call.Keyspace.RunAgainAfterSlices();
+            return Reply.None;
+        }
+
         stream.Append(id, EntryFields.From(call.Args, options.FirstField));
         if (receipt is not null)
         {
@@ -56,9 +65,13 @@ internal static class StreamEntries
 
         call.Keyspace.Notify(KeyspaceEvents.Stream, "xadd", stream.Key.Name);
 
-        // In a cluster, readers could pass a generated ID while the slices are prepared.
-        bool mayRunInSlices = call.Keyspace.IsAlone || options.Id.HasMilliseconds;
-        NotifyTrim(call, stream, stream.Trim(options.Trim, mayRunInSlices, unseen: call.Keyspace.IsSliced ? id : null));
+        // A second approximate trim would exceed its LIMIT.
+        bool isTrimmed = call.Keyspace.HasRunInSlices;
+        if (!(isTrimmed && options.Trim.IsApproximate))
+        {
+            NotifyTrim(call, stream, stream.Trim(options.Trim, mayRunInSlices: !isTrimmed, unseen: call.Keyspace.IsSliced ? id : null));
+        }
+
         EntryFields.Answer(call.Writer, id);
         return Reply.Written;
     }

@@ -226,21 +226,18 @@ internal sealed class StreamGroup
         return names;
     }
 
-    /// <summary>The ids of what is pending with no consumer, in the order it was released in.</summary>
-    internal List<StreamId> Released(Key key)
+    /// <summary>The number of entries that are pending with no consumer.</summary>
+    internal long CountReleased(Key key)
     {
-        List<(long Order, StreamId Id)> released = [];
+        long count = 0;
         byte[] nameless = StreamRecords.IndexPrefix(Prefix, default);
         ElementCursor walk = key.Scan(StreamRecords.PendingByConsumer.Kind, nameless);
         while (walk.MoveNext() && walk.Element.StartsWith(nameless))
         {
-            if (PendingEntry.FindIndexed(key, Prefix, walk.Element) is { IsReleased: true } entry)
-            {
-                released.Add((entry.DeliveredAt, StreamRecords.PendingId(walk.Element)));
-            }
+            count += PendingEntry.FindIndexed(key, Prefix, walk.Element) is { IsReleased: true } ? 1 : 0;
         }
 
-        return [.. released.Order().Select(entry => entry.Id)];
+        return count;
     }
 
     /// <summary>Whether an entry is pending that the group has not reached, as after XGROUP SETID or XCLAIM with FORCE. A claim that

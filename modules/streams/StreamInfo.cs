@@ -164,7 +164,7 @@ internal static class StreamInfo
             writer.Bulk(group.Name);
             WriteProgress(writer, group, lag);
             Write(writer, "pel-count", group.PendingCount(stream.Key));
-            Write(writer, "nacked-count", group.Released(stream.Key).Count);
+            Write(writer, "nacked-count", group.CountReleased(stream.Key));
             writer.Bulk("pending");
             WritePending(writer, stream, group, count);
             writer.Bulk("consumers");

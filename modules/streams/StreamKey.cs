@@ -158,7 +158,7 @@ internal readonly ref struct StreamKey
         StreamId last = unseen ?? LastIdOf(head);
         long removed = references.IsEmpty && unseen is null && OldestEntries.TryRemove(Key, count)
             ? count
-            : RemoveUnreferenced(trim, references, count, mayRunInSlices && !references.IsEmpty, unseen);
+            : RemoveUnreferenced(trim, references, count, mayRunInSlices, unseen);
         if (removed > 0)
         {
             SetHead(head with { LastId = last, Removed = head.Removed + removed });

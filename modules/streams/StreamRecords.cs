@@ -159,6 +159,9 @@ internal static class StreamRecords
     internal static byte[] IndexPrefix(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> consumer) =>
         Join(prefix, Sized(consumer));
 
+    internal static ReadOnlySpan<byte> ConsumerInIndex(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> indexName) =>
+        indexName[(prefix.Length + LengthBytes)..^PendingTailBytes];
+
     /// <summary>What the names of a producer's receipts begin with, in the index too.</summary>
     internal static byte[] ProducerPrefix(ReadOnlySpan<byte> producer) => Sized(producer);
 

@@ -47,7 +47,7 @@ public sealed class StreamsModule(IdempotencyDefaults idempotency) : IModule
                 "Acknowledges pending entries and removes them.").Sliced(Slicing.Elements).Routed(),
             Row("XADD", -5, Write | DenyOom | Fast, Changes, (in call) => StreamEntries.Add(call, idempotency), "5.0.0",
                 "O(1) to add, O(N) to trim N entries.",
-                "Adds an entry to a stream; creates it when absent.", AnyOutput)
+                "Adds an entry to a stream; creates it when absent.", AnyOutput).Sliced(Slicing.Ranges)
                 .Routed(CommandRouting.When(AddOptions.LooksFirst)),
             Row("XAUTOCLAIM", -6, Write | Fast, Deletes, ClaimCommands.ClaimIdle, "6.2.0",
                 "O(1) for a small COUNT.",

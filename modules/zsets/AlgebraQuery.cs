@@ -1,5 +1,7 @@
 using System.Text;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Zsets;
@@ -26,10 +28,17 @@ internal enum AlgebraForm
 /// </summary>
 internal sealed class AlgebraQuery
 {
-    private AlgebraQuery(ZsetOperand[] operands) => Operands = operands;
+    private const string SetTypeName = "set";
 
-    /// <summary>The keys to combine.</summary>
-    internal ZsetOperand[] Operands { get; }
+    private double[]? _weights;
+
+    // Whether members count 1, whatever their scores.
+    private bool _isCounted;
+
+    private AlgebraQuery(Operand[] keys) => Keys = keys;
+
+    /// <summary>The keys to combine: sorted sets, sets, whose members all have the score 1, or absent keys.</summary>
+    internal Operand[] Keys { get; }
 
     internal Aggregate Aggregate { get; private set; }
 
@@ -39,7 +48,7 @@ internal sealed class AlgebraQuery
     internal long Limit { get; private set; }
 
     /// <summary>Reads a query and opens its keys.</summary>
-    internal static bool TryParse(in CommandCall call, AlgebraForm form, out AlgebraQuery query, out Reply error)
+    internal static bool TryParse(in CommandCall call, Operands operands, AlgebraForm form, out AlgebraQuery query, out Reply error)
     {
         query = null!;
         CommandArgs args = call.Args;
@@ -55,13 +64,20 @@ internal sealed class AlgebraQuery
             return false;
         }
 
-        if (!ZsetOperand.TryOpen(call, count + 1, (int)keys, out ZsetOperand[] operands))
+        query = new AlgebraQuery(new Operand[keys]);
+        for (int i = 0; i < keys; i++)
         {
-            error = Reply.WrongType;
-            return false;
+            query.Keys[i] = operands.Open(args[count + 1 + i]);
+            KeyType type = query.Keys[i].Type ?? ZsetRecord.Type;
+            if (type != ZsetRecord.Type && type.Name != SetTypeName)
+            {
+                error = Reply.WrongType;
+                return false;
+            }
+
+            Invariant.That(type.Kind.Order == ElementOrder.ByHash, "sets and sorted sets can be walked alongside");
         }
 
-        query = new AlgebraQuery(operands);
         for (int i = count + 1 + (int)keys; i < args.Count;)
         {
             if (!query.TryReadOption(args, form, ref i, out error))
@@ -73,6 +89,13 @@ internal sealed class AlgebraQuery
         return true;
     }
 
+    /// <summary>The score of a member times the weight of its key.</summary>
+    internal double Weigh(Operand key, in ElementValue member) =>
+        (key.Type == ZsetRecord.Type && !_isCounted ? Score.Of(member) : 1) * (_weights?[key.Index!.Value] ?? 1);
+
+    /// <summary>The same for the member at which a walk stands, but infinity times zero is zero.</summary>
+    internal double ScoreOf(Operand key, ElementCursor walk) => Weigh(key, walk.Value) is not double.NaN and double score ? score : 0;
+
     /// <summary>Reads the option at an argument, and goes on behind it.</summary>
     private bool TryReadOption(CommandArgs args, AlgebraForm form, scoped ref int at, out Reply error)
     {
@@ -80,7 +103,7 @@ internal sealed class AlgebraQuery
         int behind = args.Count - at - 1;
         ReadOnlySpan<byte> word = args[at++];
         error = default;
-        if (combines && behind >= Operands.Length && Ascii.EqualsIgnoreCase(word, "WEIGHTS"u8))
+        if (combines && behind >= Keys.Length && Ascii.EqualsIgnoreCase(word, "WEIGHTS"u8))
         {
             return TryReadWeights(args, ref at, out error);
         }
@@ -111,15 +134,14 @@ internal sealed class AlgebraQuery
     private bool TryReadWeights(CommandArgs args, scoped ref int at, out Reply error)
     {
         error = default;
-        foreach (ZsetOperand operand in Operands)
+        _weights = new double[Keys.Length];
+        for (int i = 0; i < _weights.Length; i++)
         {
-            if (!RedisNumber.TryParseDouble(args[at++], out double weight))
+            if (!RedisNumber.TryParseDouble(args[at++], out _weights[i]))
             {
                 error = Reply.Error("ERR weight value is not a float"u8);
                 return false;
             }
-
-            operand.Weight = weight;
         }
 
         return true;
@@ -127,13 +149,8 @@ internal sealed class AlgebraQuery
 
     private bool TryReadAggregate(ReadOnlySpan<byte> word, out Reply error)
     {
-        bool counts = Ascii.EqualsIgnoreCase(word, "COUNT"u8);
-        foreach (ZsetOperand operand in Operands)
-        {
-            operand.IsCounted = counts;
-        }
-
-        Aggregate? aggregate = counts || Ascii.EqualsIgnoreCase(word, "SUM"u8) ? Aggregate.Sum
+        _isCounted = Ascii.EqualsIgnoreCase(word, "COUNT"u8);
+        Aggregate? aggregate = _isCounted || Ascii.EqualsIgnoreCase(word, "SUM"u8) ? Aggregate.Sum
             : Ascii.EqualsIgnoreCase(word, "MIN"u8) ? Aggregate.Min
             : Ascii.EqualsIgnoreCase(word, "MAX"u8) ? Aggregate.Max
             : null;

@@ -21,6 +21,8 @@ public sealed class SmallBudgetTests
             "SORT a ALPHA LIMIT 700 9", "SORT ids BY weight* ALPHA DESC LIMIT 700 90", "SORT ids BY none* LIMIT 1100 9 GET # GET weight*",
             "SORT ids BY weight* ALPHA GET # GET weight* STORE ids", "LRANGE ids 0 -1", "ZINTER 2 z b WITHSCORES", "ZDIFF 2 z b",
             "GEOSEARCHSTORE near z FROMLONLAT -180 -85 BYRADIUS 99 km DESC COUNT 70 STOREDIST", "ZRANGE near 0 -1 WITHSCORES",
+            "GEOSEARCHSTORE near z FROMLONLAT -180 -85 BYRADIUS 99 km DESC COUNT 901", "ZRANGE near 0 -1 WITHSCORES",
+            "GEORADIUS z -180 -85 99 km COUNT 777 STOREDIST near", "ZRANGE near 0 -1 WITHSCORES",
             "ZINTERSTORE z 2 z b WEIGHTS 2 3", "ZRANGESTORE z z 5 -5", "ZUNIONSTORE ids 2 z a", "ZRANGE ids 0 -1 WITHSCORES",
             "EXPIRE a 100", "SINTERSTORE a a b", "TTL a", "SMEMBERS a", "SUNIONSTORE z a b", "SCARD z", "LREM same -600 x", "LREM same 0 x",
             "ARRING ring 1200 x y z", "ARRING ring 1190 w", "ARGETRANGE ring 0 1200", "ARDELRANGE ring 500 300 0 400 500 600",
@@ -36,6 +38,61 @@ public sealed class SmallBudgetTests
             Assert.AreEqual(expected, small.Run(command), command);
             CollectionAssert.AreEqual(large.TakeEvents().ToArray(), small.TakeEvents().ToArray(), command);
         }
+    }
+
+    /// <summary>The keys are combined in groups, over several passes. The scores would show any change in the order of additions.</summary>
+    [TestMethod]
+    public async Task SetOperations_OnManyKeys_MatchThoseInMemory()
+    {
+        const int Count = 60;
+        await using KeyspaceRunner small = ModuleSet.Open(Small);
+        await using KeyspaceRunner large = ModuleSet.Open();
+        var random = new Random(1);
+        for (int key = 0; key < Count; key++)
+        {
+            string[] members = [.. Enumerable.Range(0, 40).Select(i => $"{(i < 9 ? i : random.Next(2000))}".PadRight(i == 0 ? 20_000 : 700, '-'))];
+            string[] scored = [.. members.SelectMany(member => (string[])[$"{random.NextDouble() * Math.Pow(10, random.Next(12)):R}", member])];
+            foreach (KeyspaceRunner runner in (KeyspaceRunner[])[small, large])
+            {
+                runner.Connection.RunArguments(["SADD", $"s{key}", .. members]);
+                runner.Connection.RunArguments(["ZADD", $"z{key}", .. scored]);
+            }
+        }
+
+        string sets = string.Join(' ', Enumerable.Range(0, Count).Select(key => $"s{key}"));
+        string mixed = $"{Count} {string.Join(' ', Enumerable.Range(0, Count).Select(key => key % 7 == 3 ? $"s{key}" : $"z{key}"))}";
+        string weights = $"WEIGHTS {string.Join(' ', Enumerable.Range(0, Count).Select(key => $"0.{key}"))}";
+        string[] commands =
+        [
+            $"SUNION {sets} none", $"SINTER {sets}", $"SINTER {sets} none", $"SDIFF {sets}", $"SDIFF {sets} s0", $"SUNIONCARD {Count} {sets} LIMIT 999",
+            $"ZUNION {mixed} {weights} WITHSCORES", $"ZUNION {mixed} AGGREGATE COUNT WITHSCORES", $"ZINTER {mixed} {weights} WITHSCORES",
+            $"ZINTER {mixed} AGGREGATE MAX WITHSCORES", $"ZDIFF {mixed} WITHSCORES", $"ZINTERCARD {mixed}", $"SUNION {sets} z0",
+            $"ZINTERSTORE z1 {mixed} {weights}", "ZRANGE z1 0 -1 WITHSCORES", $"ZUNIONSTORE z2 {mixed} {weights}", "ZRANGE z2 0 -1 WITHSCORES",
+            $"SDIFFSTORE s0 {sets}", "SMEMBERS s0", $"SUNIONSTORE s59 {sets}", "SMEMBERS s59",
+        ];
+        foreach (string command in commands)
+        {
+            await small.Keyspace.ReloadAsync();
+            Assert.AreEqual(large.Run(command), small.Run(command), command);
+        }
+    }
+
+    /// <summary>The released entries are sorted on disk.</summary>
+    [TestMethod]
+    public async Task Dump_OfManyReleasedEntries_KeepsTheirOrder()
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open(Small with { ResidentElementsMax = 100_000 });
+        string[] ids = [.. Enumerable.Range(1, 4000).Select(i => $"{i}-1")];
+        Array.ForEach(ids, id => runner.Run($"XADD a {id} f v"));
+        runner.Run("XGROUP CREATE a g 0");
+        runner.Run("XREADGROUP GROUP g c STREAMS a >");
+        new Random(1).Shuffle(ids);
+        Assert.AreEqual(":4000\r\n", runner.Connection.RunArguments(["XNACK", "a", "g", "FAIL", "IDS", "4000", .. ids]));
+
+        string dump = runner.Run("DUMP a");
+        Assert.AreEqual("+OK\r\n", runner.Connection.RunArguments("RESTORE", "b", "0", dump[(dump.IndexOf('\n', StringComparison.Ordinal) + 1)..^2]));
+        CollectionAssert.AreEqual(
+            ids, runner.Run("XREADGROUP GROUP g c CLAIM 0 STREAMS b >").Split("\r\n").Where(static line => line.EndsWith("-1", StringComparison.Ordinal)).ToArray());
     }
 
     /// <summary>The undo steps of these keys no longer hold their old content.</summary>

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
 namespace Marekvs.Modules.Zsets.Geo;
@@ -39,48 +41,84 @@ internal static class GeoSearches
 
         if (query.StoreAt == 0)
         {
-            Write(call.Writer, query, Choose(zset, query));
+            Write(call.Writer, query, Choose(zset, query, bytesMax: long.MaxValue)!);
             return Reply.Written;
         }
 
         var store = new ZsetStore(call, call.Args[query.StoreAt]);
         bool TryStore(Found place) => store.TryAdd(place.Member, query.StoresDistance ? place.Distance / query.Unit : place.Score);
-        if (query.Count > 0 && query.Count < zset.Count && !query.TakesAny)
-        {
-            _ = Choose(zset, query).TrueForAll(TryStore);
-        }
-        else
+        if (query.Count == 0 || query.Count >= zset.Count || query.TakesAny)
         {
             // All that is found is stored, so its order does not matter.
             Find(zset, query, TryStore);
+        }
+        else if (Choose(zset, query, call.Keyspace.WorkingBytes) is { } places)
+        {
+            _ = places.TrueForAll(TryStore);
+        }
+        else if (call.Keyspace.TryRunInSlices())
+        {
+            return Reply.None;
+        }
+        else
+        {
+            FindFirst(zset, query, TryStore);
         }
 
         return store.Complete(form.IsSearch ? "geosearchstore" : "georadiusstore");
     }
 
     /// <summary>The result in its order. With COUNT, it holds about twice that many places.</summary>
-    private static List<Found> Choose(Zset zset, GeoQuery query)
+    /// <returns>Null if they exceed <paramref name="bytesMax"/>.</returns>
+    private static List<Found>? Choose(Zset zset, GeoQuery query, long bytesMax)
     {
         int wanted = query.Count is > 0 and < int.MaxValue ? (int)query.Count : int.MaxValue;
         List<Found> found = [];
-        double cutoff = double.PositiveInfinity;
+        (double cutoff, long bytes) = (double.PositiveInfinity, 0);
         List<Found> Best() => query.Order == 0 ? found : [.. found.OrderBy(place => query.Order * place.Distance).Take(wanted)];
         Find(zset, query, place =>
         {
             if (query.Order * place.Distance < cutoff)
             {
                 found.Add(place);
+                bytes += place.Bytes;
             }
 
             if (found.Count >= (2L * wanted) + SortedAtLeast)
             {
                 found = Best();
-                cutoff = query.Order * found[^1].Distance;
+                (cutoff, bytes) = (query.Order * found[^1].Distance, found.Sum(static kept => kept.Bytes));
             }
 
+            return bytes <= bytesMax;
+        });
+        return bytes <= bytesMax ? Best() : null;
+    }
+
+    /// <summary>Visits the places that <see cref="Choose"/> would return, in any order, without holding them. One search sorts their
+    /// distances on disk to find that of the last place, and a second one takes the places up to it.</summary>
+    private static void FindFirst(Zset zset, GeoQuery query, Predicate<Found> visit)
+    {
+        ulong RankOf(Found place) => Score.OrderOf(query.Order * place.Distance);
+        using var scratch = new Operands(zset.Key);
+        long number = 0;
+        Find(zset, query, place =>
+        {
+            // The names only keep equal distances apart.
+            byte[] name = new byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(name, number++);
+            scratch.AddToSort(RankOf(place), name);
             return true;
         });
-        return Best();
+
+        (ulong last, long ties, long left) = (0, 0, 0);
+        for (ElementCursor sorted = scratch.Sort(); left < query.Count && sorted.MoveNext(); left++)
+        {
+            (last, ties) = (sorted.Position, sorted.Position == last ? ties + 1 : 1);
+        }
+
+        // In a sliced run, peers may have added places since.
+        Find(zset, query, place => RankOf(place) > last || (RankOf(place) == last && --ties < 0) || (--left >= 0 && visit(place)));
     }
 
     /// <summary>Visits the places in the query's shape until the visitor returns false.</summary>
@@ -144,5 +182,10 @@ internal static class GeoSearches
         }
     }
 
-    private sealed record Found(byte[] Member, double Score, GeoCell Cell, double Distance);
+    private sealed record Found(byte[] Member, double Score, GeoCell Cell, double Distance)
+    {
+        private const int ObjectBytes = 128;
+
+        public long Bytes => ObjectBytes + Member.Length;
+    }
 }

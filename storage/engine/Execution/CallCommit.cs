@@ -105,6 +105,18 @@ internal sealed class CallCommit(
         call.Notices.Tell(call.Session, call.Flushes.HasAny);
     }
 
+    /// <summary>The same for a step of <see cref="ExpiredCounters"/>, which is no change for a client that began to watch the expired key.</summary>
+    public void ConcludeExpiry(EngineCall call)
+    {
+        changes.Conclude(call.Effects, ChangeCause.Expiry);
+        foreach (TouchedKey key in call.Effects.Changed)
+        {
+            call.Notices.AddChange(key.Entry.Name);
+        }
+
+        call.Notices.Tell(by: null, hasFlushed: false);
+    }
+
     /// <summary>Records what locks, multi-key reads and forwarding need to know of a write in a sharded cluster.</summary>
     private void NoteWritten(EngineCall call, IKeyLeases cluster, long end)
     {

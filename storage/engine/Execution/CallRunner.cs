@@ -225,7 +225,7 @@ internal sealed class CallRunner(
 
             data.Packing.PackRecent(mask);
             bool grows = (work.Flags & CommandFlags.DenyOom) != 0 || (work.RunsCommands && !work.OnlyDeletes);
-            if (waits.Backlog.IsExceeded && grows && waits.Backlog.Hold(ticket))
+            if (waits.Backlog.IsExceeded && (grows || ticket.ExpiredKey is not null) && waits.Backlog.Hold(ticket))
             {
                 return ExecuteOutcome.Parked;
             }
@@ -260,7 +260,7 @@ internal sealed class CallRunner(
 
         try
         {
-            Reply reply = work.Run(call, session, writer, ticket.Retry);
+            Reply reply = ticket.ExpiredKey is { } expired ? ExpiredCounters.Step(call, expired) : work.Run(call, session, writer, ticket.Retry);
             if (!call.Needs.IsEmpty || reply.Kind == ReplyKind.Wait)
             {
                 call.TakeBack();
@@ -306,6 +306,12 @@ internal sealed class CallRunner(
             {
                 context.EndWrite(first);
             }
+        }
+
+        if (ticket.ExpiredKey is { } unfinished)
+        {
+            commit.ConcludeExpiry(call);
+            return ticket.WaitFor(unfinished, writer);
         }
 
         return Conclude(work, call, first, session, ticket);

@@ -116,6 +116,12 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     internal ISlicedCommand? Sliced { get; set; }
 
+    /// <summary>See <see cref="KeyspaceCall.HasRunInSlices"/>.</summary>
+    internal bool HasRunInSlices { get; set; }
+
+    /// <summary>The expired key that the call is deleting before it runs again, if any.</summary>
+    internal ExpiredKey? ExpiredKey { get; set; }
+
     /// <summary>The keys that it holds, if this is the ticket of a command's slices.</summary>
     internal Reservation? Reservation { get; init; }
 
@@ -484,6 +490,8 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitedMilliseconds = 0;
         HasWaitedForMemory = false;
         AvoidsRangeTombstones = false;
+        HasRunInSlices = false;
+        ExpiredKey = null;
         HasWaitedForPeers = false;
         WantsBarrier = false;
         HasRoom = null;

@@ -16,14 +16,15 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
     /// <param name="entry">The key.</param>
     /// <param name="all">Its elements; most deletes do not look at them.</param>
     /// <param name="call">The call that deletes.</param>
-    public void Delete(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call)
+    /// <param name="readsDirectly">Whether it is short of memory: see <c>DirectReads</c>.</param>
+    public void Delete(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call, bool readsDirectly)
     {
         Collection elements = entry.Elements!;
         if (!context.Presence.IsHeld(entry.Partition) && elements.Counts.Total > data.NamedRemovalsMax)
         {
             ClearLargeCopy(entry, all, call);
         }
-        else if (elements.HasCounters && (elements.IsPaged || elements.Counts.Total > data.NamedRemovalsMax) &&
+        else if (elements.HasCounters && (elements.IsPaged || elements.Counts.Total > data.NamedRemovalsMax || readsDirectly) &&
             context.Cluster.IsAlone && deltas.IsTidy(entry))
         {
             // A reset by name only serves to spare concurrent increments, and a standalone node has none.
@@ -100,7 +101,7 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
         }
     }
 
-    private void RemoveByName(KeyEntry entry, IEnumerable<StoredElement> all, bool onlyCounters)
+    public void RemoveByName(KeyEntry entry, IEnumerable<StoredElement> all, bool onlyCounters)
     {
         List<StoredElement> named =
             [.. all.Where(element => element.State.HasCounter || (!onlyCounters && deltas.IsBeyondVector(entry, element.State)))];

@@ -467,6 +467,13 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return Reservations.WantsSlices = !_runsCommands;
     }
 
+    public override bool HasRunInSlices => _ticket is { HasRunInSlices: true };
+
+    /// <remarks>Until a call reads directly, its allowance limits what is loaded for it.</remarks>
+    public override long HeldBytes(Key key) => !Direct.IsActive || Find(key) is not { Elements: { } elements } ? 0
+        : elements.IsPaged ? (2 * ElementPageCache.BytesAtLeast) + elements.AverageBytes
+        : elements.Cost;
+
     public override bool IsLarge(Key key) =>
         SeenUnswept(key) is { Elements: { } elements, Value.IsVisible: false } && _data.LargeKeys.IsLarge(elements, IsAlone, _data.Memory.BytesMax);
 
@@ -724,11 +731,16 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return existed;
     }
 
-    public override bool IsCostlyToDiscard(Key key) => Find(key) is { } entry && IsCostlyToDiscard(entry);
+    /// <remarks>The counters of an expired key are left to <see cref="ExpiredCounters"/>.</remarks>
+    public override bool IsCostlyToDiscard(Key key) => Find(key) is { } entry && !HasExpired(entry) && _elements.ExceedsWorkingBytes(entry);
 
-    public bool IsCostlyToDiscard(KeyEntry entry) =>
-        !IsAlone && entry.Elements is { HasCounters: true } && _presence.IsHere(entry.Partition) &&
-        (entry.Elements.Counts.Total * LargeKeyLimits.RecordCost) + entry.Elements.PayloadBytes > WorkingBytes;
+    /// <summary>The memory that it takes to reset the counters of a key by name; 0 if a delete need not do that.</summary>
+    public long ResetBytesOf(KeyEntry entry) => !IsAlone && entry.Elements is { HasCounters: true } && _presence.IsHere(entry.Partition)
+        ? (entry.Elements.Counts.Total * LargeKeyLimits.RecordCost) + entry.Elements.PayloadBytes
+        : 0;
+
+    /// <summary>Whether a key, or each of its elements, is past its deadline.</summary>
+    public bool HasExpired(KeyEntry entry) => _moment.IsPast(entry.Deadline) || entry.IsHollow;
 
     public override bool Discard(Key key)
     {

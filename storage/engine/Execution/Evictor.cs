@@ -124,7 +124,8 @@ internal sealed class Evictor(
         foreach (Victim victim in _victims)
         {
             Key key = call.OpenStored(victim.Name);
-            if (key.Exists && call.IsCostlyToDiscard(key) && data.Databases.NumberOf(StoredName.SpaceOf(victim.Name)) is >= 0 and int database)
+            if (key.Exists && call.ResetBytesOf(EngineCall.Find(key)!) > call.WorkingBytes &&
+                data.Databases.NumberOf(StoredName.SpaceOf(victim.Name)) is >= 0 and int database)
             {
                 _costly.Add((database, key.Name.ToArray()));
                 continue;

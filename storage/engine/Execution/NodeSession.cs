@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Messaging;
 
@@ -22,6 +23,9 @@ public sealed class NodeSession : ISession
 
     /// <inheritdoc/>
     public Subscriptions Subscriptions { get; } = new();
+
+    /// <inheritdoc/>
+    public ImmutableDictionary<Type, object> State { get; set; } = ImmutableDictionary<Type, object>.Empty;
 
     /// <inheritdoc/>
     public int ProtocolVersion => 2;

@@ -74,7 +74,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
         }
 
         using var records = new SnapshotRecords(openScratch);
-        var call = new SnapshotCall(_types, records, _time);
+        var call = new SnapshotCall(_types, records, openScratch, _time);
         using var deferred = new DeferredHeads(openScratch);
         using var moved = new DeferredHeads(openScratch);
         var row = new RecordWriter();

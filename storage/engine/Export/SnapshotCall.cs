@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Execution;
@@ -6,7 +7,7 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Export;
 
 /// <summary>Shows modules one key of a snapshot, which is put together from its rows. It can only be read.</summary>
-internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records, TimeProvider time)
+internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records, Func<FileStream> openScratch, TimeProvider time)
     : OutsideCall(data: null, context: null, random: null, time)
 {
     private readonly Handle _handle = new();
@@ -21,6 +22,11 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
     public ReadOnlySpan<byte> Name => _name;
 
     public Key Key => new(this, StoredName.ForClients(_name), _handle);
+
+    /// <summary>An export runs beside commands, so it takes the least working memory.</summary>
+    public override long WorkingBytes => Limits.WorkingBytes(memoryMax: 1);
+
+    public override Stream CreateScratchFile() => openScratch();
 
     /// <summary>The rows of another key follow.</summary>
     /// <param name="name">Its stored name.</param>

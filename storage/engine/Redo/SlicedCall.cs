@@ -17,6 +17,11 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
     /// <summary>Unique, but only for names and payloads: each slice is written under a later dot.</summary>
     public override Dot Dot => _dot ??= new Dot(Services.Context.Clock.Tick(Now), Origin);
 
+    /// <summary>Whether the handler has called <see cref="RunAgainAfterSlices"/>.</summary>
+    public bool RunsAgain { get; private set; }
+
+    public override void RunAgainAfterSlices() => RunsAgain = true;
+
     public override void RenewDot() => _dot = null;
 
     public override bool Put(Key key, RecordKind kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload, PutOptions options)
@@ -162,7 +167,7 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
         }
     }
 
-    private void WriteDelete(Key key, ulong? digest)
+    protected void WriteDelete(Key key, ulong? digest)
     {
         _deleted.Add(Writable(key));
         redo.Delete(Writable(key), digest);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.ExceptionServices;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
@@ -9,7 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Marekvs.Storage.Engine.Redo;
 
 /// <summary>A command to run in slices, with what its handler needs of the session.</summary>
-internal sealed record SlicedRequest(CommandSpec Command, KeptArguments Args, int Database, int[] Spaces, int ProtocolVersion, int Seed, Slicing Slicing);
+internal sealed record SlicedRequest(
+    CommandSpec Command, KeptArguments Args, int Database, int[] Spaces, int ProtocolVersion, int Seed, Slicing Slicing, ImmutableDictionary<Type, object> State);
 
 internal enum SliceOutcome
 {
@@ -43,6 +45,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     private bool _isCommitted;
     private bool _isAwaited;
     private bool _hasEnded;
+    private bool _runsAgain;
 
     public bool IsCommitted
     {
@@ -91,6 +94,14 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
             (client.JournalPosition, client.LastPartition) = (Ticket.JournalPosition, KeyspaceData.PartitionOf(reservation.Written[0]));
         }
 
+        if (_runsAgain)
+        {
+            client.HasRunInSlices = true;
+            client.Park();
+            client.Resume();
+            return ExecuteOutcome.Parked;
+        }
+
         writer.Raw(_reply.Written);
         return ExecuteOutcome.Done;
     }
@@ -114,7 +125,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _isCommitted = false;
+            _isCommitted = _runsAgain = false;
             _notices.Begin();
             _reply.Clear();
             _reply.Error(ErrorOf(e));
@@ -211,6 +222,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
 
             (run.Call as SlicedRangeCall)?.ListRanges();
             run.Redo.Flush();
+            _runsAgain = run.Call.RunsAgain;
         }
         catch (KeyVanishedException)
         {
@@ -237,11 +249,12 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
         SlicedCall call = request.Slicing switch
         {
             Slicing.Elements => new SlicedElementCall(services, _slices, request.Spaces, random, redo, _notices),
+            Slicing.Content => new SlicedContentCall(services, _slices, request.Spaces, random, redo, _notices),
             Slicing.Ranges => new SlicedRangeCall(services, _slices, request.Spaces, random, redo, _notices),
             _ => new SlicedCall(services, _slices, request.Spaces, random, redo, _notices),
         };
         call.Database = request.Database;
-        var session = new NodeSession { Database = request.Database };
+        var session = new NodeSession { Database = request.Database, State = request.State };
         Reply reply = request.Command.Run(new CommandCall(request.Command, request.Args.Value, call, _reply, session, CallRetry.None));
         _reply.Write(reply);
         return new HandlerRun(call, redo, reply.IsError ? reply.Payload.ToArray() : null);

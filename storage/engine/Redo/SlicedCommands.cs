@@ -65,7 +65,7 @@ internal sealed class SlicedCommands : IAsyncDisposable
             ticket.ReleaseResources();
             var request = new SlicedRequest(
                 command, new KeptArguments(args), session.Database, _services.Data.Databases.Spaces, writer.ProtocolVersion, (int)ticket.Seed!,
-                ticket.Slicing);
+                ticket.Slicing, session.State);
             Schedule(running, () => running.Prepare(request, NextPath()));
         }
 

@@ -73,6 +73,9 @@ internal abstract class SlicedReads(SliceServices services, SliceRunner slices, 
 
     public override long MemoryBytes(Key key) => Read(key, static (call, live) => call.MemoryBytes(live));
 
+    /// <remarks>A cursor has a batch and its last element, in a buffer that grows by doubling.</remarks>
+    public override long HeldBytes(Key key) => 2 * (Math.Min(Services.SliceBytes, MemoryBytes(key)) + HandleOf(key).AverageBytes);
+
     public override long IdleMilliseconds(Key key) => Read(key, static (call, live) => call.IdleMilliseconds(live));
 
     public override bool TryGet(Key key, RecordKind kind, ReadOnlySpan<byte> element, out ElementValue value)

@@ -26,6 +26,9 @@ internal sealed class Collection(ElementTree? tree = null)
     /// <summary>Elements from which on emptying removes a range of the store.</summary>
     private const int RangeAtLeast = 64;
 
+    /// <summary>The same in bytes of their names, which would otherwise stay in memory until the next checkpoint.</summary>
+    private const int RangeBytesAtLeast = 16 * 1024;
+
     private const int FilterRoomAtLeast = 256;
 
     /// <summary>Elements ahead of the store from which on a checkpoint is worth its while: what is written at once lies in
@@ -290,7 +293,8 @@ internal sealed class Collection(ElementTree? tree = null)
     /// </param>
     public CollectionContent Empty(bool isFlushing)
     {
-        bool areFew = !IsPaged && !IsPurgePending && !HasRuns && Tree.Count < RangeAtLeast;
+        bool areFew = !IsPaged && !IsPurgePending && !HasRuns && Tree.Count < RangeAtLeast &&
+            (IsBundled || Tree.Bytes < RangeBytesAtLeast || StoredSuffixes().Sum(static suffix => (long)suffix.Length) < RangeBytesAtLeast);
         var before = new CollectionContent(
             Tree,
             IsPaged,

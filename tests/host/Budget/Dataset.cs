@@ -15,7 +15,8 @@ internal sealed partial class Dataset(string name, int count, int width)
 
     private readonly string _padding = new(new Random(1).GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), width - 7));
 
-    public static IReadOnlyList<Dataset> All { get; } = [new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7)];
+    public static IReadOnlyList<Dataset> All { get; } =
+        [new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7), new("many", Repeats, 21_000)];
 
     public string Name => name;
 
@@ -31,11 +32,23 @@ internal sealed partial class Dataset(string name, int count, int width)
         [.. CommandLine.Split(Evaluate(line)).SelectMany(word => word.Contains('%') ? Expand(word, Enumerable.Range(0, Repeats)) : [Pad(word)])];
 
     /// <summary>The commands that create the data.</summary>
-    public IEnumerable<string[]> Commands() => name == "pending" ? PendingCommands() : AllCommands();
+    public IEnumerable<string[]> Commands() => name switch { "pending" => PendingCommands(), "many" => ManyCommands(), _ => AllCommands() };
 
-    /// <summary>Only a stream, whose pending IDs alone exceed the bound.</summary>
+    /// <summary>Only a stream, whose pending IDs alone exceed the bound, as do those of them that are released.</summary>
     private IEnumerable<string[]> PendingCommands() => Enumerable.Range(0, count).Select(static number => (string[])["XADD", "stream", $"{number}-1", "f", "v"])
-        .Append(Arguments("XGROUP CREATE stream group 0")).Append(Arguments("XREADGROUP GROUP group alice STREAMS stream >"));
+        .Append(Arguments("XGROUP CREATE stream group 0")).Append(Arguments("XREADGROUP GROUP group alice STREAMS stream >"))
+        .Concat(Enumerable.Range(0, count / 2).Reverse().Chunk(1000).Select(
+            static numbers => (string[])["XNACK", "stream", "group", "FAIL", "IDS", $"{numbers.Length}", .. numbers.Select(static number => $"{number}-1")]));
+
+    /// <summary>Keys that exceed the bound only together, a stream with many consumers and producers, and a hash of counters.</summary>
+    private IEnumerable<string[]> ManyCommands() =>
+        from number in Enumerable.Range(0, count)
+        from line in (string[])
+        [
+            "SADD {k}set% #% #{N}", "ZADD {k}zset% 1 #% 2 #{N}", "ZINCRBY {c}% 1 #%", "HINCRBY counters #% 1", "XADD stream IDMP #% id * f v",
+            "XGROUP CREATE stream group% 0", "XREADGROUP GROUP group0 #% STREAMS stream >",
+        ]
+        select Arguments(line.Replace("%", $"{number}", StringComparison.Ordinal));
 
     private IEnumerable<string[]> AllCommands()
     {

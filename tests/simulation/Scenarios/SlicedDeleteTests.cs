@@ -56,6 +56,31 @@ public sealed class SlicedDeleteTests
         cluster.Check();
     }
 
+    /// <summary>The node that is cut off keeps the others from reaping the key.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Write_ToAnExpiredKey_ResetsEveryCounterInSteps(bool isProlongedUnheard)
+    {
+        using ScenarioCluster cluster = WithCounters();
+        cluster.Run(cluster.A, "PEXPIRE z 60000");
+        cluster.Agree();
+        cluster.Cut(cluster.C);
+        cluster.Run(cluster.C, isProlongedUnheard ? "PERSIST z" : "EXISTS z");
+        cluster.Wait(60_000);
+        long entries = cluster.A.Keyspace.Statistics.JournalEntries;
+
+        cluster.WaitUntil(new SteppedClient(cluster.A).Send("ZINCRBY z 1 8").GoOn, "the command ends");
+
+        Assert.IsGreaterThan(entries + 3, cluster.A.Keyspace.Statistics.JournalEntries);
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Run(cluster.B, "ZINCRBY z 1 9");
+        cluster.Agree();
+        cluster.Expect("ZRANGE z 0 -1 WITHSCORES", "8 1 9 1");
+        cluster.Check();
+    }
+
     [TestMethod]
     public void Eviction_RunsInSlices_AndResetsEveryCounter()
     {
