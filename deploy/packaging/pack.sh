@@ -51,7 +51,6 @@ publish_native() {
 
 publish_operator() {
   dotnet publish deploy/operator/src -c Release --nologo -v q -r "$1" --self-contained -o "$2"
-  cp /etc/ssl/certs/ca-certificates.crt "$2"
   chmod -R u=rwX,go=rX "$2"
 }
 

@@ -12,6 +12,8 @@ ENV MAREKVS_DATA_DIR=/data MAREKVS_DEFAULT_RESP_ADDR=*:6379 MAREKVS_HTTP_ADDR=*:
 # There is no /tmp: "marekvs import" buffers on the volume, and .NET creates no diagnostic sockets.
 ENV TMPDIR=/data DOTNET_EnableDiagnostics=0
 
+ENV SSL_CERT_FILE=/app/ca-certificates.crt
+
 # Clients, HTTP, and the other nodes.
 EXPOSE 6379 9121 7373 7946/udp
 

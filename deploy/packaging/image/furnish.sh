@@ -17,6 +17,9 @@ PATH=$PATH:/usr/sbin:/sbin
 tini=$(command -v tini || true)
 install "${tini:?an image needs the package tini}" "$root/app/tini"
 
+# The public CAs, for S3.
+install -m 644 /etc/ssl/certs/ca-certificates.crt "$root/app"
+
 # .NET opens OpenSSL by its name, so no file says that it is needed.
 openssl=$(ldconfig -p | awk '$1 == "libssl.so.3" && !found++ { print $NF }')
 {
