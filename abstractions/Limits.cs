@@ -61,8 +61,11 @@ public static class Limits
     /// <summary>A longer value, or one longer than <see cref="WorkingBytes"/>, <see cref="Records.Key.NeedsParts"/>.</summary>
     public const int LargeValueBytes = 32 * 1024 * 1024;
 
-    /// <summary>A command that runs in slices reads and writes a long value in parts of this size.</summary>
+    /// <summary>Repair, and a command that runs in slices, read and write a long value in parts of this size.</summary>
     public const int ValuePartBytes = 4 * ValuePageBytes;
+
+    /// <summary>The parts of a value that repair has begun to bring are discarded if no more arrive for so long.</summary>
+    public const int IncomingValueIdleMilliseconds = 60_000;
 
     /// <summary>A longer value is written in the RDB format page by page, without being loaded.</summary>
     public const int DumpedWholeBytesMax = 256 * 1024;

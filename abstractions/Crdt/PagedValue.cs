@@ -179,9 +179,8 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
 
     internal void SetSummary(int newLength, ulong? newDigest) => (Length, Digest, Version) = (newLength, newDigest, Version + 1);
 
-    private static ReadOnlySpan<Dot> RevisionsOf(in CellDot value) => value.Patched is { } patched ? patched.Revisions : default;
-
-    private ValuePage Peek(int index)
+    /// <summary>Reads a page. A missing one is not kept.</summary>
+    internal ValuePage Peek(int index)
     {
         if (_pages.TryGetValue(index, out ValuePage? page))
         {
@@ -191,6 +190,8 @@ public sealed class PagedValue(ulong id, int length, ulong? digest, Func<int, by
 
         return ValuePage.Read(index < _storedPages ? readRow(index) : null);
     }
+
+    private static ReadOnlySpan<Dot> RevisionsOf(in CellDot value) => value.Patched is { } patched ? patched.Revisions : default;
 
     private void WriteChanged(RecordWriter row, Action<int> written)
     {

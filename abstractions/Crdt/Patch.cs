@@ -17,7 +17,7 @@ public sealed class Patch
     /// sorted runs, each more than twice as long as the one above, so that a block is copied a few times only.</summary>
     private readonly Patch? _below;
 
-    private Patch(int length, ValueBlock[] run, Patch? below = null) => (Length, _run, _below) = (length, run, below);
+    internal Patch(int length, ValueBlock[] run, Patch? below = null) => (Length, _run, _below) = (length, run, below);
 
     /// <summary>How long the value is at least.</summary>
     public int Length { get; }
@@ -39,8 +39,7 @@ public sealed class Patch
         int length = Math.Max(value.Length, offset + bytes.Length);
         for (int i = 0, at = offset % ValueBlock.Size; i < blocks.Length; i++, at = 0)
         {
-            blocks[i] = value.Paged?.BlockAt(first + i) ??
-                ValueBlock.Of(value.Payload.Span, first + i, value.Patched?.RevisionOf(first + i) ?? default);
+            blocks[i] = ValueBlock.In(value, first + i);
             blocks[i].Revision = RevisionAfter(blocks[i].Revision, write);
             int taken = Math.Min(bytes.Length, ValueBlock.Size - at);
             bytes[..taken].CopyTo(blocks[i].Bytes[at..]);
@@ -50,7 +49,20 @@ public sealed class Patch
         return new Patch(length, blocks);
     }
 
-    internal static Patch Read(ref RecordReader reader)
+    /// <summary>The part of it that would change a value; null if there is none.</summary>
+    /// <param name="value">A live dot.</param>
+    public Patch? MissingFrom(CellDot value)
+    {
+        ValueBlock[] missing = Array.FindAll(Blocks, block =>
+        {
+            ValueBlock held = ValueBlock.In(value, block.Index);
+            block.Join(held);
+            return block.Revision != held.Revision || !block.Bytes[..].SequenceEqual(held.Bytes);
+        });
+        return missing.Length > 0 || Length > value.Length || !value.HasPatches ? new Patch(Length, missing) : null;
+    }
+
+    internal static Patch Read(ref RecordReader reader, bool mayBeUntouched = false)
     {
         uint length = reader.ReadUInt32();
         int count = reader.ReadLength();
@@ -62,7 +74,7 @@ public sealed class Patch
         var blocks = new ValueBlock[count];
         for (int i = 0; i < count; i++)
         {
-            blocks[i] = ValueBlock.ReadHead(ref reader, i == 0 ? -1 : blocks[i - 1].Index, (int)length);
+            blocks[i] = ValueBlock.ReadHead(ref reader, i == 0 ? -1 : blocks[i - 1].Index, (int)length, mayBeUntouched);
             ReadOnlySpan<byte> bytes = reader.ReadBytes(ValueBlock.Size);
             int used = Math.Min(ValueBlock.Size, (int)length - (blocks[i].Index * ValueBlock.Size));
             if (bytes[used..].ContainsAnyExcept((byte)0))

@@ -74,7 +74,7 @@ public sealed class PatchedValue
         (CellDot whole, CellDot other) = left.IsLive && (left.HasPatches || !right.IsLive || !right.HasPatches)
             ? (left, right)
             : (right, left);
-        if (!whole.IsLive || !other.HasPatches)
+        if (!whole.IsLive || !other.HasPatches || IsIncluded(other, whole))
         {
             return whole;
         }
@@ -115,6 +115,11 @@ public sealed class PatchedValue
     }
 
     internal Dot RevisionOf(int index) => index < _revisions.Length ? _revisions[index] : default;
+
+    /// <summary>Whether a join would change nothing, as far as that can be told without loading a whole value.</summary>
+    private static bool IsIncluded(in CellDot other, in CellDot whole) => other.Patch is null
+        ? other.Paged == whole.Paged && other.Patched == whole.Patched
+        : whole.Paged is not null && other.Patch.MissingFrom(whole) is null;
 
     private ValueBlock BlockAt(int index) => ValueBlock.Of(_bytes, index, _revisions[index]);
 

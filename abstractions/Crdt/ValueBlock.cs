@@ -40,15 +40,20 @@ internal struct ValueBlock
         return block;
     }
 
+    /// <summary>Takes a block out of a live dot. A paged one keeps the page.</summary>
+    public static ValueBlock In(in CellDot value, int index) =>
+        value.Paged?.BlockAt(index) ?? Of(value.Payload.Span, index, value.Patched?.RevisionOf(index) ?? default);
+
     /// <summary>Reads index and revision.</summary>
     /// <param name="reader">Stands before them.</param>
     /// <param name="previous">The index before, or -1.</param>
     /// <param name="length">That of the value.</param>
-    public static ValueBlock ReadHead(ref RecordReader reader, int previous, int length)
+    /// <param name="mayBeUntouched">Whether the revision may be zero.</param>
+    public static ValueBlock ReadHead(ref RecordReader reader, int previous, int length, bool mayBeUntouched = false)
     {
         int index = (int)reader.ReadUInt32();
         var revision = new Dot(new Stamp(reader.ReadUInt64()), new Origin(reader.ReadUInt32()));
-        return index > previous && index < CountFor(length) && revision >= FirstRevision
+        return index > previous && index < CountFor(length) && (revision >= FirstRevision || (mayBeUntouched && revision == default))
             ? new ValueBlock { Index = index, Revision = revision }
             : throw new RecordFormatException("a block is out of place or has no revision");
     }

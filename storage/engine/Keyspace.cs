@@ -100,7 +100,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             Databases = new Databases(options.Databases),
             RangeSweeps = new RangeSweeps { Threshold = options.RangeTombstoneElements },
             Room = options.Room,
-            LargeKeys = new LargeKeyLimits(options.LargeKeyRecords),
+            LargeKeys = new LargeKeyLimits(options.LargeKeyRecords, options.SentWholeBytes),
             Kinds = new KindsInUse(types, options.RecordKindsFile, isNew: state is null, logger),
         };
         _data.Packing.IsEager = options.PacksEagerly;
@@ -863,7 +863,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var recovery = new Recovery(_data, _context, _reader, _tombstones, _changes, _holdings, _remembered.Starts);
         _data.Objects.Load(_store);
         (_data.ValuePages.Store, _data.ValuePages.AreInUse) = (_store, state is { HasPagedValues: true });
-        _data.ValuePages.HaveMoved = state is { HasMovedValues: true };
+        (_data.ValuePages.HaveMoved, _data.ValuePages.HadIncoming) = (state is { HasMovedValues: true }, state is { HasIncomingValues: true });
         if (state is not null)
         {
             new StoreMigration(_data, _store, (done, total) => _options.Opening?.Advance(done, total), _time, _logger).Run(state);

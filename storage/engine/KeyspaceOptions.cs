@@ -122,6 +122,9 @@ public sealed class KeyspaceOptions
     /// <summary>Records above which a collection is rewritten in slices; null to go by its size.</summary>
     internal int? LargeKeyRecords { get; init; }
 
+    /// <summary>Bytes above which repair sends a value in parts, for tests.</summary>
+    internal int? SentWholeBytes { get; init; }
+
     /// <summary>See <see cref="Limits.RangeTombstoneElementsMin"/>; tests lower it.</summary>
     internal int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 

@@ -2,7 +2,7 @@ namespace Marekvs.Abstractions.Cluster;
 
 /// <summary>What a call requires of the remote keys that it fetches.</summary>
 /// <param name="Access">How it uses them.</param>
-/// <param name="SkipsLarge">Whether large collections stay at their owners; see <see cref="ILargeKeys"/>.</param>
+/// <param name="SkipsLarge">Whether large keys stay at their owners; see <see cref="ILargeKeys"/>.</param>
 /// <param name="Token">Writes that the keys must include. It must not change afterwards.</param>
 public readonly record struct FetchOptions(KeyAccess Access, bool SkipsLarge, CausalToken? Token = null);
 

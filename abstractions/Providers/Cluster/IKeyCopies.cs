@@ -115,9 +115,13 @@ public interface IKeyCopies
     /// <param name="name">The key; it need not exist.</param>
     ulong HashOf(ushort partition, ReadOnlySpan<byte> name);
 
-    /// <summary>Whether a key that is in memory is a collection too large to cache.</summary>
+    /// <summary>Whether a key that is in memory is too large to cache.</summary>
     /// <param name="key">The key.</param>
     bool IsLarge(KeyName key) => false;
+
+    /// <summary>Whether that is so because of its single value, which every push would have to carry whole.</summary>
+    /// <param name="key">The key.</param>
+    bool HasLargeValue(KeyName key) => false;
 
     /// <summary>Whether somebody waits for a key or watches it; also true if its partition cannot be locked.</summary>
     /// <param name="partition">0 to 4095.</param>

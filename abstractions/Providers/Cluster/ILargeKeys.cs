@@ -1,13 +1,13 @@
 namespace Marekvs.Abstractions.Cluster;
 
-/// <summary>Hints about collections that are too large to cache, so that their commands run at an owner. Thread-safe.</summary>
+/// <summary>Hints about keys that are too large to cache, so that their commands run at an owner. Thread-safe.</summary>
 public interface ILargeKeys
 {
     /// <summary>Whether a remote key is known to be large.</summary>
     /// <param name="name">The key.</param>
     bool Contains(ReadOnlySpan<byte> name);
 
-    /// <summary>Reports that a client has written to a large collection on this node.</summary>
+    /// <summary>Reports that a client has written to a large key on this node.</summary>
     /// <param name="key">The key.</param>
     void Announce(KeyName key);
 

@@ -78,14 +78,21 @@ internal sealed class ChangedRecords
             return [];
         }
 
-        foreach (ChangedCopy copy in copies)
+        copies.ForEach(Forget);
+        return copies;
+    }
+
+    /// <summary>Takes some keys of a partition out. The partition keeps its place in line.</summary>
+    public List<ChangedCopy> Remove(ushort partition, Predicate<ChangedCopy> isRemoved)
+    {
+        List<ChangedCopy> removed = _partitions.GetValueOrDefault(partition)?.FindAll(isRemoved) ?? [];
+        if (removed.Count > 0)
         {
-            _keys.Remove(copy.Key.Name);
-            _records -= copy.Count + 1;
-            _bytes -= copy.Bytes;
+            _partitions[partition].RemoveAll(isRemoved);
+            removed.ForEach(Forget);
         }
 
-        return copies;
+        return removed;
     }
 
     /// <summary>Puts a key in line, with the others of its partition.</summary>
@@ -110,6 +117,13 @@ internal sealed class ChangedRecords
         _partitions.Clear();
         _line.Clear();
         (_records, _bytes) = (0, 0);
+    }
+
+    private void Forget(ChangedCopy copy)
+    {
+        _keys.Remove(copy.Key.Name);
+        _records -= copy.Count + 1;
+        _bytes -= copy.Bytes;
     }
 }
 

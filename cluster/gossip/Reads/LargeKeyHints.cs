@@ -8,7 +8,7 @@ using Marekvs.Cluster.Gossip.Wire;
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>
-/// Remembers which remote collections are too large to cache. Their writers announce them, so that even a first use is forwarded at
+/// Remembers which remote keys are too large to cache. Their writers announce them, so that even a first use is forwarded at
 /// once. Without a hint, the owner refuses the fetch and the command takes one more round trip.
 /// <code>
 /// LargeKeys: kind u8 | { key u64 }        see <see cref="WritePermits.IdOf"/>

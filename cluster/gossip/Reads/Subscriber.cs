@@ -200,8 +200,7 @@ internal sealed class Subscriber(
             return;
         }
 
-        byte[][] begun = [.. _served.Concat(_coming).Where(fetch => fetch.Pieces > 0).Select(fetch => fetch.Asked.Key.Name)];
-        ILookup<bool, KeyName> keys = _doubted.ToLookup(key => Array.Exists(begun, name => name.AsSpan().SequenceEqual(key.Name)));
+        ILookup<bool, KeyName> keys = _doubted.ToLookup(IsBeingSent);
         _doubted.Clear();
         _doubted.AddRange(keys[true]);
         End(keys[false]);
@@ -247,7 +246,7 @@ internal sealed class Subscriber(
                 break;
             }
 
-            readChanges();
+            ReadChangesOf(partition);
             if (!_changed.TryLoad(partition, _changes.PartsOf(partition)))
             {
                 break;
@@ -270,7 +269,7 @@ internal sealed class Subscriber(
     /// <returns>False when some are left.</returns>
     private bool TryTellChangesOf(ushort partition)
     {
-        readChanges();
+        ReadChangesOf(partition);
         if (_changes.Has(partition) && _changed.TryLoad(partition, _changes.PartsOf(partition)))
         {
             _told.Clear();
@@ -281,6 +280,19 @@ internal sealed class Subscriber(
 
         return !_changes.Has(partition);
     }
+
+    /// <summary>Notes the changes of a frozen partition. The lease on a large value ends instead, since each push would carry all of it.</summary>
+    private void ReadChangesOf(ushort partition)
+    {
+        readChanges();
+        if (_changes.Remove(partition, copy => replica.Copies.HasLargeValue(copy.Key) && !IsBeingSent(copy.Key)) is [_, ..] large)
+        {
+            End(large.Select(static copy => copy.Key));
+        }
+    }
+
+    private bool IsBeingSent(KeyName key) =>
+        _served.Concat(_coming).Any(fetch => fetch.Pieces > 0 && fetch.Asked.Key.Name.AsSpan().SequenceEqual(key.Name));
 
     private void Gather(ushort partition)
     {

@@ -178,6 +178,12 @@ internal sealed class BulkLoad(
             Loaded += done.Partitions.Count(static partition => partition.IsComplete);
         }
 
+        if (replica.AwaitsStore)
+        {
+            // Large keys are joined in memory, and wait there for a checkpoint.
+            return;
+        }
+
         if (_arrived!.Take(Frontier) is [_, ..] partitions)
         {
             Batch batch = _batch = new Batch(partitions, [.. _flushes]);

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 6 to 9 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 6 to 10 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -28,6 +28,9 @@ internal sealed record CheckpointState(
     /// <summary>The same with keys that were renamed in a cluster.</summary>
     private const uint RestampVersion = 9;
 
+    /// <summary>The same with values that repair was bringing in parts.</summary>
+    private const uint IncomingVersion = 10;
+
     /// <summary>Versions 4, 5 and 6 are data formats 1, 2 and 3.</summary>
     private const uint FirstVersion = 4;
 
@@ -43,10 +46,14 @@ internal sealed record CheckpointState(
     /// <summary>See <see cref="Resident.HeadMoves.HasRestamps"/>.</summary>
     public bool HasRestamps { get; init; }
 
+    /// <summary>See <see cref="Resident.ValuePageRows.HadIncoming"/>.</summary>
+    public bool HasIncomingValues { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.Clear();
-        writer.WriteUInt32(HasRestamps ? RestampVersion : HasMovedValues ? MovedVersion : HasPagedValues ? PagedVersion : Version);
+        writer.WriteUInt32(
+            HasIncomingValues ? IncomingVersion : HasRestamps ? RestampVersion : HasMovedValues ? MovedVersion : HasPagedValues ? PagedVersion : Version);
         Identity.TryWriteBytes(writer.Reserve(16));
         writer.WriteUInt32(Origin.Value);
         writer.WriteUInt64(HashSeed);
@@ -61,10 +68,10 @@ internal sealed record CheckpointState(
         {
             var reader = new RecordReader(bytes);
             uint version = reader.ReadUInt32();
-            if (version is < FirstVersion or > RestampVersion)
+            if (version is < FirstVersion or > IncomingVersion)
             {
                 throw new JournalException(
-                    $"The store was written by format version {version}; this program reads version {RestampVersion}. Use the program that wrote it.");
+                    $"The store was written by format version {version}; this program reads version {IncomingVersion}. Use the program that wrote it.");
             }
 
             var identity = new Guid(reader.ReadBytes(16));
@@ -77,6 +84,7 @@ internal sealed record CheckpointState(
                 HasPagedValues = version >= PagedVersion,
                 HasMovedValues = version >= MovedVersion,
                 HasRestamps = version >= RestampVersion,
+                HasIncomingValues = version >= IncomingVersion,
             };
         }
         catch (RecordFormatException e)

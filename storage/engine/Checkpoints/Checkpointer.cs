@@ -76,7 +76,7 @@ internal sealed class Checkpointer
 
             WriteTombstones(_data.Tombstones.Unwritten);
             state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
-            (state with { HasRestamps = _data.Moves.HasRestamps }).Write(_value);
+            (state with { HasRestamps = _data.Moves.HasRestamps, HasIncomingValues = _data.ValuePages.HadIncoming }).Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
             _batch.Watermark = (ulong)watermark;
             _data.Subscriptions?.Seal(_value.Written, _batch);
@@ -238,6 +238,13 @@ internal sealed class Checkpointer
         if (entry.Elements is { } elements)
         {
             _collections.Write(shard, entry, elements);
+        }
+
+        if (entry.Incoming is not null)
+        {
+            // In the same batch, so that a start finds these pages after any crash.
+            StorageKeys.WriteTombstone(_key, entry.Partition, entry.Name, [StorageKeys.IncomingTag]);
+            _batch.Put(_key.Written, default);
         }
 
         taken.Values = _data.ValuePages.Write(entry, _batch, _value);

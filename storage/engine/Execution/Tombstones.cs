@@ -11,7 +11,13 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
     /// <summary>Marks, among the records that hold what no reader sees, a key that something came late to.</summary>
     public static readonly byte[] Late = [StorageKeys.LateTag];
 
+    /// <summary>Marks a key that has <see cref="IncomingValues"/>.</summary>
+    public static readonly byte[] Incoming = [StorageKeys.IncomingTag];
+
     public static bool IsLate(ReadOnlySpan<byte> suffix) => suffix.SequenceEqual(Late);
+
+    /// <summary>Whether a suffix marks a key, and names no record.</summary>
+    public static bool IsMark(ReadOnlySpan<byte> suffix) => IsLate(suffix) || suffix.SequenceEqual(Incoming);
 
     /// <summary>What is left of a collection when everything live in it is gone; the lock of its shard is
     /// held.</summary>
@@ -56,7 +62,7 @@ internal sealed class Tombstones(KeyspaceData data, CausalContext context, ColdR
     public RecordState StateOf(Tombstone record)
     {
         (KeyEntry entry, byte[] suffix) = record;
-        if (entry.IsDropped || IsLate(suffix))
+        if (entry.IsDropped || IsMark(suffix))
         {
             return default;
         }

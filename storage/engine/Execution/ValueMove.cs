@@ -31,6 +31,8 @@ internal static class ValueMove
             moved.AddDeadline(new CellDeadline(dot.Origin, dot.Stamp, source.Value.Deadline));
         }
 
+        // Only a replay can find any, which the sweeper had discarded by then.
+        source.Incoming = destination.Incoming = null;
         effects.Drop(source);
         effects.Drop(destination);
         effects.SetValue(destination, data.Types.Single!.Kind.Tag, RecordState.From(moved, sharesPayload: true));

@@ -108,7 +108,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
 
         void Take(byte[] name, scoped HeadRow head, ulong hash, SnapshotValues pages)
         {
-            StoredValue[] stored = head.PagedValues.IsEmpty ? [] : StoredValue.ReadAll(head.PagedValues, hash);
+            StoredValue[] stored = head.PagedValues.IsEmpty ? [] : Array.FindAll(StoredValue.ReadAll(head.PagedValues, hash), static one => !one.IsIncoming);
             StoredValue shown = stored.Length == 0 ? default : FindShown(name, head, stored);
             if (shown != default && !((shown.Home == hash || pages == _movedValues) && pages.TryMoveTo(StoredName.SpaceOf(name), shown, openScratch)))
             {

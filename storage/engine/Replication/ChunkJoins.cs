@@ -38,6 +38,8 @@ internal sealed class ChunkJoins(
 
     private Preload Preload => _joins.Preload;
 
+    private ValuePartJoins Parts => field ??= new ValuePartJoins(data, context, journal, _joins, commit, waits);
+
     private bool HasContext => !context.Faults.HasFlag(ReplicationFault.JoinWithoutContext);
 
     /// <summary>See <see cref="IPartitionStore.JoinTogether"/>.</summary>
@@ -111,6 +113,11 @@ internal sealed class ChunkJoins(
 
         while (chunks.TryTake(out KeyChunk chunk))
         {
+            if (LacksParts(partition, chunk))
+            {
+                return ApplyOutcome.OutOfPlace;
+            }
+
             if (!TryJoin(partition, chunk, theirs))
             {
                 return ApplyOutcome.NoRoom;
@@ -140,7 +147,15 @@ internal sealed class ChunkJoins(
             return false;
         }
 
-        if (clear is null && entry.Value.HasPages && HasLargeValue(chunk))
+        ReadOnlySpan<byte> value = LargeValueRecord.ValueIn(data.Types, chunk);
+        if (LargeValueRecord.IsPart(value))
+        {
+            ValuePart part = LargeValueRecord.ReadPart(value);
+            Preload.NeedPages(entry, part.Dot, part.ToPatch());
+            return _joins.LargeValues.Overlaps(entry, part);
+        }
+
+        if (entry.Value.HasPages && NeedsWhole(entry, value))
         {
             Preload.NeedValue(entry);
         }
@@ -150,36 +165,41 @@ internal sealed class ChunkJoins(
             Preload.NeedSurvivors(entry, clear.Vector.Common);
         }
 
-        // A paged value that survives a change of its record is journaled with it.
-        bool mayReadValue = clear is null && entry.Value.HasPages;
+        // Patches that were waiting for a value read its pages.
+        bool mayReadValue = clear is null && (entry.Value.HasPages || entry.Incoming is not null);
         return mayReadValue || (entry.Elements is { IsPaged: true } && (clear is not null || Preload.Loads >= LoadsMax ||
             !Preload.NeedRange(entry, chunk.From.ToArray(), chunk.IsLast ? null : chunk.To.ToArray(), PreloadBytesMax) ||
             chunk.Covers([StorageKeys.RegisterTag]) || (data.Types.Single is { } single && chunk.Covers([single.Kind.Tag])) ||
             _joins.MayScan(entry)));
     }
 
-    /// <summary>Whether the peer may have the same large value. Replacing or deleting ours does not need its bytes.</summary>
-    private bool HasLargeValue(in KeyChunk chunk)
-    {
-        for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
-        {
-            if (records.Suffix[0] == data.Types.Single?.Kind.Tag && records.Record.Length > KeyRows.InlineValueBytesMax)
-            {
-                return true;
-            }
-        }
+    /// <summary>Whether the peer has sent all of a value that is paged here. Replacing or deleting ours does not need its bytes.</summary>
+    private static bool NeedsWhole(KeyEntry entry, ReadOnlySpan<byte> record) =>
+        record.Length > KeyRows.InlineValueBytesMax && !LargeValueRecord.Is(record) &&
+        CellCodec.Read(record).Dots.Any(dot => dot.IsLive && entry.Value.TryGetLive(dot.Dot, out CellDot mine) && mine.Paged is not null);
 
-        return false;
-    }
+    /// <summary>Whether a summary names a value that is new here, and whose parts were discarded. The next round sends them again.</summary>
+    private bool LacksParts(ushort partition, in KeyChunk chunk) =>
+        LargeValueRecord.ValueIn(data.Types, chunk) is var value && LargeValueRecord.Is(value) &&
+        !Array.TrueForAll(_joins.LargeValues.FindMissing(Find(partition, chunk.Name), value), dot => IsMine(partition, dot));
+
+    private KeyEntry? Find(ushort partition, ReadOnlySpan<byte> name) => data.ShardOf(partition).Find(data.HashOf(name), name);
 
     /// <returns>False when the journal cannot take it.</returns>
     private bool TryJoin(ushort partition, in KeyChunk chunk, VersionVector theirs)
     {
         try
         {
-            return RemovalChunks.ClearIn(partition, chunk) is { } clear
-                ? IsKnown(clear) || TryClear(clear)
-                : TryJoin(partition, chunk, data.ShardOf(partition).Find(data.HashOf(chunk.Name), chunk.Name), theirs);
+            if (RemovalChunks.ClearIn(partition, chunk) is { } clear)
+            {
+                return IsKnown(clear) || TryClear(clear);
+            }
+
+            ReadOnlySpan<byte> value = LargeValueRecord.ValueIn(data.Types, chunk);
+            return LargeValueRecord.IsPart(value)
+                ? Parts.TryJoin(partition, chunk.Name, value)
+                : Parts.TryJoinPatches(Find(partition, chunk.Name), value) &&
+                    TryJoin(partition, chunk, Find(partition, chunk.Name), LargeValueRecord.IsTombstones(value) ? new VersionVector() : theirs);
         }
         catch (StorageException)
         {
@@ -249,7 +269,7 @@ internal sealed class ChunkJoins(
         List<Dot> left = [];
         for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
         {
-            left.AddRange(RecordState.Read(records.Record).LiveDots());
+            left.AddRange(RecordState.Read(IsLargeValue(records) ? LargeValueRecord.CellIn(records.Record) : records.Record).LiveDots());
         }
 
         ILookup<Origin, ulong> before = left.ToLookup(static dot => dot.Origin, static dot => dot.Stamp.Value - 1);
@@ -294,7 +314,9 @@ internal sealed class ChunkJoins(
 
             for (KeyChunk.Records records = chunk.Walk(); records.MoveNext();)
             {
-                newest = Stamp.Max(newest, RecordCheck.InChunk(data.Types, context.Origins, records, _scratch));
+                newest = Stamp.Max(newest, IsLargeValue(records)
+                    ? LargeValueRecord.Check(data, context.Origins, chunk, records.Record)
+                    : RecordCheck.InChunk(data.Types, context.Origins, records, _scratch));
             }
         }
 
@@ -312,7 +334,7 @@ internal sealed class ChunkJoins(
                 return false;
             }
 
-            entry = data.ShardOf(partition).Find(data.HashOf(chunk.Name), chunk.Name);
+            entry = Find(partition, chunk.Name);
         }
 
         byte[]? to = chunk.IsLast ? null : chunk.To.ToArray();
@@ -381,13 +403,33 @@ internal sealed class ChunkJoins(
                 continue;
             }
 
-            if (order == 0 ? !IsSame(left.State, records.Record) : !TryTakeAsItIs(partition, chunk.Name, left.Suffix, records.Record))
+            if (IsLargeValue(records))
+            {
+                JoinRecord(partition, chunk.Name, left, ReadLargeValue(partition, chunk.Name, records.Record), theirs);
+            }
+            else if (order == 0 ? !IsSame(left.State, records.Record) : !TryTakeAsItIs(partition, chunk.Name, left.Suffix, records.Record))
             {
                 JoinRecord(partition, chunk.Name, left, CellCodec.Read(records.Record), theirs);
             }
 
             hasMore = records.MoveNext();
         }
+    }
+
+    private bool IsLargeValue(scoped in KeyChunk.Records at) =>
+        at.Suffix is [var tag] && tag == data.Types.Single?.Kind.Tag && LargeValueRecord.Is(at.Record);
+
+    /// <summary>A value that is missing has been deleted here (<see cref="LacksParts"/>), as the causal join would find.</summary>
+    private Cell ReadLargeValue(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> record)
+    {
+        KeyEntry? entry = Find(partition, name);
+        Cell cell = _joins.LargeValues.Resolve(entry, record);
+        foreach (Dot dot in _joins.LargeValues.FindMissing(entry, record))
+        {
+            cell.AddDot(new CellDot(dot.Origin, dot.Stamp, DotState.Dead, default));
+        }
+
+        return cell;
     }
 
     /// <summary>Nearly all that a new node is sent are records of one origin, without a removal, of which nothing is known here.
@@ -422,13 +464,29 @@ internal sealed class ChunkJoins(
             return;
         }
 
-        int token = BeginRecord(partition, name, left.Suffix);
-        joined.Write(_body);
-        JournalEntry.EndRecord(_body, token);
+        WriteRecord(partition, name, left.Suffix, joined);
         _changes.Add(new StoredElement(left.Suffix, state));
         _replaced.Add(left.State);
         _newest = Stamp.Max(_newest, RecordCheck.NewestOf(joined));
         context.Mention(partition, joined, except: default);
+    }
+
+    /// <summary>Paged payloads are left out: the journal or the store has them already.</summary>
+    private void WriteRecord(ushort partition, ReadOnlySpan<byte> name, byte[] suffix, Cell joined)
+    {
+        bool isSummary = suffix.Length == 1 && joined.Dots.Any(static dot => dot.Paged is not null) &&
+            (data.Kinds.RefusalOf(LargeValueRecord.Tag) is null || Find(partition, name)?.Incoming is not null);
+        int token = isSummary ? JournalEntry.BeginRecord(_body, partition, name, LargeValueRecord.Tag, default) : BeginRecord(partition, name, suffix);
+        if (isSummary)
+        {
+            LargeValueRecord.WriteSummary(_body, joined, joined.Dots.Where(static dot => dot.Paged is not null).ToDictionary(static dot => dot.Dot, static _ => 0));
+        }
+        else
+        {
+            joined.Write(_body);
+        }
+
+        JournalEntry.EndRecord(_body, token);
     }
 
     private int BeginRecord(ushort partition, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix) =>

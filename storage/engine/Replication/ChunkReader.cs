@@ -57,9 +57,15 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         }
     }
 
-    /// <summary>See <see cref="IPartitionStore.ReadChunk"/>.</summary>
-    public byte[]? Read(ushort partition, byte[] name, byte[] from, int bytesMax, RecordWriter chunk, bool readsAhead = false)
+    /// <summary>See <see cref="IPartitionStore.ReadChunk"/>. Repair gives a sender for the key's value, and has elements read ahead.</summary>
+    public byte[]? Read(ushort partition, byte[] name, byte[] from, int bytesMax, RecordWriter chunk, ValueSender? repair = null)
     {
+        if (repair?.TryContinue(chunk) == true)
+        {
+            return from;
+        }
+
+        bool hasValue = KeyRange.HasValueFrom(data.Types, from);
         Preload? preload = null;
         var supplies = new CallSupplies();
         try
@@ -68,12 +74,12 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
             KeyEntry? entry = (from.Length == 0 ? reader.CopyWithoutLoading(partition, name) : null) is { Elements: not { Restamp.IsProvisional: true } } copy
                 ? copy
                 : reader.Bring(partition, name, supplies);
-            if (entry is not null && KeyRange.HasValueFrom(data.Types, from))
+            if (entry is not null && hasValue && repair?.TryLoadPart(entry) != true)
             {
                 ValueLoader.LoadWhole(data, entry);
             }
 
-            if (readsAhead && entry?.Elements is { IsPaged: true })
+            if (repair is not null && entry?.Elements is { IsPaged: true })
             {
                 preload = new Preload(data, reader);
                 lock (data.ShardOf(partition).Lock)
@@ -86,6 +92,11 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
 
             lock (data.ShardOf(partition).Lock)
             {
+                if (entry is not null && hasValue && repair?.TryWritePart(entry, chunk) == true)
+                {
+                    return from;
+                }
+
                 byte[]? next = null;
                 List<StoredElement> records = entry is null ? [] : _ranges.Read(entry, from, bytesMax, out next);
                 if (entry is not null)
@@ -93,7 +104,7 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
                     DigestRecount.Advance(data, entry, records, from, next);
                 }
 
-                KeyChunk.Write(chunk, name, from, next, data.RangeSweeps.Filter(name, records));
+                KeyChunk.Write(chunk, name, from, next, data.RangeSweeps.Filter(name, records), repair is null ? null : repair.WriteRecord);
                 return next;
             }
         }
@@ -116,11 +127,12 @@ internal sealed class ChunkReader(KeyspaceData data, ColdReader reader)
         foreach (PassedKey key in keys)
         {
             pass.After(keys: 1);
+            ValueSender? sender = null;
             for (byte[]? from = []; from is not null; chunk.Clear())
             {
                 from = StoredChunks.TryWrite(chunk, key, data.Types)
                     ? null
-                    : Read(partition, key.Name, from, bytesMax, chunk, readsAhead: true);
+                    : Read(partition, key.Name, from, bytesMax, chunk, sender ??= new ValueSender(data));
                 yield return chunk.WrittenMemory;
             }
         }

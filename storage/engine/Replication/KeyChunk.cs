@@ -13,7 +13,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </code>
 /// The range begins with <c>from</c> and ends before <c>to</c>. Every record of the key in the range is there: what is
 /// not, the sender does not have. The suffix 'm' is the register's, the tag of the single-record type that of the value;
-/// suffixes rise.
+/// suffixes rise. A large value is sent as a <see cref="LargeValueRecord"/>.
 /// </summary>
 internal readonly ref struct KeyChunk
 {
@@ -61,13 +61,15 @@ internal readonly ref struct KeyChunk
     }
 
     public static void Write(
-        RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to, List<StoredElement> records)
+        RecordWriter writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> from, byte[]? to, List<StoredElement> records,
+        Action<StoredElement, RecordWriter>? writeRecord = null)
     {
         WriteHead(writer, name, from, to, records.Count);
-        foreach ((byte[] suffix, RecordState state) in records)
+        writeRecord ??= static (record, into) => record.State.Write(into);
+        foreach (StoredElement record in records)
         {
-            int token = BeginRecord(writer, suffix);
-            state.Write(writer);
+            int token = BeginRecord(writer, record.Suffix);
+            writeRecord(record, writer);
             EndRecord(writer, token);
         }
     }

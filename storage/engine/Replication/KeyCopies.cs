@@ -70,7 +70,7 @@ internal sealed class KeyCopies(
             using var locked = new PartitionLock(this, partition);
             while (locked.IsHeld && Volatile.Read(ref loaded) == loads)
             {
-                if (reader.TryKeep(partition, name, supplies, needsValue: true))
+                if (reader.TryKeep(partition, name, supplies))
                 {
                     return true;
                 }
@@ -177,6 +177,15 @@ internal sealed class KeyCopies(
         lock (shard.Lock)
         {
             return data.IsTooLargeToCache(shard.Table.Find(data.HashOf(key.Name), key.Name));
+        }
+    }
+
+    public bool HasLargeValue(KeyName key)
+    {
+        Shard shard = data.ShardOf(key.Partition);
+        lock (shard.Lock)
+        {
+            return data.HasLargeValue(shard.Table.Find(data.HashOf(key.Name), key.Name));
         }
     }
 
@@ -404,6 +413,11 @@ internal sealed class KeyCopies(
                 break;
             case JournalEntry.ClearTag or RangeTombstone.Tag:
                 take(origin, key, default);
+                break;
+            case LargeValueRecord.Tag when LargeValueRecord.IsPart(record.Delta):
+                break;
+            case LargeValueRecord.Tag:
+                take(origin, key, [data.Types.Single!.Kind.Tag]);
                 break;
             case RenameRecord.Tag:
                 take(origin, new ChangedKey(record.Partition, record.Element), default);

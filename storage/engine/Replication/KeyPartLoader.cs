@@ -63,10 +63,10 @@ internal sealed class KeyPartLoader(KeyspaceData data, ColdReader reader)
             {
                 lock (data.ShardOf(partition).Lock)
                 {
-                    foreach (Tombstone record in data.Tombstones.In(partition).Where(static record => !Tombstones.IsLate(record.Suffix)))
+                    foreach (Tombstone record in data.Tombstones.In(partition).Where(static record => !Tombstones.IsMark(record.Suffix)))
                     {
                         preload.NeedRecord(record.Entry, record.Suffix);
-                        if (record.Suffix[0] == data.Types.Single?.Kind.Tag)
+                        if (record.Suffix[0] == data.Types.Single?.Kind.Tag && !LargeValueRecord.IsNeeded(data, record.Entry.Value))
                         {
                             preload.NeedValue(record.Entry);
                         }

@@ -60,11 +60,19 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>Needs the pages of the key's value that a delta changes.</summary>
     public void NeedPages(KeyEntry entry, ReadOnlySpan<byte> delta)
     {
-        if (Loads < PageLoadsMax && CellCodec.IsPatch(delta) && CellCodec.Read(delta).Dots[0] is var added &&
-            entry.Value.TryGetLive(added.Dot, out CellDot live) && live.Paged is { } value)
+        if (CellCodec.IsPatch(delta) && CellCodec.Read(delta).Dots[0] is var added)
+        {
+            NeedPages(entry, added.Dot, added.Patch);
+        }
+    }
+
+    /// <summary>The same for a patch of one dot.</summary>
+    public void NeedPages(KeyEntry entry, Dot dot, Patch? patch)
+    {
+        if (Loads < PageLoadsMax && patch is not null && entry.Value.TryGetLive(dot, out CellDot live) && live.Paged is { } value)
         {
             Supplies.Pin(entry);
-            _values.AddRange(added.Patch!.Offsets.Where(at => ColdValue.IsMissing(value, at, at + 1))
+            _values.AddRange(patch.Offsets.Where(at => ColdValue.IsMissing(value, at, at + 1))
                 .Select(at => ColdValue.Of(entry, value, at, at + 1)).Distinct());
         }
     }

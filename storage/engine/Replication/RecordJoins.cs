@@ -70,6 +70,10 @@ internal sealed class RecordJoins(
         {
             (_overwrites ??= new OverwriteJoins(data, context, reader, this)).Join(entry, new OverwriteRecord(record.Element));
         }
+        else if (record.Tag == LargeValueRecord.Tag)
+        {
+            ReplayLargeValue(entry, record.Delta, then);
+        }
         else if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
         {
             _deadlines.MakeWay(entry, then, Effects);
@@ -99,6 +103,8 @@ internal sealed class RecordJoins(
 
     /// <summary>Data that was read for the next joins before the locks were taken.</summary>
     public Preload Preload => field ??= new Preload(data, reader);
+
+    public ValueReceiver LargeValues => field ??= new ValueReceiver(data, Effects);
 
     /// <summary>Whether a record of this tag can delete a collection or change its deadline.</summary>
     public bool ConcernsWholeKey(byte tag) => tag is JournalEntry.ClearTag or StorageKeys.RegisterTag || tag == data.Types.Single?.Kind.Tag;
@@ -134,6 +140,13 @@ internal sealed class RecordJoins(
                 }
             }
         }
+        else if (record.Tag == LargeValueRecord.Tag)
+        {
+            if (!LargeValueRecord.IsPart(record.Delta))
+            {
+                context.Mention(partition, CellCodec.Read(LargeValueRecord.CellIn(record.Delta)), dot.Origin);
+            }
+        }
         else if (!CellCodec.TryReadSimple(record.Delta, out Dot written, out _, out _))
         {
             context.Mention(partition, CellCodec.Read(record.Delta), dot.Origin);
@@ -145,8 +158,11 @@ internal sealed class RecordJoins(
     }
 
     /// <summary>Puts a joined record in place.</summary>
-    public void Put(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state) =>
+    public void Put(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
+    {
         Effects.Set(entry, suffix, _deadlines.Shown(entry, suffix[0], Clears.MayHaveRanges ? _trims.Filter(Clears, entry, suffix, state) : state));
+        entry.Incoming = entry.Incoming?.Without(entry.Value);
+    }
 
     /// <summary>Applies a rename whose keys are as its writer had them, and remembers its deletes.</summary>
     public void Rename(RenameRecord rename, KeyEntry source, KeyEntry destination)
@@ -205,6 +221,22 @@ internal sealed class RecordJoins(
 
         Effects.PatchValue(entry, tag, value, added.Patch!);
         return true;
+    }
+
+    private void ReplayLargeValue(KeyEntry entry, ReadOnlySpan<byte> record, long then)
+    {
+        if (LargeValueRecord.IsPart(record))
+        {
+            LargeValues.Replay(entry, LargeValueRecord.ReadPart(record));
+            return;
+        }
+
+        // First, because the record may prolong the life of a value that has expired.
+        Cell brought = LargeValues.Resolve(entry, record);
+        RecordKind kind = data.Types.Single!.Kind;
+        _deadlines.MakeWay(entry, then, Effects);
+        ExpireElements(entry, then, kind.Tag, element: default);
+        Put(entry, [kind.Tag], Joined(entry.Value.Hiding(null), brought, kind, entry));
     }
 
     /// <summary>Removes what had expired when a delta was written, and what its writer therefore did not speak of: the
@@ -326,7 +358,12 @@ internal sealed class RecordJoins(
             }
         }
 
-        Cell brought = CellCodec.Read(delta);
+        return Joined(old, CellCodec.Read(delta), kind, entry);
+    }
+
+    private RecordState Joined(in RecordState old, Cell brought, RecordKind? kind, KeyEntry entry)
+    {
+        ushort partition = entry.Partition;
         if (!_isReplay && (context.Faults & (ReplicationFault.ApplyTwice | ReplicationFault.ShipMerged)) == 0)
         {
             brought.DropApplied(dot => context.IsApplied(partition, dot));

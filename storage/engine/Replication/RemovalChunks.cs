@@ -38,11 +38,11 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         foreach ((KeyEntry entry, byte[] suffix) in data.Tombstones.In(partition))
         {
             byte[] after = [.. suffix, 0];
-            List<StoredElement> record = entry.IsDropped || Tombstones.IsLate(suffix) ? [] : ranges.Read(entry, suffix, after);
+            List<StoredElement> record = entry.IsDropped || Tombstones.IsMark(suffix) ? [] : ranges.Read(entry, suffix, after);
             if (record.Count > 0)
             {
                 writer.Clear();
-                KeyChunk.Write(writer, entry.Name, suffix, after, record);
+                KeyChunk.Write(writer, entry.Name, suffix, after, record, WriteRecord);
                 chunks.Add(writer.ToArray());
             }
         }
@@ -93,5 +93,18 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         clear.Vector.Write(writer);
         KeyChunk.EndRecord(writer, token);
         return writer.ToArray();
+    }
+
+    /// <summary>What is live of a large value is sent with the keys that differ.</summary>
+    private void WriteRecord(StoredElement record, RecordWriter chunk)
+    {
+        if (record.Suffix[0] == data.Types.Single?.Kind.Tag && LargeValueRecord.IsNeeded(data, record.State))
+        {
+            LargeValueRecord.WriteTombstones(chunk, record.State);
+        }
+        else
+        {
+            record.State.Write(chunk);
+        }
     }
 }

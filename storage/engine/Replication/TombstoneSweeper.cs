@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Storage;
@@ -63,7 +64,7 @@ internal sealed class TombstoneSweeper(
     /// <summary>Loads a record of a paged collection, and releases the shard's lock meanwhile.</summary>
     private void LoadUnlocked(Shard shard, Tombstone record)
     {
-        if (record.Entry.IsDropped || Tombstones.IsLate(record.Suffix) || record.Entry.Elements?.Knows(record.Suffix) != false)
+        if (record.Entry.IsDropped || Tombstones.IsMark(record.Suffix) || record.Entry.Elements?.Knows(record.Suffix) != false)
         {
             return;
         }
@@ -103,6 +104,11 @@ internal sealed class TombstoneSweeper(
             return false;
         }
 
+        if (Tombstones.IsMark(suffix))
+        {
+            return KeepsIncoming(entry);
+        }
+
         RecordState state = tombstones.StateOf(record);
         if (!IsHidden(record, state))
         {
@@ -126,6 +132,28 @@ internal sealed class TombstoneSweeper(
         _effects.Set(entry, suffix, left);
         changes.Conclude(_effects, ChangeCause.Upkeep);
         return IsHidden(record, left);
+    }
+
+    /// <summary>Discards the parts of values whose transfer has been abandoned.</summary>
+    /// <returns>Whether the key still has some.</returns>
+    private bool KeepsIncoming(KeyEntry entry)
+    {
+        if (entry.IsDropped || entry.Incoming is null)
+        {
+            return false;
+        }
+
+        long now = context.Times.ElapsedMilliseconds;
+        if (IncomingValues.Of(data, entry) is { } incoming && now - (incoming.IdleSince ??= now) < Limits.IncomingValueIdleMilliseconds &&
+            !incoming.Values.Keys.All(dot => context.IsApplied(entry.Partition, dot)))
+        {
+            return true;
+        }
+
+        entry.Incoming = null;
+        _effects.Touch(entry);
+        changes.Conclude(_effects, ChangeCause.Upkeep);
+        return false;
     }
 
     /// <summary>Whether a record holds what no reader sees.</summary>

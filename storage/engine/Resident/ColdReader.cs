@@ -88,11 +88,11 @@ internal sealed class ColdReader : IDisposable
         }
     }
 
-    /// <summary>Asks for a key that no call has missed, with all of its value.</summary>
+    /// <summary>Asks for a key that no call has missed.</summary>
     /// <param name="key">The key.</param>
     /// <param name="supplies">Keep it in memory.</param>
     /// <param name="done">Called when it is there, or cannot be read: who looks at it then is told why.</param>
-    public void Ask(ColdKey key, CallSupplies supplies, Action done) => Ask(() => ValueLoader.LoadWhole(_data, Load(key, supplies)), done);
+    public void Ask(ColdKey key, CallSupplies supplies, Action done) => Ask(() => Load(key, supplies), done);
 
     /// <summary>Reads records of a paged collection into the cache of the store.</summary>
     /// <param name="entry">The key.</param>
@@ -279,8 +279,8 @@ internal sealed class ColdReader : IDisposable
     }
 
     /// <summary>Keeps a key in memory that is there.</summary>
-    /// <returns>False when it may be in the store, or with <paramref name="needsValue"/> when its value is.</returns>
-    public bool TryKeep(ushort partition, byte[] name, CallSupplies supplies, bool needsValue = false)
+    /// <returns>False when it may be in the store.</returns>
+    public bool TryKeep(ushort partition, byte[] name, CallSupplies supplies)
     {
         Shard shard = _data.ShardOf(partition);
         ulong hash = _data.HashOf(name);
@@ -292,7 +292,7 @@ internal sealed class ColdReader : IDisposable
             }
 
             supplies.Pin(entry);
-            return !_data.Unswept.IsStale(entry) && !(needsValue && entry.Value.HasPages);
+            return !_data.Unswept.IsStale(entry);
         }
     }
 

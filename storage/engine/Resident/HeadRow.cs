@@ -10,7 +10,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x002 deadline i64
 /// 0x008 length varint | the collection's register, a cell
 /// 0x080 object ID u64 | length varint | CollectionRow
-/// 0x200 length varint | a StoredValue for each payload of the value that is stored in pages
+/// 0x200 length varint | a StoredValue for each payload of the value that is stored in pages, and for each incoming one
 /// 0x010 length varint, only if a bundle follows | the value, a cell
 /// 0x020 ElementBundle, up to the end
 /// 0x040 (no field) the bundle has counters, or once had
@@ -66,7 +66,7 @@ internal ref struct HeadRow()
     public readonly bool HasCollection => ObjectId != 0 || !Bundle.IsEmpty || !Register.IsEmpty;
 
     /// <summary>Whether the key has no records, and so no head row.</summary>
-    public readonly bool IsEmpty => Value.IsEmpty && !HasLargeValue && !HasCollection;
+    public readonly bool IsEmpty => Value.IsEmpty && !HasLargeValue && !HasCollection && PagedValues.IsEmpty;
 
     /// <summary>Splits a row into its fields, without copying or decoding records.</summary>
     /// <exception cref="RecordFormatException">The row is damaged.</exception>

@@ -65,6 +65,9 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>The payloads that the store has under <see cref="StorageKeys.ValuePages"/>; null for none.</summary>
     public StoredValue[]? StoredValues;
 
+    /// <summary>Null for none. While there are some, the key is listed in the <see cref="TombstoneTable"/>.</summary>
+    public IncomingValues? Incoming;
+
     /// <summary>Counted in the number of keys.</summary>
     public bool IsCounted;
 
@@ -126,7 +129,7 @@ internal sealed class KeyEntry : KeyHandle
     public bool HasContent => Value.IsVisible || (Elements is not null && Elements.IsVisible);
 
     /// <summary>Neither content nor a tombstone: nothing to store.</summary>
-    public bool IsBlank => Value.IsEmpty && (Elements is null || Elements.IsBlank);
+    public bool IsBlank => Value.IsEmpty && (Elements is null || Elements.IsBlank) && Incoming is null;
 
     /// <summary>The deadline that its records give the key: of the value when there is one, else of the collection.</summary>
     public long GivenDeadline => HasValue ? Value.Deadline : Elements?.Register.Deadline ?? Cell.NoDeadline;
@@ -142,7 +145,7 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>When the key has to be looked at: its own deadline passes or, maybe, one of an element.</summary>
     public long Attention => Math.Min(Deadline, Elements?.NextDeadline ?? Cell.NoDeadline);
 
-    public long Cost => FixedCost + Name.Length + Value.Cost + (Elements?.Cost ?? 0);
+    public long Cost => FixedCost + Name.Length + Value.Cost + (Elements?.Cost ?? 0) + (Incoming?.Cost ?? 0);
 
     /// <summary>Stands for another key from now on, whose name nobody asks for.</summary>
     public void StandFor(ulong hash, ushort partition, long digestSeed) =>

@@ -149,9 +149,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
         else
         {
-            entry.StoredValues = StoredValue.ReadAll(head.PagedValues, entry.Hash);
-            RecordState paged = data.ValuePages.Open(entry, value, entry.StoredValues);
-            entry.Value = skipsValue || paged.PagedBytes > Limits.LoadedValueBytesMax ? paged : paged.Load();
+            data.ValuePages.Open(entry, value, StoredValue.ReadAll(head.PagedValues, entry.Hash), data.Unswept.LatestFlush);
+            entry.Value = skipsValue || entry.Value.PagedBytes > Limits.LoadedValueBytesMax ? entry.Value : entry.Value.Load();
         }
 
         entry.HasLargeValueRow = head.HasLargeValue;

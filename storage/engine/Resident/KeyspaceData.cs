@@ -115,7 +115,13 @@ internal sealed class KeyspaceData
         elements > ResidentElementsMax || bytes > Math.Max(Limits.ResidentCollectionBytesMax, 256L * ResidentElementsMax);
 
     /// <summary>Whether other nodes should send their commands to a key instead of caching it.</summary>
-    public bool IsTooLargeToCache(KeyEntry? entry) => entry?.Elements is { IsVisible: true } elements &&
+    public bool IsTooLargeToCache(KeyEntry? entry) => HasLargeValue(entry) || HasLargeCollection(entry);
+
+    /// <summary>Whether the values of a key, shown or not, are too large to send in one message.</summary>
+    public bool HasLargeValue(KeyEntry? entry) =>
+        entry is not null && LargeKeys.IsMoved((int)Math.Clamp(entry.Value.PagedBytes, entry.Value.Length, int.MaxValue), Memory.BytesMax);
+
+    private bool HasLargeCollection(KeyEntry? entry) => entry?.Elements is { IsVisible: true } elements &&
         (elements.PayloadBytes > Limits.CachedCollectionBytesMax ||
             (elements.Counts.Total > Limits.CachedElementsMax && Types.TypeOf(entry) is { } type &&
                 HasManyOfOneKind(elements, type)));

@@ -39,6 +39,9 @@ internal sealed class KindsInUse : IRecordKinds
     /// <summary>Stands for renames that move a head. Until it is in use, a cluster copies the elements.</summary>
     public const byte RenameTag = 27;
 
+    /// <summary>Stands for the parts of a large value in repair. Until it is in use, such a value is sent whole.</summary>
+    public const byte ValuePartTag = 28;
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -119,6 +122,7 @@ internal sealed class KindsInUse : IRecordKinds
         new(InsertionOrderTag, "insertion order", Hash: 0, IsInUse: false),
         new(RangeTombstone.Tag, "range tombstone", Hash: 0, IsInUse: false),
         new(RenameTag, "rename", Hash: 0, IsInUse: false),
+        new(ValuePartTag, "value part", Hash: 0, IsInUse: false),
         new(SpaceFlushTag, "database flush", Hash: 0, IsInUse: false),
         new(NumberedTag, NumberedName, Hash: 0, IsInUse: false),
         .. _types.Kinds,

@@ -4,7 +4,8 @@ namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Decides which keys are rewritten in slices, and how large a slice is.</summary>
 /// <param name="records">A fixed limit, for tests.</param>
-internal readonly struct LargeKeyLimits(int? records)
+/// <param name="sentWholeBytes">A fixed limit for <see cref="IsSentInParts"/>, for tests.</param>
+internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null)
 {
     /// <summary>The memory that a call needs for each record that it writes, besides the record's bytes.</summary>
     public const int RecordCost = 256;
@@ -24,6 +25,9 @@ internal readonly struct LargeKeyLimits(int? records)
 
     /// <summary>Whether RENAME moves a value. A shorter one is copied, because a move waits for a running checkpoint.</summary>
     public bool IsMoved(int valueBytes, long memoryMax) => valueBytes > Limits.LargeKeyBytes || IsLarge(valueBytes, memoryMax);
+
+    /// <summary>Whether repair sends a value in parts.</summary>
+    public bool IsSentInParts(int valueBytes, long memoryMax) => sentWholeBytes is { } limit ? valueBytes > limit : IsMoved(valueBytes, memoryMax);
 
     /// <remarks>Peers see the slices one by one, so a cluster keeps larger commands in one entry if it has the memory.</remarks>
     public bool IsLarge(Collection elements, bool isAlone, long memoryMax) => records is { } limit

@@ -180,9 +180,10 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             }
         }
 
-        if (entry.Value.HasPages)
+        if (entry.Value.HasPages || entry.Incoming is not null)
         {
             entry.Value.TrimPages();
+            entry.Incoming?.TrimPages();
             shard.Account(entry);
         }
 

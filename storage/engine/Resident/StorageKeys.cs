@@ -45,6 +45,9 @@ internal static class StorageKeys
     /// <summary>Stands for a deadline that something came late to, in the rows of <see cref="TombstoneSpace"/>.</summary>
     public const byte LateTag = 0;
 
+    /// <summary>Stands for a key's <see cref="IncomingValues"/> there.</summary>
+    public const byte IncomingTag = 1;
+
     /// <summary>The tag of derived records that list a collection's elements by their own deadlines.</summary>
     public const byte ElementDeadlineTag = 2;
 

@@ -7,6 +7,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// What a head row says of a payload that is stored in pages. The head's cell has that dot with an empty payload.
 /// <code>
 /// origin u32 | stamp u64 | object ID u64 | length u32 | flags u8 | 0x01: digest u64 | 0x02: home u64, unless it is the key's hash
+/// 0x04: the value is one of the key's IncomingValues, and not in the cell
 /// </code>
 /// </summary>
 /// <param name="Dot">The write.</param>
@@ -18,6 +19,9 @@ internal readonly record struct StoredValue(Dot Dot, ulong Home, ulong Id, int L
 {
     private const byte PatchedFlag = 1;
     private const byte MovedFlag = 2;
+    private const byte IncomingFlag = 4;
+
+    public bool IsIncoming { get; init; }
 
     public int Pages => PagesFor(Length);
 
@@ -34,8 +38,8 @@ internal readonly record struct StoredValue(Dot Dot, ulong Home, ulong Id, int L
             var dot = new Dot(new Stamp(reader.ReadUInt64()), origin);
             (ulong id, uint length, byte flags) = (reader.ReadUInt64(), reader.ReadUInt32(), reader.ReadByte());
             ulong? digest = (flags & PatchedFlag) != 0 ? reader.ReadUInt64() : null;
-            values.Add(length <= Limits.ValueBytesMax && flags <= (PatchedFlag | MovedFlag)
-                ? new StoredValue(dot, (flags & MovedFlag) != 0 ? reader.ReadUInt64() : hash, id, (int)length, digest)
+            values.Add(length <= Limits.ValueBytesMax && flags <= (PatchedFlag | MovedFlag | IncomingFlag)
+                ? new StoredValue(dot, (flags & MovedFlag) != 0 ? reader.ReadUInt64() : hash, id, (int)length, digest) { IsIncoming = flags >= IncomingFlag }
                 : throw new RecordFormatException("the description of a paged value is damaged"));
         }
 
@@ -46,6 +50,7 @@ internal readonly record struct StoredValue(Dot Dot, ulong Home, ulong Id, int L
     /// <exception cref="RecordFormatException">The cell is damaged, or lacks one of the dots.</exception>
     public static RecordState Attach(ReadOnlySpan<byte> cell, StoredValue[] values, Func<StoredValue, int, byte[]?> readRow)
     {
+        values = Array.FindAll(values, static value => !value.IsIncoming);
         Cell attached = CellCodec.Read(cell).WithDots(dot => Array.FindIndex(values, value => dot.IsLive && value.Dot == dot.Dot) is >= 0 and int at
             ? dot with { Paged = values[at].Open(readRow) }
             : dot);
@@ -60,7 +65,7 @@ internal readonly record struct StoredValue(Dot Dot, ulong Home, ulong Id, int L
         writer.WriteUInt64(Dot.Stamp.Value);
         writer.WriteUInt64(Id);
         writer.WriteUInt32((uint)Length);
-        writer.WriteByte((byte)((Digest is null ? 0 : PatchedFlag) | (Home == hash ? 0 : MovedFlag)));
+        writer.WriteByte((byte)((Digest is null ? 0 : PatchedFlag) | (Home == hash ? 0 : MovedFlag) | (IsIncoming ? IncomingFlag : 0)));
         if (Digest is ulong digest)
         {
             writer.WriteUInt64(digest);
@@ -72,7 +77,7 @@ internal readonly record struct StoredValue(Dot Dot, ulong Home, ulong Id, int L
         }
     }
 
-    private PagedValue Open(Func<StoredValue, int, byte[]?> readRow)
+    public PagedValue Open(Func<StoredValue, int, byte[]?> readRow)
     {
         StoredValue value = this;
         return new PagedValue(Id, Length, Digest, index => readRow(value, index)) { Home = Home };

@@ -18,6 +18,9 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
     /// <summary>The same for a value that has kept its rows under another name.</summary>
     public bool HaveMoved { get; set; }
 
+    /// <summary>The same for <see cref="IncomingValues"/>.</summary>
+    public bool HadIncoming { get; set; }
+
     /// <summary>Whether a dot can be paged: joins of other dots compare or merge their payloads.</summary>
     public bool CanPage(in CellDot dot) =>
         dot.State is DotState.Live or DotState.LiveIfFirst && types.Single?.Kind is { Merge: null, Test: null };
@@ -25,11 +28,24 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
     /// <exception cref="StorageException">The store failed.</exception>
     public byte[]? Read(int space, ulong home, ulong id, int index) => Store!.Get(StorageKeys.ValuePage(space, home, id, index));
 
-    /// <summary>The value of a head row, with none of its pages in memory.</summary>
-    public RecordState Open(KeyEntry entry, ReadOnlySpan<byte> cell, StoredValue[] values)
+    /// <summary>Gives a key the value and the incoming values of its head row, with none of their pages in memory.</summary>
+    public void Open(KeyEntry entry, ReadOnlySpan<byte> cell, StoredValue[] values, int latestFlush)
     {
         int space = StoredName.SpaceOf(entry.Name);
-        return StoredValue.Attach(cell, values, (value, index) => Read(space, value.Home, value.Id, index));
+        byte[]? readRow(StoredValue value, int index) => Read(space, value.Home, value.Id, index);
+        entry.StoredValues = values;
+        entry.Value = cell.IsEmpty ? default : StoredValue.Attach(cell, values, readRow);
+        foreach (StoredValue value in values.Where(static value => value.IsIncoming))
+        {
+            (entry.Incoming ??= new IncomingValues(latestFlush)).Values[value.Dot] = value.Open(readRow);
+        }
+    }
+
+    /// <summary>An empty value for a key.</summary>
+    public PagedValue Create(KeyEntry entry)
+    {
+        (int space, ulong home, ulong id) = (StoredName.SpaceOf(entry.Name), entry.Hash, ids.Next(entry.Partition));
+        return new PagedValue(id, length: 0, digest: null, index => Read(space, home, id, index)) { Home = home };
     }
 
     /// <summary>The key's value with one of its dots copied into pages.</summary>
@@ -44,7 +60,7 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
     /// <summary>Writes the pages of a key that the store lacks, and deletes those of payloads that are gone.</summary>
     /// <returns>Null if the key neither has nor had a paged value.</returns>
     public SavedValues? Write(KeyEntry entry, WriteBatch batch, RecordWriter row) =>
-        entry.StoredValues is not null || HasLargePayload(entry.Value) ? WriteChanges(entry, batch, row) : null;
+        entry.StoredValues is not null || entry.Incoming is not null || HasLargePayload(entry.Value) ? WriteChanges(entry, batch, row) : null;
 
     private static bool HasLargePayload(in RecordState state) =>
         state.Cell?.Dots.Any(static dot => dot.Paged is not null || dot.Length > KeyRows.InlineValueBytesMax) ??
@@ -89,6 +105,14 @@ internal sealed class ValuePageRows(KeyTypeCatalog types, ObjectIds ids)
 
             return Stub(dot);
         });
+        foreach ((Dot dot, PagedValue value) in entry.Incoming?.Values ?? [])
+        {
+            HadIncoming = true;
+            var incoming = new CellDot(dot.Origin, dot.Stamp, DotState.Live, default) { Paged = value };
+            values.Add(WritePages(entry, incoming, before, batch, row) with { IsIncoming = true });
+            paged.Add((value, value.Version, value.Length));
+        }
+
         foreach (StoredValue old in before.Where(old => !values.Exists(value => value.Id == old.Id)))
         {
             Delete(entry, old, batch);
