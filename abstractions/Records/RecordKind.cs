@@ -59,6 +59,10 @@ public sealed class RecordKind
     /// <see cref="Copy"/>. See <see cref="Key.TryRename"/>.</summary>
     public bool IsMovable { get; init; }
 
+    /// <summary>The same for a kind with one record per key, which has no name. Before such a rename, <see cref="Copy"/> is called with
+    /// the source as its destination.</summary>
+    public bool IsRenewed { get; init; }
+
     /// <summary>The order its elements lie in; part of the format on disk.</summary>
     public ElementOrder Order { get; init; }
 

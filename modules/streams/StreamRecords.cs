@@ -45,6 +45,7 @@ internal static class StreamRecords
     internal static readonly RecordKind Head = new((byte)'X', "stream", StreamHead.Merge)
     {
         Copy = StreamCopies.Head,
+        IsRenewed = true,
         Test = static (name, payload) => name.IsEmpty && StreamHead.Decode(payload) is var _,
     };
 
@@ -57,12 +58,14 @@ internal static class StreamRecords
     internal static readonly RecordKind Group = new((byte)'g', "stream group")
     {
         Copy = StreamCopies.Group,
+        IsMovable = true,
         Test = static (_, payload) => payload.Length == GroupBeginning.Bytes,
     };
 
     internal static readonly RecordKind Cursor = new((byte)'c', "stream group cursor", StreamCursor.Merge)
     {
         Copy = StreamCopies.Cursor,
+        IsMovable = true,
         Test = static (name, payload) =>
             name.Length == PrefixBytes(name) + CursorTailBytes && StreamCursor.Decode(payload) is var _,
     };
@@ -83,6 +86,7 @@ internal static class StreamRecords
     internal static readonly RecordKind Window = new((byte)'w', "stream producer window", ProducerWindow.Merge)
     {
         Copy = StreamCopies.Window,
+        IsRenewed = true,
         Test = static (name, payload) => name.IsEmpty && ProducerWindow.Decode(payload).IsValid,
     };
 

@@ -19,6 +19,9 @@ internal sealed class Recovery(
 {
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
 
+    // The number of the last entry with a move.
+    private long _lastMoved;
+
     /// <summary>Entries taken in.</summary>
     public long Entries { get; private set; }
 
@@ -138,7 +141,13 @@ internal sealed class Recovery(
     /// <summary>The store has nothing of a move that is replayed: see <see cref="HeadMoves"/>.</summary>
     private void Move(in JournalEntry.RecordEnumerator record, Origin writer)
     {
-        data.RangeSweeps.FinishAll();
+        if (_lastMoved != Entries)
+        {
+            // A sweep may take a checkpoint, which must not fall between two moves of one entry.
+            _lastMoved = Entries;
+            data.RangeSweeps.FinishAll();
+        }
+
         var supplies = new CallSupplies();
         (KeyEntry source, KeyEntry destination) = (Load(record.Name), Load(record.Element));
         var locks = new ShardLocks(data.Shards);

@@ -135,6 +135,7 @@ internal sealed class SimulatedNode : IDisposable
             BackgroundWork = false,
             RunsInline = true,
             LargeKeyRecords = _options.LargeKeyRecords,
+            SentWholeBytes = _options.SentWholeBytes,
             RangeTombstoneElements = _options.RangeTombstoneElements,
             PacksEagerly = Number % 2 == 0,
             Cluster = cluster,

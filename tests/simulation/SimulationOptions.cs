@@ -58,6 +58,9 @@ internal sealed record SimulationOptions
     /// <summary>Records above which a collection is rewritten in slices.</summary>
     public int? LargeKeyRecords { get; init; }
 
+    /// <summary>Bytes above which repair sends a value in parts.</summary>
+    public int? SentWholeBytes { get; init; }
+
     /// <summary>Elements from which a trim is written as a range tombstone.</summary>
     public int RangeTombstoneElements { get; init; } = Limits.RangeTombstoneElementsMin;
 
@@ -212,6 +215,10 @@ internal sealed record SimulationOptions
             },
         };
     }
+
+    /// <summary>Repair sends every string as it sends a large one: beside patches, in bulk loads, and in the usual mix.</summary>
+    public static SimulationOptions WithValueParts(int seed) =>
+        (seed % 3 == 0 ? WithPatches(2 * seed) : seed % 3 == 1 ? WithNewcomers(seed) : From(seed)) with { SentWholeBytes = 0 };
 
     /// <summary>Clients change parts of long strings; in every other seed nothing is compared.</summary>
     public static SimulationOptions WithPatches(int seed)

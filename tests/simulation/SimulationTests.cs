@@ -40,6 +40,7 @@ public sealed class SimulationTests
         ["sliced-trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, LargeKeyRecords = 1 },
         ["flushes"] = static seed => (seed % 4 == 0 ? SimulationOptions.StreamsAlone(seed) : SimulationOptions.From(seed)) with { HasFlushes = true },
         ["patches"] = SimulationOptions.WithPatches,
+        ["parts"] = SimulationOptions.WithValueParts,
         ["streams"] = SimulationOptions.StreamsAlone,
         ["producers"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Producers },
         ["alone"] = SimulationOptions.StartingAlone,
@@ -78,6 +79,10 @@ public sealed class SimulationTests
     [TestMethod]
     public void Patches_ManySeeds_BecomeTheSameAndLoseNoBit() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "patches");
+
+    [TestMethod]
+    public void ValuesRepairedInParts_ManySeeds_ConvergeAndLoseNothing() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "parts");
 
     [TestMethod]
     public void Streams_WhereNothingIsCompared_BringEverything() => RunMany((1, StreamSeeds), "streams");

@@ -12,7 +12,7 @@ namespace Marekvs.Storage.Engine.Causality;
 /// </summary>
 /// <param name="Partition">That of both keys.</param>
 /// <param name="Source">The old name.</param>
-/// <param name="Destination">The new name.</param>
+/// <param name="Destination">The new name. It is the old one if a node takes over a value to patch it.</param>
 /// <param name="Deleted">What the writer had applied, which is deleted of both keys.</param>
 /// <param name="Dot">The new dot of the value or the elements.</param>
 internal sealed record RenameRecord(ushort Partition, byte[] Source, byte[] Destination, VersionVector Deleted, Dot Dot)
@@ -20,7 +20,7 @@ internal sealed record RenameRecord(ushort Partition, byte[] Source, byte[] Dest
     /// <summary>Also its tag in <see cref="KindsInUse"/>.</summary>
     public const byte Tag = KindsInUse.RenameTag;
 
-    /// <summary>The writer's digest of the source before the rename.</summary>
+    /// <summary>The writer's digest of the source before the entry, which may have other records too.</summary>
     public required ulong SourceDigest { get; init; }
 
     /// <summary>The same for the destination.</summary>
@@ -41,9 +41,8 @@ internal sealed record RenameRecord(ushort Partition, byte[] Source, byte[] Dest
         };
         RecordFormat.Require(reader.Remaining == 0 && !deleted.Covers(dot), "a rename is malformed");
         RecordFormat.Require(
-            !record.Name.SequenceEqual(record.Element) && KeyspaceData.PartitionOf(record.Element) == record.Partition &&
-                StoredName.SpaceOf(record.Name) == StoredName.SpaceOf(record.Element),
-            "a rename needs two keys of one database and partition");
+            KeyspaceData.PartitionOf(record.Element) == record.Partition && StoredName.SpaceOf(record.Name) == StoredName.SpaceOf(record.Element),
+            "a rename needs keys of one database and partition");
         return rename;
     }
 

@@ -323,13 +323,13 @@ internal sealed class CallDeltas(CausalContext context, CallEffects effects)
     }
 
     /// <summary>Writes a <see cref="RenameRecord"/>.</summary>
-    public RenameRecord Rename(KeyEntry source, KeyEntry destination, ulong destinationDigest)
+    public RenameRecord Rename(KeyEntry source, KeyEntry destination, ulong sourceDigest, ulong destinationDigest)
     {
         VersionVector deleted = context.AppliedWith(source.Partition, Dot);
         Renew();
         var rename = new RenameRecord(source.Partition, source.Name, destination.Name, deleted, Dot)
         {
-            SourceDigest = effects.DigestOf(source),
+            SourceDigest = sourceDigest,
             DestinationDigest = destinationDigest,
         };
         int token = BeginRecord(source, RenameRecord.Tag, destination.Name);

@@ -44,9 +44,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     private int _filling = -1;
     private int _filled;
 
-    // A call restamps at most one collection.
-    private Restamp? _formerRestamp;
-
     // The length of the body at which the heap is checked next.
     private long _checkAt = HeapRoom.AskFrom;
 
@@ -73,6 +70,12 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     /// <summary>The keys that have exchanged their collections or page rows, with the source's former digest seed.</summary>
     public List<(KeyEntry Source, KeyEntry Destination, long Seed)> Swaps { get; } = [];
+
+    /// <summary>The renames in a cluster, oldest first.</summary>
+    public List<AppliedRename> Renames { get; } = [];
+
+    /// <summary>Has a call rolled back whose deltas would name the old dots of a collection that it has moved.</summary>
+    public Action? CopyInstead { get; set; }
 
     public bool IsEmpty => Records == 0 && Touched.Count == 0;
 
@@ -224,6 +227,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             at = elements.Tree.Find(suffix);
         }
 
+        CheckMoved(elements, was.Dot);
         RememberElement(entry, suffix, was, elements.Knows(at, suffix), state);
         elements.Set(suffix, at, state, _types.KindOf(suffix[0]) is { IsQueued: true });
         Derive(entry, suffix, was, state);
@@ -252,6 +256,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _undo.Prepare();
         int savedAt = _savedElements.Length;
         RecordState was = at.ReadHead(out ReadOnlySpan<byte> old);
+        CheckMoved(entry.Elements!, was.Dot);
         _savedElements.WriteBytes(suffix);
         _savedElements.WriteBytes(old);
         int length = old.Length;
@@ -382,13 +387,12 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         (source.StoredValues, destination.StoredValues) = (replaced, taken);
     }
 
-    /// <summary>Gives the collection that has just moved to a key new dots, and a provisional digest under that name.</summary>
-    public void Restamp(KeyEntry entry, Restamp restamp)
+    /// <summary>Gives the collection that has just moved to a key a provisional digest under that name.</summary>
+    public void SetProvisionalDigest(KeyEntry entry, ulong digest)
     {
         Collection elements = entry.Elements!;
-        ulong change = Remember(entry, UndoKind.Restamped).Change = elements.DigestSum ^ restamp.ProvisionalDigest;
-        (_formerRestamp, elements.DigestSeed) = (elements.Restamp, 0);
-        elements.ReplaceRestamp(restamp);
+        ulong change = Remember(entry, UndoKind.Restamped).Change = elements.DigestSum ^ digest;
+        elements.DigestSeed = 0;
         ToggleElement(entry, change);
     }
 
@@ -492,7 +496,6 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
                     Swaps.RemoveAt(Swaps.Count - 1);
                     break;
                 case UndoKind.Restamped:
-                    entry.Elements!.ReplaceRestamp(_formerRestamp);
                     ToggleElement(entry, step.Change);
                     break;
                 case UndoKind.Register:
@@ -509,6 +512,11 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         foreach (KeyEntry entry in Touched.Skip(savepoint.Touched))
         {
             entry.IsTouched = false;
+        }
+
+        while (Renames is [.., { } last] && last.EndStep > savepoint.Steps)
+        {
+            Renames.RemoveAt(Renames.Count - 1);
         }
 
         _undo.Truncate(savepoint.Steps);
@@ -582,8 +590,9 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             _savedPatches.Clear();
         }
 
-        if (Swaps.Count + _savedValues.Count > 0)
+        if (Swaps.Count + _savedValues.Count + Renames.Count > 0)
         {
+            Renames.Clear();
             Swaps.Clear();
             _savedValues.Clear();
         }
@@ -618,6 +627,17 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         entry.Value = state.Dot == value.Dot ? state with { Length = paged.Length } : state;
         step.Change = before ^ _digests.Of(address, tag, entry.Value);
         Toggle(entry, step.Change);
+    }
+
+    private void CheckMoved(Collection elements, Dot replaced)
+    {
+        for (int i = 0; i < Renames.Count; i++)
+        {
+            if (Renames[i].HasMoved(elements) && Renames[i].Restamp!.Replaces(replaced))
+            {
+                CopyInstead?.Invoke();
+            }
+        }
     }
 
     private void Swap(KeyEntry from, KeyEntry to, long seed)

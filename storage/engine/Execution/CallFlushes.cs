@@ -83,6 +83,11 @@ internal sealed class CallFlushes(EngineCall call, KeyspaceData data, CausalCont
             call.RequireFence();
         }
 
+        if (call.Effects.Renames.Count > 0)
+        {
+            call.Effects.CopyInstead!();
+        }
+
         if (!call.Needs.IsEmpty)
         {
             return;

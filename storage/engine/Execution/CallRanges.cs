@@ -154,6 +154,7 @@ internal sealed class CallRanges(EngineCall call, KeyspaceData data, CausalConte
         long bytesMax = Math.Min(SweepSlices.BytesMax, call.WorkingBytes / 4);
         long threshold = Math.Min(data.RangeSweeps.Threshold, 2 + (bytesMax / (elements.AverageBytes + LargeKeyLimits.RecordCost)));
         bool isPossible = elements.CountOf(order.Tag) >= threshold && call.Ticket is { AvoidsRangeTombstones: false } &&
+            !call.Effects.Renames.Exists(rename => rename.HasMoved(elements)) &&
             data.Kinds.RefusalOf(RangeTombstone.Tag) is null && entry.Doubt is null && (!elements.HasCounters || call.IsAlone) &&
             (data.Types.TypeOf(order.Tag)!.ElementsExpired is null || elements.CountOf(StorageKeys.ElementDeadlineTag) == 0) &&
             context.Presence.IsHeld(entry.Partition) && deltas.IsTidy(entry);

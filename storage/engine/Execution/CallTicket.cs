@@ -108,6 +108,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Whether the call removes elements one by one, because it cannot wait for the sweep of its own range tombstone.</summary>
     internal bool AvoidsRangeTombstones { get; set; }
 
+    /// <summary>Whether the call renames by copying in a cluster, because it goes on to rewrite elements that would have moved.</summary>
+    internal bool CopiesRenamedKeys { get; set; }
+
     /// <summary>Whether the handler has asked to run in slices.</summary>
     internal bool WantsSlices { get; set; }
 
@@ -489,7 +492,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitState = null;
         WaitedMilliseconds = 0;
         HasWaitedForMemory = false;
-        AvoidsRangeTombstones = false;
+        AvoidsRangeTombstones = CopiesRenamedKeys = false;
         HasRunInSlices = false;
         ExpiredKey = null;
         HasWaitedForPeers = false;

@@ -31,6 +31,11 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     /// <param name="mayEvict">Whether keys may be unloaded to make room.</param>
     public void Conclude(CallEffects effects, ChangeCause cause, EngineCall? call = null, ushort writer = 0, bool mayEvict = true)
     {
+        for (int i = effects.Renames.Count - 1; i >= 0; i--)
+        {
+            effects.Renames[i].Complete();
+        }
+
         Propagate?.Invoke(effects, cause, call);
         if (data.Subscriptions is { } subscriptions && cause != ChangeCause.Upkeep)
         {

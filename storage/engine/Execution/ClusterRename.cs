@@ -8,8 +8,8 @@ namespace Marekvs.Storage.Engine.Execution;
 internal static class ClusterRename
 {
     /// <summary>Whether a key is large, and can move to a stored name.</summary>
-    public static bool CanMove(KeyspaceData data, KeyEntry source, byte[] destination) =>
-        data.Kinds.RefusalOf(RenameRecord.Tag) is null && IsMovable(data, source) &&
+    public static bool CanMove(KeyspaceData data, KeyEntry source, byte[] destination, bool isInTransaction) =>
+        data.Kinds.RefusalOf(RenameRecord.Tag) is null && IsMovable(data, source, isInTransaction) &&
         KeyspaceData.PartitionOf(destination) == source.Partition && StoredName.SpaceOf(destination) == StoredName.SpaceOf(source.Name);
 
     /// <summary>Whether a vector can delete a key. It cannot reset a counter.</summary>
@@ -19,37 +19,56 @@ internal static class ClusterRename
     /// <summary>Moves the content, for the writer, a peer or a replay. The move is announced to <see cref="HeadMoves"/>.</summary>
     public static void Apply(KeyspaceData data, CallEffects effects, RenameRecord rename, KeyEntry source, KeyEntry destination)
     {
+        int firstStep = effects.Steps.Count;
+        Restamp? restamp = null;
         if (ValueMove.CanMove(data, source))
         {
             ValueMove.Apply(data, effects, source, destination, rename.Dot);
-            return;
+        }
+        else
+        {
+            restamp = MoveElements(data, effects, new Restamp(rename.Deleted, rename.Dot), source, destination);
         }
 
-        var restamp = new Restamp(rename.Deleted, rename.Dot);
-        RecordState register = restamp.ApplyToRegister(source.Elements?.Register ?? default);
-        effects.Drop(destination);
-        effects.SetRegister(source, default);
-        effects.SetRegister(destination, default);
-        if (source.Elements is { IsVisible: true })
-        {
-            effects.SwapElements(source, destination);
-            effects.Restamp(destination, restamp);
-            effects.SetRegister(destination, register);
-            HeadMove.ShareRows(data, source, destination);
-        }
+        effects.Renames.Add(
+            new AppliedRename(rename, source, destination, firstStep, effects.Steps.Count, restamp) { Type = data.Types.TypeOf(destination) });
     }
 
     /// <summary>Whether neither key has tombstones or an unfinished sweep. Those belong to a name, and must not move.</summary>
     public static bool AreReady(KeyspaceData data, ushort partition, byte[] source, byte[] destination) =>
         data.RangeSweeps.Find(source) is null && data.RangeSweeps.Find(destination) is null &&
         !(data.Tombstones.HasIn(partition) && Array.Exists(
-            data.Tombstones.In(partition), record => record.Entry.Name.SequenceEqual(source) || record.Entry.Name.SequenceEqual(destination)));
+            data.Tombstones.In(partition),
+            record => (record.Entry.Name.SequenceEqual(source) || record.Entry.Name.SequenceEqual(destination)) &&
+                record is not { Suffix: [StorageKeys.IncomingTag], Entry.Incoming: null }));
 
-    private static bool IsMovable(KeyspaceData data, KeyEntry source) => source switch
+    /// <returns>Null if there are none.</returns>
+    private static Restamp? MoveElements(KeyspaceData data, CallEffects effects, Restamp restamp, KeyEntry source, KeyEntry destination)
     {
-        { Value.IsVisible: true } => data.LargeKeys.IsMoved(source.Value.Length, data.Memory.BytesMax) && ValueMove.CanMove(data, source),
-        { Doubt: null, Elements: { HasCounters: false } elements } => data.LargeKeys.IsLarge(elements, isAlone: true, data.Memory.BytesMax) &&
-            data.Types.ElementKinds.All(kind => kind.Copy is null || kind.IsMovable || elements.CountOf(kind.Tag) == 0),
+        RecordState register = restamp.ApplyToRegister(source.Elements?.Register ?? default);
+        effects.Drop(destination);
+        effects.SetRegister(source, default);
+        effects.SetRegister(destination, default);
+        if (source.Elements is not { IsVisible: true })
+        {
+            return null;
+        }
+
+        effects.SwapElements(source, destination);
+        effects.SetProvisionalDigest(destination, restamp.ProvisionalDigest);
+        effects.SetRegister(destination, register);
+        HeadMove.ShareRows(data, source, destination);
+        HeadMove.MoveTombstones(data, effects, source, destination);
+        return restamp;
+    }
+
+    /// <remarks>A transaction whose rename a replica refuses reaches it by repair, and not atomically. So it copies as much as it can afford.</remarks>
+    private static bool IsMovable(KeyspaceData data, KeyEntry source, bool isInTransaction) => source switch
+    {
+        { Value: { IsVisible: true, Length: var length } } => ValueMove.CanMove(data, source) &&
+            (isInTransaction ? data.LargeKeys.IsLarge(length, data.Memory.BytesMax) : data.LargeKeys.IsMoved(length, data.Memory.BytesMax)),
+        { Doubt: null, Elements: { HasCounters: false } elements } => data.LargeKeys.IsLarge(elements, isAlone: !isInTransaction, data.Memory.BytesMax) &&
+            data.Types.ElementKinds.All(kind => kind.Copy is null || kind.IsMovable || kind.IsRenewed || elements.CountOf(kind.Tag) == 0),
         _ => false,
     };
 }

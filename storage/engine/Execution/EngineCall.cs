@@ -32,6 +32,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     private readonly CallDeltas _deltas;
     private readonly ValueVerbs _values;
     private readonly ValuePatches _patches;
+    private readonly CallRenames _renames;
     private readonly PagedValueReads _paged;
     private readonly ElementVerbs _elements;
     private readonly CallLeases _leases;
@@ -79,10 +80,15 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _deltas = new CallDeltas(context, _effects);
         _values = new ValueVerbs(_deltas, _effects);
         _paged = new PagedValueReads(data, Needs, () => Session is null || Direct!.IsActive);
-        _patches = new ValuePatches(context, _deltas, _effects, _paged);
+        _renames = new CallRenames(this, data, context, _deltas, _effects, Needs)
+        {
+            HasFlushed = () => Flushes!.HasAny,
+            ForWrite = key => Keys!.ForWrite(key),
+        };
+        _patches = new ValuePatches(context, _deltas, _effects, _paged, _renames, Needs);
         _elements = new ElementVerbs(this, _deltas, _effects, _types, new CollectionDeletes(data, context, _deltas, _effects));
         Ranges = new CallRanges(this, data, context, _deltas, _elements);
-        _effects.AwaitSweep = Ranges.AwaitSweep;
+        (_effects.AwaitSweep, _effects.CopyInstead) = (Ranges.AwaitSweep, _renames.CopyInstead);
         Notices = new CallNotices(notifications);
         Reservations = new CallReservations(data.Reservations, Needs, Notices);
         BlindWrites = new CallBlindWrites(data, context, _deltas, _effects, _values, Needs, Notices);
@@ -260,6 +266,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         _sessionNoTouch = noTouch;
         Keys.Begin(noTouch);
         _runsCommands = runsCommands;
+        _renames.Begin(ticket, runsCommands);
         if (runsCommands)
         {
             _repeated.Begin(ticket);
@@ -786,7 +793,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
     {
         if (!IsAlone)
         {
-            return !_runsCommands && _effects.IsEmpty && !Flushes.HasAny && Seen(source) is { } renamed && TryRenameInCluster(renamed, destination);
+            return Seen(source) is { } renamed && _renames.TryRename(source, renamed, destination, Find(destination));
         }
 
         bool isValue = SeenUnswept(source) is { } entry && _data.LargeKeys.IsMoved(entry.Value.Length, _data.Memory.BytesMax) && ValueMove.CanMove(_data, entry);
@@ -1101,38 +1108,6 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     /// <summary>The key's entry, or null when the table has none.</summary>
     public static KeyEntry? Find(Key key) => key.Handle as KeyEntry ?? ((AbsentKey)key.Handle).Entry;
-
-    /// <summary>Writes and applies a <see cref="ClusterRename"/>, as the only write of the call.</summary>
-    private bool TryRenameInCluster(KeyEntry source, Key destination)
-    {
-        byte[] name = StoredNameOf(destination);
-        if (!_presence.IsHeld(source.Partition) || !ClusterRename.CanMove(_data, source, name))
-        {
-            return false;
-        }
-
-        KeyEntry? replaced = Find(destination);
-        Needs.Obstacle ??= _data.RangeSweeps.Find(name);
-        if (Needs.IsEmpty &&
-            !(ClusterRename.CanReplace(replaced) && _deltas.IsTidy(source) && ClusterRename.AreReady(_data, source.Partition, source.Name, name)))
-        {
-            return false;
-        }
-
-        if (Needs.IsEmpty && !_data.Moves.TryAddReplicated(source.Partition, isOfPeer: false))
-        {
-            Needs.Obstacle = _data.Moves;
-        }
-
-        if (Needs.IsEmpty)
-        {
-            ulong digest = replaced is null ? 0 : DigestOf(replaced);
-            KeyEntry to = Keys.ForWrite(destination);
-            ClusterRename.Apply(_data, _effects, _deltas.Rename(source, to, digest), source, to);
-        }
-
-        return true;
-    }
 
     /// <summary>The key's entry when a reader sees the key. The call waits until its trimmed ranges are swept.</summary>
     private KeyEntry? Seen(Key key)

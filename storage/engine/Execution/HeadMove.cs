@@ -22,7 +22,12 @@ internal static class HeadMove
         effects.SwapElements(source, destination);
         effects.SetRegister(destination, register);
         ShareRows(data, source, destination);
+        MoveTombstones(data, effects, source, destination);
+    }
 
+    /// <summary>Lists the tombstones in a moved collection under its new name.</summary>
+    public static void MoveTombstones(KeyspaceData data, CallEffects effects, KeyEntry source, KeyEntry destination)
+    {
         (KeyEntry Entry, byte[] Suffix)[] tombstones =
             [.. effects.Tombstones, .. data.Tombstones.In(source.Partition).Select(static record => (record.Entry, record.Suffix))];
         effects.Tombstones.AddRange(tombstones.Where(record => record.Entry == source).Select(record => (destination, record.Suffix)));

@@ -23,7 +23,7 @@ internal enum UndoKind : byte
     /// <summary>The key has exchanged its page rows with another.</summary>
     SwappedPages,
 
-    /// <summary>The collection has a new <see cref="Restamp"/>.</summary>
+    /// <summary>The collection has the provisional digest of a <see cref="Restamp"/>.</summary>
     Restamped,
 }
 

@@ -7,7 +7,8 @@ using Marekvs.Storage.Engine.Resident;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>Changes a part of a key's single record at the cost of that part, where that can be done.</summary>
-internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads)
+internal sealed class ValuePatches(
+    CausalContext context, CallDeltas deltas, CallEffects effects, PagedValueReads reads, CallRenames renames, ColdNeeds needs)
 {
     /// <summary>Up to here it is as cheap to write the whole, and the record stays a plain one.</summary>
     private const int WholeBytesMax = 1024;
@@ -23,12 +24,16 @@ internal sealed class ValuePatches(CausalContext context, CallDeltas deltas, Cal
     /// <returns>False when the whole has to be written.</returns>
     public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)
     {
-        if (!IsWorthwhile(entry.Value, offset, bytes.Length) || kind is not { Merge: null, Test: null } || !IsSettled(entry) ||
-            (meaning == PatchKind.Text && entry.Value.Origin != deltas.Dot.Origin && !context.Cluster.IsAlone) ||
+        if (!IsWorthwhile(entry.Value, offset, bytes.Length) || kind is not { Merge: null, Test: null } ||
             effects.RefusalOf(KindsInUse.PatchTag) is not null ||
             !entry.Value.TryGetLive(entry.Value.Dot, out CellDot value) || value.State == DotState.LiveUnion)
         {
             return false;
+        }
+
+        if (!IsSettled(entry) || (meaning == PatchKind.Text && entry.Value.Origin != deltas.Dot.Origin && !context.Cluster.IsAlone))
+        {
+            return renames.TryTakeOver(entry) && (!needs.IsEmpty || TryPatch(entry, kind, offset, bytes, meaning));
         }
 
         Write(entry, kind, value, offset, bytes, meaning);

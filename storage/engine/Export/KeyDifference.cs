@@ -57,10 +57,11 @@ internal sealed class KeyDifference(KeyTypeCatalog types)
     /// <param name="entry">The key; it is still counted as it was.</param>
     /// <param name="effects">The change.</param>
     /// <param name="steps">Those of its steps that are of the key, oldest first.</param>
-    public void Find(KeyEntry entry, CallEffects effects, IEnumerable<int> steps)
+    /// <param name="existed">Whether it had content before those steps, if a rename has changed that.</param>
+    public void Find(KeyEntry entry, CallEffects effects, IEnumerable<int> steps, bool? existed = null)
     {
         Clear();
-        Existed = entry.IsCounted;
+        Existed = existed ?? entry.IsCounted;
         if (!Existed || !entry.HasContent)
         {
             return;

@@ -23,8 +23,8 @@ internal sealed class EntryApplier(
 
     private readonly RecordJoins _joins = new(data, context, reader, tombstones, changes);
     private readonly RecordWriter _scratch = new();
+    private readonly List<RenameRecord> _renames = [];
     private Stamp _deferred;
-    private RenameRecord? _rename;
 
     /// <summary>The data that the last entry lacked.</summary>
     public Preload Preload => _joins.Preload;
@@ -96,7 +96,7 @@ internal sealed class EntryApplier(
             return null;
         }
 
-        if (_rename is not null && renames.Decide(_rename, new Dot(entry.Stamp, entry.Origin), BatchStart) is not RenameVerdict.Apply and var verdict)
+        if (_renames.Count > 0 && renames.Decide(_renames, entry, BatchStart) is not RenameVerdict.Apply and var verdict)
         {
             Preload.Release();
             return verdict == RenameVerdict.Skip ? ApplyOutcome.Applied : ApplyOutcome.OutOfPlace;
@@ -166,7 +166,7 @@ internal sealed class EntryApplier(
         ulong mask = 0;
         newest = Stamp.Zero;
         bool isNew = false;
-        _rename = null;
+        _renames.Clear();
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
@@ -201,19 +201,24 @@ internal sealed class EntryApplier(
     /// <returns>The newest stamp in it.</returns>
     private Stamp CheckRename(in ReplicatedEntry entry, in JournalEntry.RecordEnumerator record)
     {
-        RecordFormat.Require(_rename is null, "an entry has several renames");
-        _rename = RenameRecord.Read(record, entry.Origin);
-        context.Origins.Admit(_rename.Deleted);
-        return Stamp.Max(_rename.Dot.Stamp, _rename.Deleted.Newest);
+        var rename = RenameRecord.Read(record, entry.Origin);
+        RecordFormat.Require(!record.Name.SequenceEqual(record.Element) || entry.Count > 1, "a rename changes nothing");
+        context.Origins.Admit(rename.Deleted);
+        _renames.Add(rename);
+        return Stamp.Max(rename.Dot.Stamp, rename.Deleted.Newest);
     }
 
     /// <returns>Whether joining may read more of the store than can be preloaded.</returns>
     private bool DeclareNeeds(in ReplicatedEntry entry)
     {
         bool mayScan = false;
+        bool hasMoved = false;
         JournalEntry.RecordEnumerator records = entry.Records;
         while (records.MoveNext())
         {
+            // What a record needs of a key that has only just moved cannot be declared.
+            mayScan |= hasMoved;
+            hasMoved |= records.Tag == RenameRecord.Tag;
             if (records.Partition == JournalEntry.EveryPartition)
             {
                 mayScan = true;
@@ -271,7 +276,7 @@ internal sealed class EntryApplier(
                 KeyEntry key = data.Resident.GetOrAdd(records.Partition, records.Name);
                 if (records.Tag == RenameRecord.Tag)
                 {
-                    _joins.Rename(_rename!, key, data.Resident.GetOrAdd(records.Partition, records.Element));
+                    _joins.Rename(RenameRecord.Read(records, entry.Origin), key, data.Resident.GetOrAdd(records.Partition, records.Element));
                     watches.NoteAll(records.Partition, dot);
                     continue;
                 }

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
+using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -31,38 +32,39 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
     private readonly Dictionary<ushort, (Dot Rename, long Since)> _postponed = [];
     private readonly List<Refusal> _refusals = [];
 
-    /// <summary>The shard is locked, and both keys are in memory or absent.</summary>
-    /// <param name="rename">The record.</param>
-    /// <param name="entry">The dot of its entry.</param>
-    /// <param name="position">A position in the sender's journal at or before that entry.</param>
-    public RenameVerdict Decide(RenameRecord rename, Dot entry, long position)
+    /// <summary>The shards are locked, and the keys are in memory or absent. An entry is applied whole or not at all.</summary>
+    /// <param name="renames">The renames of the entry.</param>
+    /// <param name="entry">The entry.</param>
+    /// <param name="position">A position in the sender's journal at or before it.</param>
+    public RenameVerdict Decide(List<RenameRecord> renames, in ReplicatedEntry entry, long position)
     {
-        Shard shard = data.ShardOf(rename.Partition);
-        KeyEntry? source = shard.Find(data.HashOf(rename.Source), rename.Source);
-        KeyEntry? destination = shard.Find(data.HashOf(rename.Destination), rename.Destination);
+        var dot = new Dot(entry.Stamp, entry.Origin);
+        List<ushort> partitions = PartitionsOf(entry);
+        bool isSole = partitions.Count == 1;
+        renames = renames.FindAll(rename => !context.IsApplied(rename.Partition, dot));
         lock (_lock)
         {
-            if (destination?.Elements?.Restamp?.Dot == rename.Dot || destination?.Value.Dot == rename.Dot)
+            if (isSole && renames.TrueForAll(HasArrived))
             {
                 return RenameVerdict.Skip;
             }
 
-            if (_refusals.Find(refusal => refusal.Entry == entry) is { } known)
+            if (_refusals.Find(refusal => refusal.Entry == dot) is { } known)
             {
                 return known.HasGap ? RenameVerdict.Skip : RenameVerdict.Postpone;
             }
 
-            bool isReady = ClusterRename.AreReady(data, rename.Partition, rename.Source, rename.Destination);
-            bool isBehind = rename.Deleted.Entries.Any(
-                seen => seen.Key != entry.Origin && !context.IsApplied(rename.Partition, new Dot(seen.Value, seen.Key)));
-            if (isReady && Matches(rename, source, destination, isBehind))
+            if (renames.Find(rename => !IsReady(rename) || !Matches(rename, isSole)) is not { } unmatched)
             {
-                return data.Moves.TryAddReplicated(rename.Partition, isOfPeer: true) ? RenameVerdict.Apply : RenameVerdict.Postpone;
+                return renames.TrueForAll(rename => data.Moves.TryAddReplicated(rename.Partition, isOfPeer: true))
+                    ? RenameVerdict.Apply
+                    : RenameVerdict.Postpone;
             }
 
-            if ((isReady && !isBehind) || HasWaited(entry))
+            if ((IsReady(unmatched) && !IsBehind(unmatched)) || HasWaited(dot))
             {
-                _refusals.Add(new Refusal(rename.Partition, entry, position));
+                _refusals.AddRange(partitions.Distinct().Where(static partition => partition != JournalEntry.EveryPartition)
+                    .Select(partition => new Refusal(partition, dot, position)));
             }
 
             return RenameVerdict.Postpone;
@@ -75,7 +77,17 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
     {
         lock (_lock)
         {
-            return RefusalsOf(node).TrueForAll(refusal => refusal.HasGap = refusal.HasGap || tryOpen(refusal.Entry));
+            foreach (IGrouping<Dot, Refusal> entry in RefusalsOf(node).Where(static refusal => !refusal.HasGap).GroupBy(static refusal => refusal.Entry))
+            {
+                if (!tryOpen(entry.Key))
+                {
+                    return false;
+                }
+
+                entry.ToList().ForEach(static refusal => refusal.HasGap = true);
+            }
+
+            return true;
         }
     }
 
@@ -100,12 +112,44 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
 
     /// <summary>Whether the move would give the writer's result. The destination may have been deleted or have expired here,
     /// but a delete that has overtaken the rename would be lost.</summary>
-    private bool Matches(RenameRecord rename, KeyEntry? source, KeyEntry? destination, bool isBehind)
+    private bool Matches(RenameRecord rename, bool isSole)
     {
-        ulong replaced = destination is null ? 0 : _digests.Of(destination);
-        return source is { HasContent: true, Doubt: null } && _digests.Of(source) == rename.SourceDigest &&
-            destination?.Doubt is null && (replaced == rename.DestinationDigest || (replaced == 0 && !isBehind)) &&
+        (KeyEntry? source, KeyEntry? destination) = (Find(rename.Partition, rename.Source), Find(rename.Partition, rename.Destination));
+        ulong replaced = DigestOf(destination);
+
+        // Other records may fill the source first, and must not meet such a delete either.
+        bool hasSource = isSole ? source is { HasContent: true } : context.Clears.NewestOf(rename.Partition, rename.Source) < rename.Dot.Stamp;
+        return hasSource && source?.Doubt is null && DigestOf(source) == rename.SourceDigest &&
+            destination?.Doubt is null && (replaced == rename.DestinationDigest || (replaced == 0 && !IsBehind(rename))) &&
             context.Clears.NewestOf(rename.Partition, rename.Destination) < rename.Dot.Stamp;
+    }
+
+    private bool HasArrived(RenameRecord rename) =>
+        Find(rename.Partition, rename.Destination) is { } key && (key.Elements?.Restamp?.Dot == rename.Dot || key.Value.Dot == rename.Dot);
+
+    private bool IsReady(RenameRecord rename) => ClusterRename.AreReady(data, rename.Partition, rename.Source, rename.Destination);
+
+    /// <summary>Whether writes of third nodes are missing that the writer had.</summary>
+    private bool IsBehind(RenameRecord rename) =>
+        rename.Deleted.Entries.Any(seen => seen.Key != rename.Dot.Origin && !context.IsApplied(rename.Partition, new Dot(seen.Value, seen.Key)));
+
+    private KeyEntry? Find(ushort partition, byte[] name) => data.ShardOf(partition).Find(data.HashOf(name), name);
+
+    private ulong DigestOf(KeyEntry? key) => key is null ? 0 : _digests.Of(key);
+
+    /// <summary>The partition of each record that writes something.</summary>
+    private static List<ushort> PartitionsOf(in ReplicatedEntry entry)
+    {
+        List<ushort> partitions = [];
+        for (JournalEntry.RecordEnumerator record = entry.Records; record.MoveNext();)
+        {
+            if (!JournalEntry.IsMoment(record, out _))
+            {
+                partitions.Add(record.Partition);
+            }
+        }
+
+        return partitions;
     }
 
     private bool HasWaited(Dot entry)
@@ -119,6 +163,7 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
         return now - _postponed[entry.Origin.Node].Since >= PatienceMilliseconds;
     }
 
+    /// <summary>A refused entry has one for each partition that it writes.</summary>
     private sealed record Refusal(ushort Partition, Dot Entry, long Position)
     {
         public bool HasGap { get; set; }

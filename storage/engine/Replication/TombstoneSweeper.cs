@@ -144,7 +144,8 @@ internal sealed class TombstoneSweeper(
         }
 
         long now = context.Times.ElapsedMilliseconds;
-        if (IncomingValues.Of(data, entry) is { } incoming && now - (incoming.IdleSince ??= now) < Limits.IncomingValueIdleMilliseconds &&
+        if (entry.Incoming.UnlessFlushed(data.Unswept.LatestFlush) is { } incoming &&
+            now - (incoming.IdleSince ??= now) < Limits.IncomingValueIdleMilliseconds &&
             !incoming.Values.Keys.All(dot => context.IsApplied(entry.Partition, dot)))
         {
             return true;

@@ -16,7 +16,7 @@ internal sealed class ValueReceiver(KeyspaceData data, CallEffects effects)
     /// <summary>Adds a part that <see cref="Continues"/> to the key's <see cref="IncomingValues"/>.</summary>
     public void Add(KeyEntry entry, ValuePart part)
     {
-        IncomingValues incoming = entry.Incoming = IncomingValues.Of(data, entry) ?? new IncomingValues(data.Unswept.LatestFlush);
+        IncomingValues incoming = entry.Incoming = IncomingOf(entry) ?? new IncomingValues(data.Unswept.LatestFlush);
         if (!incoming.Values.TryGetValue(part.Dot, out PagedValue? value))
         {
             value = incoming.Values[part.Dot] = data.ValuePages.Create(entry);
@@ -77,5 +77,7 @@ internal sealed class ValueReceiver(KeyspaceData data, CallEffects effects)
         return stub with { Paged = value };
     }
 
-    private PagedValue? FindIncoming(KeyEntry? entry, Dot dot) => IncomingValues.Of(data, entry)?.Values.GetValueOrDefault(dot);
+    private PagedValue? FindIncoming(KeyEntry? entry, Dot dot) => IncomingOf(entry)?.Values.GetValueOrDefault(dot);
+
+    private IncomingValues? IncomingOf(KeyEntry? entry) => entry?.Incoming?.UnlessFlushed(data.Unswept.LatestFlush);
 }

@@ -6,22 +6,18 @@ namespace Marekvs.Storage.Engine.Resident;
 /// The large values of a key that repair is bringing part by part. Checkpoints store their pages, but no reader, digest or peer sees
 /// them until the key's record names them. Each is complete up to its length.
 /// </summary>
-/// <param name="flush">See <see cref="Flush"/>.</param>
+/// <param name="flush">The <see cref="UnsweptSlices.LatestFlush"/> at the first part.</param>
 internal sealed class IncomingValues(int flush)
 {
     public Dictionary<Dot, PagedValue> Values { get; } = [];
-
-    /// <summary>The <see cref="UnsweptSlices.LatestFlush"/> at the first part.</summary>
-    public int Flush => flush;
 
     /// <summary>Since when no part has arrived, as far as the sweeper has seen.</summary>
     public long? IdleSince { get; set; }
 
     public long Cost => Values.Values.Sum(static value => value.Cost);
 
-    /// <summary>Those of a key. Every flush discards them, because its replay may drop a slice that was only swept at the time.</summary>
-    public static IncomingValues? Of(KeyspaceData data, KeyEntry? entry) =>
-        entry?.Incoming is { } incoming && incoming.Flush == data.Unswept.LatestFlush ? incoming : null;
+    /// <summary>Null after a later flush. Every flush discards them, because its replay may drop a slice that was only swept at the time.</summary>
+    public IncomingValues? UnlessFlushed(int latestFlush) => flush == latestFlush ? this : null;
 
     /// <summary>Lets go of the values that a record has taken over.</summary>
     /// <returns>Null if none is left.</returns>

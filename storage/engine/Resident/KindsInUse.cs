@@ -42,6 +42,9 @@ internal sealed class KindsInUse : IRecordKinds
     /// <summary>Stands for the parts of a large value in repair. Until it is in use, such a value is sent whole.</summary>
     public const byte ValuePartTag = 28;
 
+    /// <summary>Stands for entries with such a rename and further writes, and for renaming a value to its own name.</summary>
+    public const byte CompoundRenameTag = 29;
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -123,6 +126,7 @@ internal sealed class KindsInUse : IRecordKinds
         new(RangeTombstone.Tag, "range tombstone", Hash: 0, IsInUse: false),
         new(RenameTag, "rename", Hash: 0, IsInUse: false),
         new(ValuePartTag, "value part", Hash: 0, IsInUse: false),
+        new(CompoundRenameTag, "compound rename", Hash: 0, IsInUse: false),
         new(SpaceFlushTag, "database flush", Hash: 0, IsInUse: false),
         new(NumberedTag, NumberedName, Hash: 0, IsInUse: false),
         .. _types.Kinds,

@@ -60,11 +60,98 @@ public sealed class RenameRecordTests
     }
 
     [TestMethod]
-    public async Task Rename_BeforeAllMembersSupportIt_Copies()
+    [DataRow(1)]
+    [DataRow(2)]
+    [DataRow(3)]
+    public async Task RandomTransactions_WithRollbacksAndCrashes_MatchCopying(int seed)
+    {
+        string[] commands =
+        [
+            "RENAME K K", "RENAME K K", "RENAME K K", "RENAMENX K K", "ZADD K 5 m#", "ZADD K 7 new#", "ZREM K m#", "ZSCORE K m#", "ZRANGE K 40 42",
+            "ZREMRANGEBYRANK K 0 2", "EXPIRE K 1000", "PERSIST K", "DEL K", "ZUNIONSTORE K 1 {t}base", "COPY {t}base K",
+        ];
+        await using Sites sites = Filled(2, Settings with { RangeTombstoneElements = 2 });
+        await using Sites model = Filled(1, new RunnerSettings());
+        Array.ForEach([sites.A, model.A], static site => site.Run("COPY {t}a {t}base"));
+        sites.PullAll();
+        var random = new Random(seed);
+        string expand(string word) => word == "K" ? $"{{t}}{"abc"[random.Next(3)]}" : word.Replace("#", $"{random.Next(Members)}", StringComparison.Ordinal);
+        string shown = "";
+        for (int round = 0; round < 60; round++)
+        {
+            // A site keeps its incarnation after a crash, so its timestamps have to move on.
+            Array.ForEach([.. sites.All, model.A], static site => site.Advance(1000));
+            Array.ForEach(sites.All, static site => Sites.Of(site).Journal.Retain(0));
+            KeyspaceRunner writer = sites.All[random.Next(2)];
+            string[][] lines = [.. random.GetItems(commands, random.Next(1, 5)).Select(line => line.Split(' ').Select(expand).ToArray())];
+            shown += $"\n{writer.Keyspace.Origin}: " + string.Join("; ", lines.Select(static line => string.Join(' ', line)));
+            Assert.AreEqual(model.A.Connection.RunTransaction(lines), writer.Connection.RunTransaction(lines), shown);
+            sites.PullAll();
+
+            KeyspaceRunner disturbed = sites.All[random.Next(2)];
+            bool crashes = random.Next(4) == 0;
+            shown += $" | {disturbed.Keyspace.Origin} {(crashes ? "crashes" : "unloads")}";
+            await (crashes ? disturbed.CrashAsync() : disturbed.Keyspace.ReloadAsync());
+            (disturbed.Cluster.IsAlone, disturbed.Cluster.StableThrough) = (false, static (_, _) => Stamp.Zero);
+            foreach (string check in "abc".SelectMany(static key => new[] { $"ZRANGE {{t}}{key} 0 -1 WITHSCORES", $"TTL {{t}}{key}" }))
+            {
+                Assert.IsTrue(Array.TrueForAll(sites.All, site => site.Run(check) == model.A.Run(check)), $"{check} after {shown}");
+            }
+
+            Array.ForEach(sites.All, static site => site.Keyspace.Data.RangeSweeps.FinishAll());
+            await Task.WhenAll(sites.All.Select(static site => site.Keyspace.TickAsync()));
+            Assert.AreEqual(Sites.Of(sites.A).Partitions.RootOf(Partition), Sites.Of(sites.B).Partitions.RootOf(Partition), shown);
+        }
+    }
+
+    [TestMethod]
+    [DataRow("RENAME {t}a {t}b", "RENAME {t}a {t}b")]
+    [DataRow("ZREM {t}a m1; RENAME {t}a {t}b; SET {t}a x", "MULTI RENAME {t}a {t}b SET {t}a x ZREM {t}b m1 EXEC")]
+    [DataRow("RENAME {t}a {t}b; RENAME {t}b {t}c; DEL {t}c", "MULTI RENAME {t}a {t}b RENAME {t}b {t}c DEL {t}c EXEC")]
+    [DataRow("APPEND text tail", "SETRANGE text 204800 tail")]
+    public async Task RedisReplicas_OfTheWriterAndOfAPeer_GetOnlyWhatHasChanged(string commands, string expected)
+    {
+        await using Sites sites = Filled(2);
+        sites.B.Run($"SET text {new string('x', 204_799)}");
+        sites.B.Run("APPEND text x");
+        sites.PullAll();
+        ReplicationBacklog[] backlogs = Array.ConvertAll(sites.All, static _ => new ReplicationBacklog(0, default, static () => (1024, 1024)));
+        ReplicationBacklog.Cursor[] cursors = [.. sites.All.Zip(backlogs, static (site, backlog) =>
+        {
+            site.Keyspace.Export.TakeSnapshot(() => backlog, CancellationToken.None)!.Dispose();
+            return backlog.Open(from: null)!;
+        })];
+
+        sites.A.Connection.RunTransaction(commands.Split("; ").Select(static line => line.Split(' ')));
+        sites.PullAll();
+
+        foreach ((ReplicationBacklog backlog, ReplicationBacklog.Cursor cursor) in backlogs.Zip(cursors))
+        {
+            byte[] sent = new byte[backlog.Offset];
+            await cursor.ReadAsync(sent, CancellationToken.None);
+            cursor.Dispose();
+            IEnumerable<string> words = System.Text.Encoding.Latin1.GetString(sent).Split("\r\n").Where(static word => word is not ("" or ['*' or '$', ..]));
+            Assert.AreEqual($"SELECT 0 {expected}", string.Join(' ', words));
+        }
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Rename_BeforeAllMembersSupportIt_Copies(bool isInTransaction)
     {
         await using Sites sites = Filled(2, Settings with { NegotiatesKinds = true });
         long before = sites.A.Keyspace.Copies.End;
-        sites.A.Run("RENAME {t}a {t}b");
+        if (isInTransaction)
+        {
+            sites.A.Keyspace.Data.Kinds.Use([KindsInUse.RenameTag]);
+            sites.A.Connection.RunTransaction([["RENAME", "{t}a", "{t}b"]]);
+        }
+        else
+        {
+            sites.A.Run("RENAME {t}a {t}b");
+        }
+
         sites.PullAll();
 
         Assert.IsGreaterThan(10 * Members, sites.A.Keyspace.Copies.End - before);

@@ -254,18 +254,119 @@ public sealed class ClusterRenameTests
     }
 
     [TestMethod]
-    [DataRow("HINCRBY {t}a n 1", "HLEN {t}b")]
-    [DataRow("XADD {t}a * f v", "XLEN {t}b")]
-    public void CountersAndStreams_AreCopied(string write, string count)
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Stream_KeepsItsGroupsAndIds_AndSendsNoEntry(bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        cluster.Run(cluster.B, [.. Enumerable.Range(1, Size).Select(static i => $"XADD {{t}}a {i}-0 f v"), "XADD {t}a IDMP p once * f v"]);
+        cluster.Run(cluster.B, "XGROUP CREATE {t}a g 0", "XREADGROUP GROUP g c COUNT 2 STREAMS {t}a >", "XDEL {t}a 7-0");
+        cluster.Run(cluster.C, "XADD {t}b 9999999999999-0 f v", "XGROUP CREATE {t}b g $");
+        cluster.Agree();
+        string info = cluster.A.Run("XINFO", "STREAM", "{t}a", "FULL");
+        long before = cluster.C.Replica.Journal.End.Position;
+        cluster.Network.Traffic.Clear();
+
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Agree();
+
+        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
+        Assert.AreEqual(info, cluster.C.Run("XINFO", "STREAM", "{t}b", "FULL"));
+        Assert.Contains("3-0", cluster.C.Run("XREADGROUP", "GROUP", "g", "c", "COUNT", "1", "STREAMS", "{t}b", ">"));
+        cluster.Run(cluster.B, "XACK {t}b g 1-0", "XADD {t}b IDMP p once * f v");
+        cluster.Agree();
+        Assert.AreEqual(0, RepairedBytes(cluster));
+        Assert.AreEqual(2, ReplyText.Read(cluster.A.Run("XPENDING", "{t}b", "g")).Parts[0].Number);
+        cluster.Expect("XLEN {t}b", $"{Size}");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow("RENAME {t}a {t}b", true, 0, Size)]
+    [DataRow("DEL {t}b; RENAME {t}a {t}b; EXPIRE {t}b 100; SET other 1", true, 0, Size)]
+    [DataRow("SREM {t}a 7; SADD {t}a x; SREM {t}a x; RENAME {t}a {t}b; SADD {t}b y z; SADD {t}a new", true, 1, Size + 1)]
+    [DataRow("RENAME {t}a {t}c; RENAME {t}b {t}a; RENAME {t}c {t}b; SISMEMBER {t}b 7", true, Size + 1, Size)]
+    [DataRow("RENAME {t}a {t}b; DEL {t}b; SADD {t}b x", true, 0, 1)]
+    [DataRow("RENAME {t}a {t}b; SREM {t}b 7", false, 0, Size - 1)]
+    [DataRow("RENAME {t}a {t}b; FLUSHALL", false, 0, 0)]
+    public void Transaction_MovesKeys_UnlessItRewritesWhatHasMoved(string commands, bool moves, int a, int b)
+    {
+        foreach (bool isCold in new[] { false, true })
+        {
+            using ScenarioCluster cluster = Cluster(isCold);
+            cluster.Run(cluster.B, $"SADD {{t}}a {Members}", $"SADD {{t}}b old {Members}");
+            cluster.Agree();
+            long before = cluster.C.Replica.Journal.End.Position;
+            cluster.Network.Traffic.Clear();
+
+            Assert.DoesNotContain("-", cluster.A.Connection.RunTransaction(commands.Split("; ").Select(static line => line.Split(' '))));
+            cluster.Agree();
+            Assert.AreEqual(moves, cluster.C.Replica.Journal.End.Position - before < 1000);
+            Assert.AreEqual(0, RepairedBytes(cluster));
+
+            foreach (SimulatedNode node in new[] { cluster.A, cluster.C })
+            {
+                node.Crash(losesTail: false);
+                cluster.Start(node);
+            }
+
+            cluster.Agree();
+            cluster.Expect("SCARD {t}a", $"{a}");
+            cluster.Expect("SCARD {t}b", $"{b}");
+            cluster.Run(cluster.A, "SREM {t}b 7 8");
+            cluster.Agree();
+            cluster.Expect("SMISMEMBER {t}b 7 8", "0 0");
+            cluster.Check();
+        }
+    }
+
+    [TestMethod]
+    public void RefusedTransaction_ShowsNoneOfItsWrites_UntilRepair()
     {
         using ScenarioCluster cluster = Cluster();
-        cluster.Run(cluster.A, write[0] == 'H' ? $"HSET {{t}}a {Pairs}" : $"{Size}*{write}", write);
+        cluster.Run(cluster.A, $"SADD {{t}}a {Members}");
+        cluster.Agree();
+        cluster.Network.Holds = static (_, _, message) => message[0] == (byte)MessageKind.Records;
+        cluster.B.Run("SADD", "{t}a", "late");
+        cluster.A.Connection.RunTransaction([["SET", "other", "1"], ["RENAME", "{t}a", "{t}b"]]);
+        long renamed = cluster.A.Replica.Journal.End.Position;
+        cluster.Wait(300);
+        Assert.AreEqual("0", ScenarioCluster.Answer(cluster.B, "EXISTS other {t}b"));
+
+        cluster.Network.Holds = static (_, _, _) => false;
+        cluster.Release();
+        cluster.WaitUntil(
+            () => cluster.A.Replicator.Sessions.Single(session => session.Node == cluster.B.Number).Sender.Complete >= renamed, "repair makes up for it");
+        Assert.AreEqual("2", ScenarioCluster.Answer(cluster.B, "EXISTS other {t}b"));
+    }
+
+    [TestMethod]
+    public void ConcurrentAppends_ToALargeString_AreNotMixed()
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.A, $"SET log {new string('x', 3 * Limits.ValuePartBytes)}");
+        cluster.Agree();
+        cluster.Part();
+        cluster.Run(cluster.A, $"APPEND log {new string('a', 500)}");
+        cluster.Run(cluster.B, "APPEND log bbb");
+        cluster.Meet();
+        cluster.Agree();
+
+        cluster.Expect("GETRANGE log -5 -1", "xxbbb");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    public void Counters_AreCopied()
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.A, $"HSET {{t}}a {Pairs}", "HINCRBY {t}a n 1");
         long before = cluster.A.Replica.Journal.End.Position;
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
         cluster.Agree();
 
         Assert.IsGreaterThan(Size * 10, cluster.A.Replica.Journal.End.Position - before);
-        cluster.Expect(count, $"{Size + 1}");
+        cluster.Expect("HLEN {t}b", $"{Size + 1}");
         cluster.Expect("EXISTS {t}a", "0");
     }
 

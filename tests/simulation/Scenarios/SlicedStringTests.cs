@@ -1,9 +1,10 @@
+using Marekvs.Abstractions;
 using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
 
 namespace Marekvs.Simulation.Tests.Scenarios;
 
-/// <summary>RENAME of a long string while peers write. A command whose client does not run advances one slice per tick.</summary>
+/// <summary>A long string that is renamed while peers write, or repaired. A command whose client does not run advances one slice per tick.</summary>
 [TestClass]
 public sealed class SlicedStringTests
 {
@@ -36,6 +37,26 @@ public sealed class SlicedStringTests
         cluster.Expect("GETRANGE a 0 -1", source);
         cluster.Expect("GETRANGE b 0 -1", destination ?? Text);
         cluster.Expect("TTL b", destination == "" ? "-2" : "-1");
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void NodeWithANewDisk_GetsTheValueInParts(bool isCold)
+    {
+        using var cluster = new ScenarioCluster(default, options => options with { LargeKeyRecords = 64, IsCold = isCold, SegmentBytes = 1024 * 1024 });
+        cluster.Run(cluster.C, $"SET a {Text} EX 1000", "APPEND a tail");
+        cluster.Agree();
+        int longest = 0;
+        cluster.Network.Holds = (_, _, message) => (longest = Math.Max(longest, message.Length)) < 0;
+        cluster.C.Stop();
+        cluster.C.Wipe();
+        cluster.Start(cluster.C);
+        cluster.Agree();
+
+        Assert.IsInRange(Limits.ValuePartBytes, 2 * Limits.ValuePartBytes, longest);
+        cluster.Expect("GETRANGE a 0 -1", Text + "tail");
         cluster.Check();
     }
 

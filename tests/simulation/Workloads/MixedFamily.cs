@@ -4,14 +4,14 @@ namespace Marekvs.Simulation.Tests.Workloads;
 /// </summary>
 /// <param name="name">Of the keys.</param>
 /// <param name="commands">Write <c>K</c> for a key, <c>L</c> for another, <c>U</c> for a unique text, <c>T</c> for some
-/// milliseconds, <c>LOCK</c> and <c>UNLOCK</c> for scripts.</param>
+/// milliseconds, <c>LOCK</c> and <c>UNLOCK</c> for scripts. Commands that are separated by semicolons form a transaction.</param>
 internal sealed class MixedFamily(string name, params string[] commands) : Family(name)
 {
     public override void Step(Client client, string key)
     {
         string other = Name + client.Random.Next(3);
         string time = client.Random.Next(1, 3000).ToString(System.Globalization.CultureInfo.InvariantCulture);
-        client.Run([.. commands[client.Random.Next(commands.Length)].Split(' ').Select(word => word switch
+        string[] expand(string command) => [.. command.Split(' ').Select(word => word switch
         {
             "K" => key,
             "L" => other,
@@ -20,6 +20,15 @@ internal sealed class MixedFamily(string name, params string[] commands) : Famil
             "LOCK" => Scripts.Lock,
             "UNLOCK" => Scripts.Unlock,
             _ => word,
-        })]);
+        })];
+        string[] chosen = commands[client.Random.Next(commands.Length)].Split("; ");
+        if (chosen.Length == 1)
+        {
+            client.Run(expand(chosen[0]));
+        }
+        else
+        {
+            client.RunTogether(chosen.Select(command => (Action)(() => client.Run(expand(command)))));
+        }
     }
 }

@@ -11,7 +11,11 @@ internal sealed class RenameFamily(ElementFamily elements) : Family(elements.Nam
         string other = Keys.ElementAt(client.Random.Next(3));
         string[] shown = [.. elements.Show(client.Node, key)];
         int chance = client.IsInTransaction || shown.Length == 0 || other == key ? 100 : client.Random.Next(100);
-        if (chance < 20)
+        if (chance < 5)
+        {
+            client.RunTogether([() => client.Run(_ => NoteRename(client, key, other, shown), "RENAME", key, other), () => Add(client, key)]);
+        }
+        else if (chance < 20)
         {
             client.Run(_ => NoteRename(client, key, other, shown), "RENAME", key, other);
         }
@@ -26,8 +30,7 @@ internal sealed class RenameFamily(ElementFamily elements) : Family(elements.Nam
         }
         else
         {
-            string added = "e" + client.Unique;
-            client.Run(_ => client.Note(OperationKind.Write, key, added), elements.Add(client, key));
+            Add(client, key);
         }
     }
 
@@ -38,5 +41,11 @@ internal sealed class RenameFamily(ElementFamily elements) : Family(elements.Nam
         client.Note(OperationKind.Delete, destination);
         Array.ForEach(moved, element => client.Note(OperationKind.Write, destination, element));
         client.Note(OperationKind.Delete, source);
+    }
+
+    private void Add(Client client, string key)
+    {
+        string added = "e" + client.Unique;
+        client.Run(_ => client.Note(OperationKind.Write, key, added), elements.Add(client, key));
     }
 }

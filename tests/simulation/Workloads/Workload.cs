@@ -127,7 +127,14 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "PEXPIRE K T", "SET K U", "DEL K", "RENAME K L", "RENAME K L", "RENAME K L"),
         new MixedFamily(
             "{s}moved", "SETRANGE K 140000 U", "SETRANGE K 140000 U", "SETBIT K T 1", "APPEND K U", "PEXPIRE K T", "SADD K a b", "INCR K", "DEL K",
-            "RENAME K L", "RENAME K L"),
+            "RENAME K L", "RENAME K L", "RENAME K L; APPEND L U"),
+        new MixedFamily(
+            "{z}moved", "ZADD K 1 a 2 U T U", "ZADD K 3 b 4 U", "ZREM K a", "DEL L; RENAME K L", "RENAME K L; PEXPIRE L T; ZADD K 1 U",
+            "ZREM K b; ZADD K 5 U; RENAME K L; ZADD L 6 U", "RENAME K L; ZADD L 9 a; ZREM L b", "RENAME K L; DEL L",
+            "RENAME K {z}spare; RENAME L K; RENAME {z}spare L", "RENAME K L; ZREMRANGEBYRANK L 0 2", "ZREMRANGEBYRANK L 0 2; RENAME K L"),
+        new MixedFamily(
+            "{x}moved", "XADD K * f U", "XADD K * f U", "XADD K IDMP p U * f v", "XTRIM K MAXLEN 3", "XGROUP CREATE K g 0 MKSTREAM",
+            "XREADGROUP GROUP g c COUNT 2 STREAMS K >", "RENAME K L", "RENAME K L", "RENAME K L; XADD L * f U"),
     ];
 
     /// <summary>Streams whose producers repeat themselves, and whose consumers give entries back.</summary>

@@ -1,0 +1,136 @@
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Resident;
+
+namespace Marekvs.Storage.Engine.Execution;
+
+/// <summary>Decides whether a call in a cluster moves a key instead of copying it, and writes the <see cref="ClusterRename"/>.</summary>
+internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, CallEffects effects, ColdNeeds needs)
+{
+    private CallTicket? _ticket;
+    private bool _runsCommands;
+
+    public required Func<bool> HasFlushed { private get; init; }
+
+    /// <summary>Opens a key for writing.</summary>
+    public required Func<Key, KeyEntry> ForWrite { private get; init; }
+
+    private bool MayWriteMore => data.Kinds.RefusalOf(KindsInUse.CompoundRenameTag) is null;
+
+    /// <summary>Another call begins.</summary>
+    public void Begin(CallTicket? ticket, bool runsCommands) => (_ticket, _runsCommands) = (ticket, runsCommands);
+
+    /// <summary>See <see cref="Key.TryRename"/>. The destination's entry is null if it has none yet.</summary>
+    public bool TryRename(Key source, KeyEntry from, Key destination, KeyEntry? to)
+    {
+        bool isSoleWrite = !_runsCommands && effects.IsEmpty && !RenewedKinds(from).Any();
+        if (!(isSoleWrite || MayWriteMore) || !CanMove(from, call.StoredNameOf(destination), to))
+        {
+            return false;
+        }
+
+        foreach (RecordKind kind in RenewedKinds(from).TakeWhile(_ => needs.IsEmpty))
+        {
+            Renew(source, kind);
+        }
+
+        if (TryAnnounce(from))
+        {
+            ulong replaced = DigestAtStart(to);
+            Move(from, ForWrite(destination), replaced);
+        }
+
+        return true;
+    }
+
+    /// <summary>Renames a large value to its own name. It is this node's write from then on, and the key's only one.</summary>
+    /// <returns>False if the value has to be written whole.</returns>
+    public bool TryTakeOver(KeyEntry entry)
+    {
+        if (context.Cluster.IsAlone || !MayWriteMore || !CanMove(entry, entry.Name, entry))
+        {
+            return false;
+        }
+
+        if (TryAnnounce(entry))
+        {
+            Move(entry, entry, DigestAtStart(entry));
+        }
+
+        return true;
+    }
+
+    /// <summary>Has the call run again, and copy the keys that it has moved.</summary>
+    public void CopyInstead()
+    {
+        _ticket!.CopiesRenamedKeys = true;
+        needs.Obstacle ??= data.Moves;
+    }
+
+    private static void Renew(Key key, RecordKind kind)
+    {
+        if (key.TryGet(kind, default, out ElementValue value))
+        {
+            kind.Copy!(key, default, value.Payload.ToArray(), key);
+        }
+    }
+
+    private IEnumerable<RecordKind> RenewedKinds(KeyEntry entry) =>
+        data.Types.ElementKinds.Where(kind => kind is { IsRenewed: true, Copy: not null } && entry.Elements?.CountOf(kind.Tag) > 0);
+
+    /// <returns>True also if the call has to run again first.</returns>
+    private bool CanMove(KeyEntry source, byte[] name, KeyEntry? replaced)
+    {
+        if (_ticket is not { CopiesRenamedKeys: false } ticket || HasFlushed() || !context.Presence.IsHeld(source.Partition) ||
+            !ClusterRename.CanMove(data, source, name, _runsCommands))
+        {
+            return false;
+        }
+
+        // A range sweep goes by name, and would remove elements that have moved in. Nor may this call start one there.
+        needs.Obstacle ??= data.RangeSweeps.Find(name);
+        if (replaced is { IsTouched: true, Elements: not null } && !ticket.AvoidsRangeTombstones)
+        {
+            ticket.AvoidsRangeTombstones = true;
+            needs.Obstacle ??= data.Moves;
+        }
+
+        return !needs.IsEmpty || (ClusterRename.CanReplace(replaced) && deltas.IsTidy(source) &&
+            ClusterRename.AreReady(data, source.Partition, source.Name, name) &&
+            !effects.Tombstones.Exists(record => record.Entry == source || record.Entry == replaced));
+    }
+
+    private bool TryAnnounce(KeyEntry source)
+    {
+        if (needs.IsEmpty && !data.Moves.TryAddReplicated(source.Partition, isOfPeer: false))
+        {
+            needs.Obstacle = data.Moves;
+        }
+
+        return needs.IsEmpty;
+    }
+
+    private void Move(KeyEntry from, KeyEntry to, ulong replaced)
+    {
+        Collection? moved = from.Value.IsVisible ? null : from.Elements;
+        call.OnTakeBack(moved is null ? () => needs.RetargetValues(to, from) : () => needs.Retarget(moved, from));
+        ClusterRename.Apply(data, effects, deltas.Rename(from, to, DigestAtStart(from), replaced), from, to);
+    }
+
+    /// <summary>The digest that a key had before the call, which is when a peer compares it.</summary>
+    private ulong DigestAtStart(KeyEntry? entry)
+    {
+        if (effects.Renames.Find(rename => rename.Source == entry || rename.Destination == entry) is { } earlier)
+        {
+            return earlier.Source == entry ? earlier.Record.SourceDigest : earlier.Record.DestinationDigest;
+        }
+
+        ulong digest = entry is null ? 0 : effects.DigestOf(entry);
+        for (int i = 0; entry is { IsTouched: true } && i < effects.Steps.Count; i++)
+        {
+            digest ^= effects.Steps[i].Entry == entry ? effects.Steps[i].Change : 0;
+        }
+
+        return digest;
+    }
+}

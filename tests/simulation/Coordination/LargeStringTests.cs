@@ -1,0 +1,58 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Simulation.Tests.Ownership;
+
+namespace Marekvs.Simulation.Tests.Coordination;
+
+/// <summary>Commands on a large string, at a node that does not store it.</summary>
+[TestClass]
+public sealed class LargeStringTests : IDisposable
+{
+    private const int Length = 10 * Limits.LargeKeyBytes;
+
+    private readonly TimedCluster _timed = new(Keeping.Part, ("", 4));
+    private readonly RoutedClient _client;
+    private readonly string _key;
+
+    public LargeStringTests()
+    {
+        _client = new RoutedClient(Cluster.Nodes[0]);
+        _key = Cluster.Keys("big").First(key => !MovingCluster.Holds(_client.Node, key));
+    }
+
+    private MovingCluster Cluster => _timed.Cluster;
+
+    public void Dispose() => _timed.Dispose();
+
+    [TestMethod]
+    [DataRow("GETRANGE K -3 -1; STRLEN K; EXPIRE K 100; APPEND K er; GETRANGE K -5 -1", "end :41943040 :1 :41943042 ender", false)]
+    [DataRow("GETRANGE K -3 -1; SETBIT K 0 1; BITPOS K 1", "end :0 :0", true)]
+    [DataRow("DEL K; EXISTS K", ":1 :0", false)]
+    [DataRow("SET K short; GET K", "OK short", false)]
+    [DataRow("SET K short; GET K", "OK short", true)]
+    public void Call_RunsAtAnOwner_AndNobodyLoadsTheValue(string call, string expected, bool wasCached)
+    {
+        SimulatedNode owner = _timed.CoordinatorOf(_key, _client.Node);
+        Cluster.Run(owner, "SET", _key, "small");
+        for (int i = 0; wasCached && i < 5; i++)
+        {
+            Assert.AreEqual(":5", Run("STRLEN K"));
+        }
+
+        Cluster.Network.Traffic.Clear();
+        Cluster.Run(owner, "SETRANGE", _key, $"{Length - 3}", "end");
+        Cluster.Run(500);
+        Assert.IsLessThan(Limits.ValuePartBytes, Cluster.Network.Traffic.Bytes(static flow => flow.To == 1));
+
+        long allocated = GC.GetAllocatedBytesForCurrentThread();
+        Assert.AreEqual(expected, Run(call));
+        Assert.IsLessThan(Length / 2, GC.GetAllocatedBytesForCurrentThread() - allocated);
+        Assert.IsLessThan(Limits.ValuePartBytes, Cluster.Network.Traffic.Bytes(static flow => flow.To == 1));
+    }
+
+    private string Run(string call)
+    {
+        _timed.Time(_client, call.Split("; ").Select(line => line.Replace(" K", $" {_key}", StringComparison.Ordinal)));
+        return string.Join(' ', _client.Replies.Select(static reply => reply.Text));
+    }
+}
