@@ -54,13 +54,15 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
     public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !reader.HasElement(entry, suffix);
 
     /// <summary>Lets go of a page the call needs no more.</summary>
+    /// <remarks>A write that has missed often keeps it. Its removals can join the runs that it has divided, so it would load and drop
+    /// the same page forever.</remarks>
     public void Drop(KeyEntry entry, ElementPage page)
     {
         if (direct.IsActive)
         {
             direct.Drop(entry, page);
         }
-        else
+        else if (!MissesInVain)
         {
             Supplies.ElementPages.Remove(entry.Elements!, page);
             Supplies.Bytes -= CallSupplies.ItemBytes + page.CountBytes();
