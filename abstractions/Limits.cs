@@ -217,6 +217,33 @@ public static class Limits
     /// <summary>How deep arrays may lie in each other in what a script answers, as in Redis.</summary>
     public const int ScriptReplyDepthMax = 7995;
 
+    /// <summary>Levels of objects and arrays in a JSON document, as in Redis.</summary>
+    public const int JsonDepthMax = 128;
+
+    /// <summary>Bytes up to which a JSON object or array is written as one record.</summary>
+    public const int JsonPackedBytesMax = 16 * 1024;
+
+    /// <summary>Bytes of the position of a JSON array element. It grows with each insert between the last two inserts.</summary>
+    public const int JsonPositionBytesMax = 4096;
+
+    /// <summary>Bytes of a JSON path.</summary>
+    public const int JsonPathBytesMax = 64 * 1024;
+
+    /// <summary>Selectors and operands in a JSON path.</summary>
+    public const int JsonPathTermsMax = 512;
+
+    /// <summary>Levels of filters and parentheses in a JSON path.</summary>
+    public const int JsonPathNestingMax = 16;
+
+    /// <summary>Values that one JSON path may visit.</summary>
+    public const int JsonPathVisitsMax = 10_000_000;
+
+    /// <summary>Values that one JSON path may match.</summary>
+    public const int JsonPathMatchesMax = 1_000_000;
+
+    /// <summary>Bytes of a regular expression in a JSON path.</summary>
+    public const int JsonPatternBytesMax = 1024;
+
     /// <summary>No bound: an entry of the journal holds whole names, so <see cref="EntryBytesMax"/> limits them. Kept
     /// for programs that refer to it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]

@@ -12,6 +12,12 @@ public interface IModule
     /// <summary>The name <c>modules.json</c> uses.</summary>
     string Name { get; }
 
+    /// <summary>The name in <c>MODULE LIST</c> and <c>INFO modules</c>, where clients look for the Redis module that this one replaces.</summary>
+    string ListedName => Name;
+
+    /// <summary>The version shown there, as major * 10000 + minor * 100 + patch; null for that of the assembly.</summary>
+    int? ListedVersion => null;
+
     /// <summary>Registers what the module brings.</summary>
     /// <param name="registry">Takes the rows.</param>
     void Register(IModuleRegistry registry);

@@ -8,6 +8,6 @@ internal static class ModuleVersion
     public static int Of(IModule module)
     {
         Version version = module.GetType().Assembly.GetName().Version ?? new Version(0, 0, 0);
-        return (version.Major * 10_000) + (version.Minor * 100) + version.Build;
+        return module.ListedVersion ?? ((version.Major * 10_000) + (version.Minor * 100) + version.Build);
     }
 }

@@ -69,7 +69,7 @@ internal sealed class NodeInfo(
     {
         foreach ((IModule module, _) in extensions.Modules)
         {
-            text.Add("module", $"name={module.Name},ver={ModuleVersion.Of(module)},api=1");
+            text.Add("module", $"name={module.ListedName},ver={ModuleVersion.Of(module)},api=1");
         }
     }
 

@@ -104,7 +104,7 @@ internal sealed class ServerCommands(
         {
             call.Writer.Map(4);
             call.Writer.Bulk("name"u8);
-            call.Writer.Bulk(module.Name);
+            call.Writer.Bulk(module.ListedName);
             call.Writer.Bulk("ver"u8);
             call.Writer.Integer(ModuleVersion.Of(module));
             call.Writer.Bulk("path"u8);

@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Scripts;
 using Marekvs.Modules.Arrays;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
+using Marekvs.Modules.Json;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.PubSub;
@@ -37,6 +38,7 @@ internal static class ModuleSet
             new ZsetsModule(),
             new StreamsModule(),
             new ArraysModule(),
+            new JsonModule(),
             new PubSubModule(new MessageHub()),
             nested,
             new ScriptingModule(

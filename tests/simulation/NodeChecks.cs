@@ -48,6 +48,7 @@ internal static class NodeChecks
             "zset" => node.Run("ZRANGE", key, "0", "-1", "WITHSCORES"),
             "list" => node.Run("LRANGE", key, "0", "-1"),
             "array" => node.Run("DUMP", key),
+            "ReJSON-RL" => node.Run("JSON.GET", key),
             "stream" => node.Run("XRANGE", key, "-", "+") + ShowGroups(node, key),
             _ => "",
         };

@@ -5,6 +5,7 @@ using Marekvs.Cluster.Coordination;
 using Marekvs.Modules.Arrays;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
+using Marekvs.Modules.Json;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Scripting;
@@ -39,7 +40,7 @@ internal static class SimulatedModules
             NullLogger<ScriptingModule>.Instance);
         var table = new ModuleTable(
             new StringsModule(), new KeysModule(), new SetsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
-            new StreamsModule(), new ArraysModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting);
+            new StreamsModule(), new ArraysModule(), new JsonModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting);
         ((MemorySharedMap)maps.Open("functions")).ReplaceElsewhere(new Dictionary<byte[], byte[]>(BytesComparer.Instance)
         {
             [Encoding.ASCII.GetBytes(Library)] = Encoding.ASCII.GetBytes(

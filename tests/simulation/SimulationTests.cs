@@ -34,6 +34,7 @@ public sealed class SimulationTests
         [Full] = SimulationOptions.From,
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
+        ["json"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Json },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
@@ -58,6 +59,9 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void Arrays_ManySeeds_BecomeTheSameAndLoseNothing() => RunMany((1, FamilySeeds), "arrays");
+
+    [TestMethod]
+    public void Json_ManySeeds_Converges() => RunMany((1, FamilySeeds), "json");
 
     [TestMethod]
     public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");

@@ -4,6 +4,7 @@ using Marekvs.Host.Plugins;
 using Marekvs.Modules.Arrays;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
+using Marekvs.Modules.Json;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.PubSub;
@@ -18,6 +19,7 @@ using Marekvs.Storage.RocksDb;
 [assembly: CompiledIn("modules", "arrays", typeof(ArraysModule))]
 [assembly: CompiledIn("modules", "hashes", typeof(HashesModule))]
 [assembly: CompiledIn("modules", "hyperloglog", typeof(HyperLogLogModule))]
+[assembly: CompiledIn("modules", "json", typeof(JsonModule))]
 [assembly: CompiledIn("modules", "keys", typeof(KeysModule))]
 [assembly: CompiledIn("modules", "lists", typeof(ListsModule))]
 [assembly: CompiledIn("modules", "pubsub", typeof(PubSubModule))]

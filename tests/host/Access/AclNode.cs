@@ -8,7 +8,7 @@ internal static class AclNode
     public static Task<TestNode> StartAsync(params (string Name, string Value)[] environment) =>
         TestNode.StartAsync(Modules, environment);
 
-    /// <summary>Every module of ours there is.</summary>
+    /// <summary>The modules of Redis's core commands.</summary>
     public static string[] Modules { get; } =
         ["arrays", "hashes", "hyperloglog", "keys", "lists", "pubsub", "scripting", "sets", "streams", "strings", "zsets"];
 }

@@ -38,7 +38,7 @@ public sealed class CommandMemoryTests
         "ACL", "ASKING", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "COMMANDLOG", "CONFIG", "ECHO", "FAILOVER", "FUNCTION", "HELLO", "HOTKEYS",
         "LASTSAVE", "LATENCY", "LOLWUT", "MODULE", "MONITOR", "PFSELFTEST", "PING", "PSUBSCRIBE", "PUBLISH", "PUBSUB", "PUNSUBSCRIBE", "QUIT",
         "READONLY", "READWRITE", "REPLCONF", "RESET", "ROLE", "SCRIPT", "SHUTDOWN", "SLOWLOG", "SPUBLISH", "SSUBSCRIBE", "SUBSCRIBE",
-        "SUNSUBSCRIBE", "TIME", "UNSUBSCRIBE", "WAIT", "WAITAOF",
+        "SUNSUBSCRIBE", "TIME", "UNSUBSCRIBE", "WAIT", "WAITAOF", "RDB.LOADAUX", "RDB.READS",
     ];
 
     /// <summary>The subcommands of those containers that do.</summary>

@@ -16,7 +16,10 @@ internal sealed partial class Dataset(string name, int count, int width)
     private readonly string _padding = new(new Random(1).GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), width - 7));
 
     public static IReadOnlyList<Dataset> All { get; } =
-        [new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7), new("many", Repeats, 21_000)];
+    [
+        new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7), new("many", Repeats, 21_000),
+        new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
+    ];
 
     public string Name => name;
 
@@ -32,7 +35,8 @@ internal sealed partial class Dataset(string name, int count, int width)
         [.. CommandLine.Split(Evaluate(line)).SelectMany(word => word.Contains('%') ? Expand(word, Enumerable.Range(0, Repeats)) : [Pad(word)])];
 
     /// <summary>The commands that create the data.</summary>
-    public IEnumerable<string[]> Commands() => name switch { "pending" => PendingCommands(), "many" => ManyCommands(), _ => AllCommands() };
+    public IEnumerable<string[]> Commands() =>
+        name switch { "pending" => PendingCommands(), "many" => ManyCommands(), "small-json" or "large-json" => JsonCommands(), _ => AllCommands() };
 
     /// <summary>Only a stream, whose pending IDs alone exceed the bound, as do those of them that are released.</summary>
     private IEnumerable<string[]> PendingCommands() => Enumerable.Range(0, count).Select(static number => (string[])["XADD", "stream", $"{number}-1", "f", "v"])
@@ -49,6 +53,12 @@ internal sealed partial class Dataset(string name, int count, int width)
             "XGROUP CREATE stream group% 0", "XREADGROUP GROUP group0 #% STREAMS stream >",
         ]
         select Arguments(line.Replace("%", $"{number}", StringComparison.Ordinal));
+
+    /// <summary>Only a document, with a long array and a large object.</summary>
+    private IEnumerable<string[]> JsonCommands() => Enumerable.Range(0, count).SelectMany(number => (string[][])
+    [
+        ["JSON.ARRAPPEND", "doc", "list", $"\"{Pad($"#{number}")}\""], ["JSON.SET", "doc", $"map.m{number}", $"\"{Pad($"#{number}")}\""],
+    ]).Prepend(["JSON.SET", "doc", "$", """{"list":[],"map":{},"n":1,"b":true,"s":"a"}"""]);
 
     private IEnumerable<string[]> AllCommands()
     {

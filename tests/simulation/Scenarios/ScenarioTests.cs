@@ -271,7 +271,57 @@ public sealed class ScenarioTests
         },
     ];
 
-    private static readonly Scenario[] All = [.. Strings, .. Collections, .. Lists, .. Arrays, .. Streams];
+    private static readonly Scenario[] Json =
+    [
+        new("writes to different paths all stay, and of one path the later")
+        {
+            Before = ["""JSON.SET j $ {"x":0,"y":0}"""], A = ["JSON.SET j x 1", "JSON.SET j b 1"], B = ["JSON.SET j y 2", "JSON.SET j a 2"],
+            C = ["JSON.SET j x 3"], After = [("JSON.GET j", """{"x":3,"y":2,"b":1,"a":2}"""), ("JSON.OBJLEN j", "4")],
+        },
+        new("inserts into a JSON array all stay, each writer's in order")
+        {
+            Before = ["JSON.SET j $ [0,9]"], A = ["JSON.ARRAPPEND j $ 10", "JSON.ARRAPPEND j $ 11", "JSON.ARRINSERT j $ 1 1 2"],
+            B = ["JSON.ARRAPPEND j $ 20", "JSON.ARRINSERT j $ 1 3 4"], After = [("JSON.GET j", "[0,3,4,1,2,9,10,11,20]"), ("JSON.ARRLEN j", "9")],
+        },
+        new("deleting or replacing a parent wins over changes inside it")
+        {
+            Before = ["JSON.SET j $ [[1],[2],[3]]"], A = ["JSON.DEL j $[2]", "JSON.SET j $[0] []"],
+            B = ["JSON.ARRAPPEND j $[*] 5", "JSON.NUMINCRBY j $[*][0] 1"], After = [("JSON.GET j", "[[],[3,5]]")],
+        },
+        new("deleting a document wins over changes inside it, but leaves an empty key")
+        {
+            Before = ["JSON.SET j $ [1]"], A = ["DEL j"], B = ["JSON.ARRAPPEND j $ 2", "JSON.NUMINCRBY j $[0] 1"],
+            After = [("JSON.DEBUG MEMORY j", "0"), ("EXISTS j", "1")],
+        },
+        new("the empty key that this leaves can be deleted")
+        {
+            Before = ["JSON.SET j $ [1]"], A = ["DEL j"], B = ["JSON.ARRAPPEND j $ 2"], Then = ["JSON.DEL j"], After = [("EXISTS j", "0")],
+        },
+        new("a document that is created again has nothing of the deleted one")
+        {
+            Before = ["JSON.SET j $ [1]"], A = ["DEL j"], B = ["JSON.ARRAPPEND j $ 2"], Then = ["JSON.SET j $ [] NX"],
+            After = [("JSON.GET j", "[]"), ("JSON.DEBUG MEMORY j", "5")],
+        },
+        new("increments of a JSON number add up")
+        {
+            Before = ["JSON.SET j $ [100,0.5]"], A = ["20*JSON.NUMINCRBY j $[*] 1"], B = ["20*JSON.NUMINCRBY j $[*] 2"],
+            C = ["JSON.NUMINCRBY j $[*] -5"], After = [("JSON.GET j", "[155,55.5]")],
+        },
+        new("setting a JSON number wins over increments")
+        {
+            Before = ["JSON.SET j $ [1]"], A = ["JSON.SET j $[0] 7"], B = ["JSON.NUMINCRBY j $[0] 1"], After = [("JSON.GET j", "[7]")],
+        },
+        new("clearing keeps what was added concurrently")
+        {
+            Before = ["JSON.SET j $ [1]"], A = ["JSON.ARRAPPEND j $ 2"], B = ["JSON.CLEAR j"], After = [("JSON.GET j", "[2]")],
+        },
+        new("of two new documents the later stays whole")
+        {
+            A = ["JSON.SET j $ [1]", "JSON.ARRAPPEND j $ 2"], B = ["JSON.SET j $ [3]"], After = [("JSON.GET j", "[3]")],
+        },
+    ];
+
+    private static readonly Scenario[] All = [.. Strings, .. Collections, .. Lists, .. Arrays, .. Json, .. Streams];
 
     public static IEnumerable<object[]> Plays =>
         from scenario in All

@@ -1,0 +1,79 @@
+using System.Security.Cryptography;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Json.Values;
+
+namespace Marekvs.Modules.Json.Documents;
+
+/// <summary>
+/// The records of a document, all dotted cells. modules/DESIGN.md has the reasons.
+/// <code>
+/// tag 'J', no name                         the root value
+/// tag 'j', prefix 1 member name            a member: added, or overriding the packed one
+///          prefix 1 position               an element that is not packed in its array
+///          prefix 2 position               overrides a packed element
+/// tag 'i', prefix origin u32               a packed number: what it would be with that origin's increments alone
+///
+/// payload = length generation | length position | packed value      no value: the packed child is removed
+/// prefix  = slot | length generation
+/// slot    = nothing for the root | the parent's prefix 3 (position | length name | 0xFE hash of a long name)
+/// </code>
+/// The generation is the dot of the write that set the value, and empty if that write also set its parent. The position in a
+/// payload orders the members of an object.
+/// </summary>
+internal static class JsonRecords
+{
+    public const byte Children = 1;
+    public const byte Overrides = 2;
+    public const byte Descendants = 3;
+
+    private const int PlainNameBytesMax = 24;
+    private const int HashBytes = 16;
+    private const byte Hashed = 0xFE;
+
+    public static readonly RecordKind Root = new((byte)'J', "JSON document")
+    {
+        Test = static (name, payload) => name.IsEmpty && Packed.IsValid(ValueIn(payload)),
+    };
+
+    public static readonly RecordKind Part = new((byte)'j', "JSON value")
+    {
+        IsRanked = true,
+        Test = static (name, payload) => !name.IsEmpty && (ValueIn(payload).IsEmpty || Packed.IsValid(ValueIn(payload))),
+    };
+
+    public static readonly RecordKind Increment = new((byte)'i', "JSON increment")
+    {
+        Test = static (name, payload) => !name.IsEmpty && Packed.IsValid(payload) && Packed.TypeOf(payload) is JsonType.Integer or JsonType.Float,
+    };
+
+    public static byte[] Payload(ReadOnlySpan<byte> generation, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value) =>
+        [(byte)generation.Length, .. generation, (byte)position.Length, .. position, .. value];
+
+    public static ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> payload)
+    {
+        var reader = new RecordReader(payload);
+        reader.ReadBytes(reader.ReadByte() is (0 or Position.DotBytes) and byte length ? length : -1);
+        reader.ReadBytes(reader.ReadByte());
+        return reader.ReadRest();
+    }
+
+    public static ReadOnlySpan<byte> PositionIn(ReadOnlySpan<byte> payload) => payload.Slice(payload[0] + 2, payload[payload[0] + 1]);
+
+    public static byte[] Prefix(ReadOnlySpan<byte> slot, ReadOnlySpan<byte> generation) => [.. slot, (byte)generation.Length, .. generation];
+
+    /// <summary>What the names of all records below a child begin with.</summary>
+    /// <param name="prefix">That of the container.</param>
+    /// <param name="container">Its type.</param>
+    /// <param name="name">The member's name or the element's position.</param>
+    public static byte[] Slot(ReadOnlySpan<byte> prefix, JsonType container, ReadOnlySpan<byte> name) =>
+        container == JsonType.Array ? [.. prefix, Descendants, .. name]
+        : name.Length <= PlainNameBytesMax ? [.. prefix, Descendants, (byte)name.Length, .. name]
+        : [.. prefix, Descendants, Hashed, .. SHA256.HashData(name).AsSpan(0, HashBytes)];
+
+    /// <summary>A name after all that begin with a slot or a prefix.</summary>
+    public static byte[] End(ReadOnlySpan<byte> slot) => [.. slot, 0xFF];
+
+    /// <summary>Advances a cursor, and tells whether it is still on a name with that beginning.</summary>
+    public static bool MoveWithin(this ElementCursor cursor, ReadOnlySpan<byte> start) => cursor.MoveNext() && cursor.Element.StartsWith(start);
+}

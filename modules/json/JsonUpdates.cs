@@ -1,0 +1,194 @@
+using System.Numerics;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Json.Documents;
+using Marekvs.Modules.Json.Paths;
+using Marekvs.Modules.Json.Values;
+using static Marekvs.Modules.Json.JsonArguments;
+
+namespace Marekvs.Modules.Json;
+
+/// <summary>The commands that change values of one type, and reply for each match.</summary>
+internal static class JsonUpdates
+{
+    /// <summary>Changes one match.</summary>
+    /// <returns>Its reply, which is consumed at once.</returns>
+    private delegate Reply Update(JsonEditor editor, Key key, JsonNode node);
+
+    public static Reply Toggle(in CommandCall call)
+    {
+        JsonPath path = PathAt(call, 2);
+        return ForEach(call, path, JsonType.Boolean, "json.toggle", (editor, key, node) =>
+        {
+            editor.Replace(key, node, Packed.Boolean(!node.IsTrue));
+            return path.IsLegacy ? Reply.Bulk(node.IsTrue ? "false"u8 : "true"u8) : Reply.Boolean(!node.IsTrue);
+        });
+    }
+
+    public static Reply AppendString(in CommandCall call)
+    {
+        AtMost(call, 4);
+        var suffix = JsonNode.Literal(JsonParser.Parse(call.Args[call.Args.Count - 1]));
+        JsonPath path = JsonPath.Parse(call.Args.Count == 4 ? call.Args[2] : default);
+        return ForEach(call, path, JsonType.String, "json.strappend", (editor, key, node) =>
+        {
+            long length = (long)node.Text.Length + (suffix.Type == JsonType.String
+                ? suffix.Text.Length
+                : throw new JsonCommandException("WRONGTYPE the value to append is not a JSON string"));
+            editor.Replace(key, node, length <= Limits.ValueBytesMax
+                ? Packed.String([.. node.Text, .. suffix.Text])
+                : throw new JsonCommandException($"ERR the string would exceed {Limits.ValueBytesMax} bytes"));
+            return Reply.Integer(length);
+        });
+    }
+
+    public static Reply Append(in CommandCall call) => InsertAt(call, index: null, ValuesFrom(call, 3), "json.arrappend");
+
+    public static Reply Insert(in CommandCall call) => InsertAt(call, IntegerAt(call, 3), ValuesFrom(call, 4), "json.arrinsert");
+
+    public static Reply Pop(in CommandCall call)
+    {
+        AtMost(call, 4);
+        long index = IntegerAt(call, 3, absent: -1);
+        return ForEach(call, PathAt(call, 2), JsonType.Array, "json.arrpop", (editor, key, node) =>
+        {
+            var array = new JsonArray(key, node);
+            if (array.At(key, Normalize(index, array.Count)) is not { } element)
+            {
+                return Reply.Nil;
+            }
+
+            JsonText text = new JsonText().Write(key, element);
+            editor.Remove(key, element);
+            return Reply.Bulk(text.Written);
+        });
+    }
+
+    public static Reply Trim(in CommandCall call)
+    {
+        (long start, long stop) = (IntegerAt(call, 3), IntegerAt(call, 4));
+        return ForEach(call, PathAt(call, 2), JsonType.Array, "json.arrtrim", (editor, key, node) =>
+        {
+            var array = new JsonArray(key, node);
+            long from = Math.Clamp(start < 0 ? start + array.Count : start, 0, array.Count);
+            long to = Math.Max(from, Math.Min(Normalize(stop, array.Count) + 1, array.Count));
+            (JsonNode? first, JsonNode? beforeKept) = (array.At(key, 0), array.At(key, from - 1));
+            editor.RemoveElements(key, array, array.At(key, to), array.At(key, array.Count - 1));
+            editor.RemoveElements(key, array, first, beforeKept);
+            return Reply.Integer(to - from);
+        });
+    }
+
+    public static Reply Increment(in CommandCall call) => Calculate(call, "json.numincrby", static (left, right) => left + right, isIncrement: true);
+
+    public static Reply Multiply(in CommandCall call) => Calculate(call, "json.nummultby", static (left, right) => left * right);
+
+    public static Reply Raise(in CommandCall call) => Calculate(call, "json.numpowby", static (left, right) =>
+    {
+        double power = Math.Pow(left.Float, right.Float);
+        return !left.IsInteger || !right.IsInteger || right.Integer < 0 || right.Integer > int.MaxValue ? JsonNumber.Of(power)
+            : JsonNumber.Of(Math.Abs(power) < 1e30 ? (Int128)BigInteger.Pow(left.Integer, (int)right.Integer) : Int128.MaxValue);
+    });
+
+    /// <summary>An index from either end, moved into the array.</summary>
+    private static long Normalize(long index, long count) => Math.Max(0, index < 0 ? index + count : Math.Min(index, count - 1));
+
+    private static Reply InsertAt(in CommandCall call, long? index, List<ReadOnlyMemory<byte>> values, string eventName) =>
+        ForEach(call, PathAt(call, 2), JsonType.Array, eventName, (editor, key, node) =>
+        {
+            var array = new JsonArray(key, node);
+            long at = (index < 0 ? index + array.Count : index) ?? array.Count;
+            editor.Insert(key, array, at >= 0 && at <= array.Count ? at : throw new JsonCommandException("ERR index out of bounds"), values);
+            return Reply.Integer(array.Count + values.Count);
+        });
+
+    /// <summary>Updates all matches of a type. A JSONPath gets a reply for each match, and a legacy path that of the last update.</summary>
+    private static Reply ForEach(in CommandCall call, JsonPath path, JsonType type, string eventName, Update update)
+    {
+        JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
+        List<JsonNode> matches = WriteTargets.Distinct(path.Select(key, root));
+        if (path.IsLegacy && !matches.Exists(node => node.Type == type))
+        {
+            throw NoPath(path, type switch { JsonType.Array => " or not an array", JsonType.String => " or not a string", _ => " or not a bool" });
+        }
+
+        // Inner values first: an update of an outer array may remove them. Each update then has to see the earlier ones.
+        bool isNested = type == JsonType.Array && WriteTargets.Outermost(matches).Count < matches.Count;
+        var editor = new JsonEditor(call.Keyspace, maySlice: !isNested);
+        byte[][] replies = new byte[matches.Count][];
+        int mark = call.Writer.Length;
+        foreach (int i in Enumerable.Range(0, matches.Count).OrderByDescending(i => matches[i].Depth))
+        {
+            call.Writer.Write(matches[i].Type == type ? update(editor, key, isNested ? matches[i].Refreshed() : matches[i]) : Reply.Nil);
+            replies[i] = call.Writer.Written[mark..].ToArray();
+            call.Writer.RollBackTo(mark);
+        }
+
+        JsonWrites.Notify(call, editor.HasWritten, eventName, key);
+        if (path.IsLegacy)
+        {
+            call.Writer.Raw(replies[matches.FindLastIndex(node => node.Type == type)]);
+            return Reply.Written;
+        }
+
+        call.Writer.Array(replies.Length);
+        foreach (byte[] reply in replies)
+        {
+            call.Writer.Raw(reply);
+        }
+
+        return Reply.Written;
+    }
+
+    private static Reply Calculate(in CommandCall call, string eventName, Func<JsonNumber, JsonNumber, JsonNumber> operation, bool isIncrement = false)
+    {
+        JsonPath path = PathAt(call, 2);
+        var operand = JsonNode.Literal(JsonParser.Parse(call.Args[3]));
+        JsonNode root = JsonKey.Open(call, 1, out Key key) ?? throw NoKey();
+        var editor = new JsonEditor(call.Keyspace);
+        List<JsonNode> results = [];
+        foreach (JsonNode node in WriteTargets.Distinct(path.Select(key, root)))
+        {
+            if (!node.IsNumber)
+            {
+                results.Add(JsonNode.Literal(new[] { (byte)JsonType.Null }));
+                continue;
+            }
+
+            JsonNumber amount = operand.IsNumber ? operand.Number(key) : throw new JsonCommandException("ERR bad input number");
+            JsonNumber result = operation(node.Number(key), amount);
+            if (!result.IsStorable)
+            {
+                throw new JsonCommandException(result.IsInteger ? "ERR numeric overflow" : "ERR result is not a number");
+            }
+
+            if (isIncrement)
+            {
+                result = editor.Increment(key, node, amount);
+            }
+            else
+            {
+                editor.Replace(key, node, result.Pack());
+            }
+
+            results.Add(JsonNode.Literal(result.Pack()));
+        }
+
+        JsonWrites.Notify(call, editor.HasWritten, eventName, key);
+        if (!call.Writer.IsResp3)
+        {
+            return Reply.Bulk(path.IsLegacy
+                ? new JsonText().Write(key, results.FindLast(static node => node.IsNumber) ?? throw NoPath(path, " or does not contains a number")).Written
+                : new JsonText().WriteArray(key, results).Written);
+        }
+
+        call.Writer.Array(results.Count);
+        foreach (JsonNode result in results)
+        {
+            JsonReads.WriteResp(key, result, call.Writer);
+        }
+
+        return Reply.Written;
+    }
+}

@@ -1,0 +1,183 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Json.Documents;
+using Marekvs.Modules.Json.Values;
+
+namespace Marekvs.Modules.Json.Paths;
+
+/// <summary>Evaluates filters. An operand is a list of values, and a comparison holds if it does for any pair of them.</summary>
+internal sealed class FilterEvaluator(PathEvaluator path)
+{
+    /// <summary>Compiling a pattern counts as this many visits, which also bounds how many are held.</summary>
+    private const int VisitsPerPattern = Limits.JsonPathVisitsMax / 100;
+
+    private readonly JsonEquality _equality = new(isStrict: false, path.Visit);
+    private readonly Dictionary<string, Regex?> _patterns = [];
+
+    public bool Holds(Key key, Expression expression, JsonNode current)
+    {
+        path.Charge(1);
+        switch (expression)
+        {
+            case Operation { Name: "||" } either:
+                return Holds(key, either.Left, current) || Holds(key, either.Right!, current);
+            case Operation { Name: "&&" } both:
+                return Holds(key, both.Left, current) && Holds(key, both.Right!, current);
+            case Operation { Name: "!" } negation:
+                return !Holds(key, negation.Left, current);
+            case Operation { Name: "!=" or "nin" } negated:
+                return !Holds(key, negated with { Name = negated.Name == "nin" ? "in" : "==" }, current);
+            case Operation comparison when !IsValue(comparison):
+                List<JsonNode> rights = Evaluate(key, comparison.Right!, current);
+                foreach (JsonNode left in Evaluate(key, comparison.Left, current))
+                {
+                    foreach (JsonNode right in rights)
+                    {
+                        if (Compare(key, comparison.Name, left, right))
+                        {
+                            return true;
+                        }
+                    }
+                }
+
+                return false;
+            case LiteralExpression { Value: { Type: JsonType.Boolean } literal }:
+                return literal.IsTrue;
+            default:
+                return Evaluate(key, expression, current).Count > 0;
+        }
+    }
+
+    private static bool IsValue(Operation operation) => operation.Name is "+" or "-" or "*" or "/" or "%" or "length" or "count" or "value";
+
+    private static List<JsonNode> Computed(JsonNumber number) => number.IsStorable ? [JsonNode.Literal(number.Pack())] : [];
+
+    private static long? LengthOf(Key key, JsonNode node) => node.Type switch
+    {
+        JsonType.String => Encoding.UTF8.GetString(node.Text).EnumerateRunes().Count(),
+        JsonType.Array or JsonType.Object => node.Count(key),
+        _ => null,
+    };
+
+    private static int? Order(Key key, JsonNode left, JsonNode right) =>
+        left.IsNumber && right.IsNumber ? left.Number(key).CompareTo(right.Number(key))
+        : left.Type != right.Type || Packed.IsContainer(left.Value.Span) ? null
+        : left.Type == JsonType.String ? left.Text.SequenceCompareTo(right.Text)
+        : left.Value.Span.SequenceCompareTo(right.Value.Span);
+
+    private static JsonNumber Calculate(string name, JsonNumber left, JsonNumber right) => name switch
+    {
+        "+" => left + right,
+        "-" => left - right,
+        "*" => left * right,
+        "/" => JsonNumber.Of(left.Float / right.Float),
+        _ => left.IsInteger && right.IsInteger && right.Integer != 0 ? JsonNumber.Of(left.Integer % right.Integer) : JsonNumber.Of(left.Float % right.Float),
+    };
+
+    private List<JsonNode> Evaluate(Key key, Expression expression, JsonNode current)
+    {
+        path.Charge(1);
+        switch (expression)
+        {
+            case LiteralExpression literal:
+                return [literal.Value];
+            case PathExpression query:
+                return path.Select(key, query.IsRelative ? current : path.Root, query.Segments);
+            case Operation operation when IsValue(operation):
+                List<JsonNode> values = Evaluate(key, operation.Left, current);
+                return (operation.Name, values) switch
+                {
+                    ("count", _) => Computed(JsonNumber.Of((Int128)values.Count)),
+                    ("value", [_]) => values,
+                    ("length", [JsonNode one]) => LengthOf(key, one) is long length ? Computed(JsonNumber.Of((Int128)length)) : [],
+                    (_, [{ IsNumber: true } left]) when Evaluate(key, operation.Right!, current) is [{ IsNumber: true } right] =>
+                        Computed(Calculate(operation.Name, left.Number(key), right.Number(key))),
+                    _ => [],
+                };
+            default:
+                return [JsonNode.Literal(Packed.Boolean(Holds(key, expression, current)))];
+        }
+    }
+
+    private bool Compare(Key key, string name, JsonNode left, JsonNode right)
+    {
+        path.Visit(left);
+        bool areArrays = left.Type == JsonType.Array && right.Type == JsonType.Array;
+        return name switch
+        {
+            "==" => _equality.AreEqual(key, left, right),
+            "<" => Order(key, left, right) < 0,
+            "<=" => Order(key, left, right) <= 0,
+            ">" => Order(key, left, right) > 0,
+            ">=" => Order(key, left, right) >= 0,
+            "in" => right.Type == JsonType.Array && Contains(key, right, left),
+            "subsetof" => areArrays && !HasElement(key, left, right, isContained: false),
+            "anyof" => areArrays && HasElement(key, left, right, isContained: true),
+            "noneof" => areArrays && !HasElement(key, left, right, isContained: true),
+            "size" or "sizeof" => right.IsNumber && LengthOf(key, left) == right.Number(key).Float,
+            "empty" => right.Type == JsonType.Boolean && LengthOf(key, left) is long length && (length == 0) == right.IsTrue,
+            _ => left.Type == JsonType.String && right.Type == JsonType.String &&
+                Compile(right.Text, isWhole: name == "match")?.IsMatch(Encoding.UTF8.GetString(left.Text)) == true,
+        };
+    }
+
+    private bool Contains(Key key, JsonNode array, JsonNode value)
+    {
+        for (ChildCursor elements = array.Children(key); elements.Next(key) is { } element;)
+        {
+            if (_equality.AreEqual(key, element, value))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private bool HasElement(Key key, JsonNode array, JsonNode other, bool isContained)
+    {
+        for (ChildCursor elements = array.Children(key); elements.Next(key) is { } element;)
+        {
+            path.Visit(element);
+            if (Contains(key, other, element) == isContained)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <returns>An automaton that matches in linear time; null for an invalid pattern, which matches nothing.</returns>
+    private Regex? Compile(ReadOnlySpan<byte> text, bool isWhole)
+    {
+        if (text.Length > Limits.JsonPatternBytesMax)
+        {
+            throw new JsonCommandException($"ERR the regular expression has more than {Limits.JsonPatternBytesMax} bytes");
+        }
+
+        string pattern = isWhole ? $@"\A(?:{Encoding.UTF8.GetString(text)})\z" : Encoding.UTF8.GetString(text);
+        if (!_patterns.TryGetValue(pattern, out Regex? regex))
+        {
+            path.Charge(VisitsPerPattern);
+            try
+            {
+                regex = new Regex(pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            }
+            catch (NotSupportedException)
+            {
+                throw new JsonCommandException("ERR the regular expression is too complex, or needs backtracking");
+            }
+            catch (ArgumentException)
+            {
+                regex = null;
+            }
+
+            _patterns[pattern] = regex;
+        }
+
+        return regex;
+    }
+}

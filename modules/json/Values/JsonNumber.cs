@@ -1,0 +1,95 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Marekvs.Abstractions.Crdt;
+
+namespace Marekvs.Modules.Json.Values;
+
+/// <summary>An integer or a floating-point number. JSON keeps them apart: 1 and 1.0 have different types.</summary>
+internal readonly record struct JsonNumber(bool IsInteger, Int128 Integer, double Float)
+{
+    private const int PlainDigitsMax = 16;
+    private const int LeadingZerosMax = 4;
+
+    /// <summary>Whether a document can hold it: a signed or unsigned integer of 64 bits, or a finite double.</summary>
+    public bool IsStorable => IsInteger ? Integer >= long.MinValue && Integer <= ulong.MaxValue : double.IsFinite(Float);
+
+    public static JsonNumber Of(Int128 value) => new(IsInteger: true, value, (double)value);
+
+    public static JsonNumber Of(double value) => new(IsInteger: false, 0, value);
+
+    public static JsonNumber operator +(JsonNumber left, JsonNumber right) =>
+        left.IsInteger && right.IsInteger ? Of(left.Integer + right.Integer) : Of(left.Float + right.Float);
+
+    public static JsonNumber operator -(JsonNumber left, JsonNumber right) =>
+        left.IsInteger && right.IsInteger ? Of(left.Integer - right.Integer) : Of(left.Float - right.Float);
+
+    /// <summary>An integer product far beyond 64 bits is clamped, and stays not <see cref="IsStorable"/>.</summary>
+    public static JsonNumber operator *(JsonNumber left, JsonNumber right) =>
+        !left.IsInteger || !right.IsInteger ? Of(left.Float * right.Float)
+        : Math.Abs(left.Float * right.Float) < 1e30 ? Of(left.Integer * right.Integer)
+        : Of((Int128)1e30);
+
+    public static JsonNumber Read(ReadOnlySpan<byte> value)
+    {
+        if (Packed.TypeOf(value) == JsonType.Float)
+        {
+            return Of(BinaryPrimitives.ReadDoubleLittleEndian(value[1..]));
+        }
+
+        UInt128 zigzag = new RecordReader(Packed.TextOf(value)).ReadVarint();
+        return Of((Int128)(zigzag >> 1) ^ -(Int128)(zigzag & 1));
+    }
+
+    public int CompareTo(JsonNumber other) =>
+        IsInteger && other.IsInteger ? Integer.CompareTo(other.Integer) : Float.CompareTo(other.Float);
+
+    /// <summary>The nearest number that <see cref="IsStorable"/>.</summary>
+    public JsonNumber Saturated() => IsStorable ? this : Of(double.IsNaN(Float) ? 0 : Math.Clamp(Float, double.MinValue, double.MaxValue));
+
+    public void Write(RecordWriter writer)
+    {
+        writer.WriteByte((byte)(IsInteger ? JsonType.Integer : JsonType.Float));
+        if (!IsInteger)
+        {
+            BinaryPrimitives.WriteDoubleLittleEndian(writer.Reserve(sizeof(double)), Float);
+            return;
+        }
+
+        writer.WriteByte(0);
+        int start = writer.Length;
+        writer.WriteVarint((UInt128)((Integer << 1) ^ (Integer >> 127)));
+        writer.At(start - 1, 1)[0] = (byte)(writer.Length - start);
+    }
+
+    public byte[] Pack()
+    {
+        var writer = new RecordWriter(24);
+        Write(writer);
+        return writer.ToArray();
+    }
+
+    /// <summary>The shortest text that reads back as this number. A float always has a fraction or an exponent.</summary>
+    public override string ToString()
+    {
+        if (IsInteger)
+        {
+            return Integer.ToString(CultureInfo.InvariantCulture);
+        }
+
+        string[] parts = Math.Abs(Float).ToString("R", CultureInfo.InvariantCulture).Split('E');
+        int dot = parts[0].IndexOf('.', StringComparison.Ordinal);
+        string all = dot < 0 ? parts[0] : parts[0].Remove(dot, 1);
+        string digits = all.Trim('0');
+        int point = (dot < 0 ? all.Length : dot) - (all.Length - all.TrimStart('0').Length) +
+            (parts.Length > 1 ? int.Parse(parts[1], CultureInfo.InvariantCulture) : 0);
+        string text = point switch
+        {
+            _ when digits.Length == 0 => "0.0",
+            > PlainDigitsMax or < -LeadingZerosMax =>
+                string.Create(CultureInfo.InvariantCulture, $"{(digits.Length > 1 ? digits.Insert(1, ".") : digits)}e{point - 1}"),
+            <= 0 => $"0.{new string('0', -point)}{digits}",
+            _ => point < digits.Length ? digits.Insert(point, ".") : $"{digits.PadRight(point, '0')}.0",
+        };
+        return double.IsNegative(Float) ? $"-{text}" : text;
+    }
+}
