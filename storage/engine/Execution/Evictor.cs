@@ -80,6 +80,8 @@ internal sealed class Evictor(
             return false;
         }
 
+        // Again, for those that arrived during the trim and the survey, which may have been long.
+        usage.ApplyReports();
         choice.Choose(ledger, marks, _plan, _victims);
         if (_victims.Count == 0 && !ledger.IsComplete)
         {
