@@ -19,7 +19,7 @@ internal sealed class IncomingValues(int flush)
     /// <summary>Null after a later flush. Every flush discards them, because its replay may drop a slice that was only swept at the time.</summary>
     public IncomingValues? UnlessFlushed(int latestFlush) => flush == latestFlush ? this : null;
 
-    /// <summary>Lets go of the values that a record has taken over.</summary>
+    /// <summary>Releases the values that a record now owns.</summary>
     /// <returns>Null if none is left.</returns>
     public IncomingValues? Without(in RecordState record)
     {
