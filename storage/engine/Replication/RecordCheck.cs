@@ -28,8 +28,9 @@ internal static class RecordCheck
         }
 
         RecordKind? kind = tag == StorageKeys.RegisterTag ? null : KindOf(types, tag);
-        if (CellCodec.TryReadSimple(delta, out Dot single, out _, out ReadOnlySpan<byte> payload))
+        if (CellCodec.TryReadSimple(delta, out Dot single, out long deadline, out ReadOnlySpan<byte> payload))
         {
+            Deadline(types, kind, deadline);
             Payload(kind, element, payload);
             origins.Admit(single.Origin);
             return single.Stamp;
@@ -37,6 +38,11 @@ internal static class RecordCheck
 
         Cell cell = CellCodec.Read(delta);
         origins.Admit(cell);
+        foreach (CellDeadline entry in cell.Deadlines)
+        {
+            Deadline(types, kind, entry.Deadline);
+        }
+
         foreach (CellDot dot in cell.Dots)
         {
             RecordFormat.Require(
@@ -126,6 +132,10 @@ internal static class RecordCheck
     private static RecordKind KindOf(KeyTypeCatalog types, byte tag) => types.KindOf(tag) is { } kind && !types.IsDerived(tag)
         ? kind
         : throw new RecordFormatException($"no loaded module knows record kind {tag}");
+
+    /// <summary>An element with a negative deadline would be due at once but sort last in the index, so it could never be reaped.</summary>
+    private static void Deadline(KeyTypeCatalog types, RecordKind? kind, long deadline) => RecordFormat.Require(
+        deadline is >= 0 or Cell.DeadDeadline || kind is null || kind == types.Single?.Kind, "an element has a negative deadline");
 
     private static void Payload(RecordKind? kind, ReadOnlySpan<byte> element, ReadOnlySpan<byte> payload)
     {
