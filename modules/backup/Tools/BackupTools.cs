@@ -121,14 +121,15 @@ internal sealed partial class BackupTools(IToolCall call, ToolConsole console)
         content.Verify(console.Progress("Verifying", content.Bytes));
         console.Print($"The backup {backup.Name} is intact: {ToolConsole.Size(content.Bytes)} as of {ToolConsole.TimeOf(new Stamp(backup.Cut))}");
         var archive = new ArchivedWrites(store, backup, until: null, cache: null, console.Progress("Reading the archive", total: 0));
-        Stamp end = archive.FindGaps().Select(static gap => gap.After).Append(archive.End).Min();
+        List<Gap> gaps = archive.FindGaps();
+        Stamp end = gaps.Select(static gap => gap.After).Append(archive.End).Min();
         if (archive.End.Value > backup.Cut)
         {
             // Only whole milliseconds can be asked for.
             console.Print($"The archive is complete until {ToolConsole.TimeOf(Stamp.FromUnixMilliseconds(end.UnixMilliseconds - 1))}");
         }
 
-        foreach (Gap gap in archive.FindGaps().Where(gap => gap.Through < archive.End))
+        foreach (Gap gap in gaps.Where(gap => gap.Through < archive.End))
         {
             console.Print($"Gap: {gap}");
         }
