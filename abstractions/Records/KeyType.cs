@@ -69,6 +69,9 @@ public sealed class KeyType
     /// <see cref="Commands.CountedValue"/>.</summary>
     public RecordKind? Fields { get; init; }
 
+    /// <summary>How other modules read the type's documents by path, or null if its values are not documents.</summary>
+    public DocumentForm? Documents { get; init; }
+
     /// <summary>The kind whose elements are counted and make the key exist.</summary>
     public RecordKind Kind => Kinds[0];
 }

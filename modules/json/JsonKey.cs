@@ -17,6 +17,7 @@ internal static class JsonKey
     public static readonly KeyType Type = new(Name, order: 8, isSingle: false, static _ => "raw", JsonRecords.Root, JsonRecords.Part, JsonRecords.Increment)
     {
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, TextVersion, CborVersion), Save, Load),
+        Documents = new JsonDocuments(),
     };
 
     /// <summary>Opens the key that an argument names.</summary>
