@@ -50,7 +50,7 @@ public sealed class DependencyTests
             // What a plugin brings along in its own folder is a part of it, and knows nothing of the rest.
             string[] others = [.. OwnReferences(plugin)
                 .Where(r => !File.Exists(Path.Combine(Path.GetDirectoryName(plugin)!, r + ".dll")))];
-            string[] expected = Path.GetFileName(plugin) == "Marekvs.Lua.dll" ? [] : ["Marekvs.Abstractions"];
+            string[] expected = Path.GetFileName(plugin) is "Marekvs.Lua.dll" or "Marekvs.Hnsw.dll" ? [] : ["Marekvs.Abstractions"];
             CollectionAssert.AreEquivalent(expected, others, plugin);
         }
     }
