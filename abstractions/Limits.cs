@@ -217,6 +217,12 @@ public static class Limits
     /// <summary>How deep arrays may lie in each other in what a script answers, as in Redis.</summary>
     public const int ScriptReplyDepthMax = 7995;
 
+    /// <summary>Characters of an autocomplete suggestion, as in Redis.</summary>
+    public const int SuggestionCharactersMax = 255;
+
+    /// <summary>Characters of the prefix that suggestions complete, as in Redis.</summary>
+    public const int SuggestionPrefixCharactersMax = 100;
+
     /// <summary>Levels of objects and arrays in a JSON document, as in Redis.</summary>
     public const int JsonDepthMax = 128;
 

@@ -9,6 +9,7 @@ using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.PubSub;
 using Marekvs.Modules.Scripting;
+using Marekvs.Modules.Search;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
@@ -40,6 +41,7 @@ internal static class ModuleSet
             new ArraysModule(),
             new JsonModule(),
             new PubSubModule(new MessageHub()),
+            new SearchModule(),
             nested,
             new ScriptingModule(
                 nested, new ScriptStatus(), new MemorySharedMaps(), new NoPeers(), time ?? TimeProvider.System,

@@ -9,6 +9,7 @@ using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.PubSub;
 using Marekvs.Modules.Scripting;
+using Marekvs.Modules.Search;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
@@ -24,6 +25,7 @@ using Marekvs.Storage.RocksDb;
 [assembly: CompiledIn("modules", "lists", typeof(ListsModule))]
 [assembly: CompiledIn("modules", "pubsub", typeof(PubSubModule))]
 [assembly: CompiledIn("modules", "scripting", typeof(ScriptingModule))]
+[assembly: CompiledIn("modules", "search", typeof(SearchModule))]
 [assembly: CompiledIn("modules", "sets", typeof(SetsModule))]
 [assembly: CompiledIn("modules", "streams", typeof(StreamsModule))]
 [assembly: CompiledIn("modules", "strings", typeof(StringsModule))]

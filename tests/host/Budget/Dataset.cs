@@ -19,6 +19,7 @@ internal sealed partial class Dataset(string name, int count, int width)
     [
         new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7), new("many", Repeats, 21_000),
         new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
+        new("suggestions", 8000, 800),
     ];
 
     public string Name => name;
@@ -35,8 +36,15 @@ internal sealed partial class Dataset(string name, int count, int width)
         [.. CommandLine.Split(Evaluate(line)).SelectMany(word => word.Contains('%') ? Expand(word, Enumerable.Range(0, Repeats)) : [Pad(word)])];
 
     /// <summary>The commands that create the data.</summary>
-    public IEnumerable<string[]> Commands() =>
-        name switch { "pending" => PendingCommands(), "many" => ManyCommands(), "small-json" or "large-json" => JsonCommands(), _ => AllCommands() };
+    public IEnumerable<string[]> Commands() => name switch
+    {
+        "pending" => PendingCommands(),
+        "many" => ManyCommands(),
+        "small-json" or "large-json" => JsonCommands(),
+        "suggestions" => Enumerable.Range(0, count).Select(
+            number => Arguments($"FT.SUGADD words w{number:D6}{new string('x', 200)} {number} PAYLOAD #{number}")),
+        _ => AllCommands(),
+    };
 
     /// <summary>Only a stream, whose pending IDs alone exceed the bound, as do those of them that are released.</summary>
     private IEnumerable<string[]> PendingCommands() => Enumerable.Range(0, count).Select(static number => (string[])["XADD", "stream", $"{number}-1", "f", "v"])
