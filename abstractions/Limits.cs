@@ -232,6 +232,48 @@ public static class Limits
     /// <summary>Bytes of the position of a JSON array element. It grows with each insert between the last two inserts.</summary>
     public const int JsonPositionBytesMax = 4096;
 
+    /// <summary>Search indexes of a cluster.</summary>
+    public const int SearchIndexesMax = 2_000;
+
+    /// <summary>Fields of one index, and the arguments of one list in a query, such as RETURN.</summary>
+    public const int SearchFieldsMax = 1_024;
+
+    /// <summary>Dimensions of an indexed vector.</summary>
+    public const int SearchDimensionsMax = 32_768;
+
+    /// <summary>Vectors in one field of one JSON document.</summary>
+    public const int SearchVectorsMax = 1_024;
+
+    /// <summary>Bytes of the indexed values of one document.</summary>
+    public const int SearchDocumentBytesMax = 8 * 1024 * 1024;
+
+    /// <summary>Distinct words, stems, tags and numbers of one document.</summary>
+    public const int SearchDocumentTermsMax = 200_000;
+
+    /// <summary>Terms and operators in a query.</summary>
+    public const int SearchQueryTermsMax = 16_384;
+
+    /// <summary>Operands in an expression.</summary>
+    public const int SearchExpressionTermsMax = 1_024;
+
+    /// <summary>Levels of parentheses and operators in a query, and in an expression. Also the steps of an aggregation.</summary>
+    public const int SearchNestingMax = 128;
+
+    /// <summary>Bytes of one value that an expression computes.</summary>
+    public const int SearchValueBytesMax = 1024 * 1024;
+
+    /// <summary>Memory for the matches, groups and sorted rows of one query on one node.</summary>
+    public const int SearchWorkingBytesMax = 512 * 1024 * 1024;
+
+    /// <summary>Open cursors of one node.</summary>
+    public const int SearchCursorsMax = 1_024;
+
+    /// <summary>Seconds that a cursor may be idle.</summary>
+    public const int SearchCursorIdleSeconds = 300;
+
+    /// <summary>Seconds that a query waits for an index to reflect the writes before it.</summary>
+    public const int SearchCatchUpSeconds = 30;
+
     /// <summary>Bytes of a JSON path.</summary>
     public const int JsonPathBytesMax = 64 * 1024;
 

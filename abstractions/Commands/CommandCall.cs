@@ -172,6 +172,11 @@ public interface ISession : IPushTarget
     /// <summary>Whether its user may read every key, also those that its commands do not name.</summary>
     bool MayReadEveryKey => true;
 
+    /// <summary>The glob patterns of the keys that its user may read, or write, for commands that find keys themselves.</summary>
+    /// <param name="forWriting">Which of the two.</param>
+    /// <returns>Null for all keys.</returns>
+    IReadOnlyList<byte[]>? AllowedKeys(bool forWriting) => MayReadEveryKey && !forWriting ? null : [];
+
     /// <summary>The database it has selected.</summary>
     int Database => 0;
 

@@ -17,6 +17,9 @@ public interface IChangeSubscriber
     /// <summary>Whether it keeps state outside its derived rows, so that every start has to reset all partitions.</summary>
     bool RebuildsAtStart => false;
 
+    /// <summary>If false, it gets only the keys that it has chosen with <see cref="INodeIndex.Follow"/>, and other writes cost nothing.</summary>
+    bool FollowsAllKeys => true;
+
     /// <summary>Processes one batch. Calls never overlap, and writers do not wait for them. After an exception, the batch's rows are
     /// discarded and its keys come again.</summary>
     /// <param name="batch">Valid until the task ends.</param>

@@ -13,6 +13,11 @@ public interface IDerivedStorage
     /// <param name="cancellation">Ends the wait, and later reads of the view.</param>
     /// <exception cref="QueryException">The partition is not held, or the subscriber has failed.</exception>
     ValueTask<IPartitionView> OpenAsync(string subscriber, int space, ushort partition, CancellationToken cancellation);
+
+    /// <summary>A subscriber's rows for the whole node. It is the same object for as long as the data is open.</summary>
+    /// <param name="subscriber">Its <see cref="IChangeSubscriber.Name"/>.</param>
+    /// <returns>Null until all <see cref="INodeLifecycle.StartAsync"/> have ended, and once the node stops.</returns>
+    INodeIndex? FindNodeIndex(string subscriber);
 }
 
 /// <summary>The keys and one subscriber's derived rows of one space in one partition, for one thread at a time. It holds no lock and

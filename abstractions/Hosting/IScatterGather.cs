@@ -40,15 +40,22 @@ public interface IQueryHandler
 
 /// <summary>The share of a query that one node answers.</summary>
 /// <param name="space">See <see cref="IPartitionView.Space"/>.</param>
-/// <param name="partitions">In ascending order.</param>
+/// <param name="partitions">What the answer covers.</param>
 /// <param name="request">What the module has sent.</param>
-public sealed class PartitionQuery(int space, IReadOnlyList<ushort> partitions, ReadOnlyMemory<byte> request)
+/// <param name="node">This node.</param>
+public sealed class PartitionQuery(int space, PartitionSet partitions, ReadOnlyMemory<byte> request, ushort node)
 {
+    /// <summary>This node, for <see cref="IScatterGather.QueryNodeAsync"/>.</summary>
+    public ushort Node => node;
+
     /// <summary>See <see cref="IPartitionView.Space"/>.</summary>
     public int Space => space;
 
-    /// <summary>In ascending order.</summary>
-    public IReadOnlyList<ushort> Partitions => partitions;
+    /// <summary>What the answer covers.</summary>
+    public PartitionSet Share => partitions;
+
+    /// <summary>The same, in ascending order.</summary>
+    public IReadOnlyList<ushort> Partitions => field ??= [.. partitions.Members];
 
     /// <summary>What the module has sent.</summary>
     public ReadOnlyMemory<byte> Request => request;

@@ -54,6 +54,13 @@ internal sealed class AclRules
     /// <summary>Whether every key may be read.</summary>
     public bool ReadsEveryKey => _selectors.Exists(selector => selector.ReadsEveryKey);
 
+    /// <summary>The patterns of the keys on which some selector gives a right; null for all keys.</summary>
+    public IReadOnlyList<byte[]>? AllowedKeys(KeyRights right)
+    {
+        string[] patterns = [.. _selectors.SelectMany(selector => selector.PatternsWith(right))];
+        return patterns.Contains("*") ? null : [.. patterns.Select(System.Text.Encoding.Latin1.GetBytes)];
+    }
+
     /// <summary>The digests of the passwords.</summary>
     public IReadOnlyList<string> PasswordHashes => _passwords.Hashes;
 

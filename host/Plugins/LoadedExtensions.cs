@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Services;
 
 namespace Marekvs.Host.Plugins;
@@ -9,6 +10,8 @@ internal sealed class LoadedExtensions : ILoadedExtensions
     public IReadOnlyList<object> All { get; set; } = [];
 
     public IReadOnlyList<(IModule Module, string File)> Modules { get; set; } = [];
+
+    public IEnumerable<KeyType> KeyTypes { get; set; } = [];
 
     /// <summary>The plugin that replicates with Redis servers, if there is one.</summary>
     public IRedisReplication? Replication { get; set; }

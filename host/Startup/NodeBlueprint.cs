@@ -338,6 +338,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
                 new ClusterAclCommands(_clusterUsers), new ClusterConfigCommands(_clusterParameters, _clusterUsers, Config), Clients.Users));
         }
 
+        Extensions.KeyTypes = Registry.Types.Types;
         mistakes.AddRange(_rdbModules.Fill(Registry.Types.Types, Plugins.Extensions.OfType<IRdbAuxiliaryData>()));
         Registry.Register(_rdbModules);
         mistakes.AddRange(ModuleServices.Register(Plugins.Extensions));

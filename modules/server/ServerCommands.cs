@@ -2,6 +2,7 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Services;
@@ -15,15 +16,15 @@ internal sealed class ServerCommands(
     public static Reply KeyCount(in CommandCall call) =>
         Reply.Integer(call.Keyspace.CountClusterKeys(call.Database));
 
-    public static Reply FlushAll(in CommandCall call) => Flush(call, static keyspace => keyspace.FlushAll());
+    public Reply FlushAll(in CommandCall call) => Flush(call, database: null, static keyspace => keyspace.FlushAll());
 
-    public static Reply FlushDatabase(in CommandCall call) => Flush(call, static keyspace => keyspace.FlushDatabase());
+    public Reply FlushDatabase(in CommandCall call) => Flush(call, call.Database, static keyspace => keyspace.FlushDatabase());
 
     private static bool CoordinatesPartitions(ClusterView view) =>
         Enumerable.Range(0, Limits.Partitions).Any(partition => view.Owners.Of((ushort)partition) is [ushort first, ..] && first == view.Self.Origin.Node);
 
     /// <summary>ASYNC and SYNC are the same, since nothing is freed before the reply.</summary>
-    private static Reply Flush(in CommandCall call, Action<KeyspaceCall> flush)
+    private Reply Flush(in CommandCall call, int? database, Action<KeyspaceCall> flush)
     {
         bool isWord = call.Args.Count == 1 || Ascii.EqualsIgnoreCase(call.Args[1], "ASYNC"u8) ||
             Ascii.EqualsIgnoreCase(call.Args[1], "SYNC"u8);
@@ -33,6 +34,12 @@ internal sealed class ServerCommands(
         }
 
         flush(call.Keyspace);
+        ISession session = call.Session;
+        foreach (IFlushObserver observer in extensions.OfType<IFlushObserver>())
+        {
+            call.Keyspace.AfterCommit(() => session.HoldReply(observer.OnFlushed(database)));
+        }
+
         return Reply.Ok;
     }
 

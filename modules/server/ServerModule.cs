@@ -34,11 +34,11 @@ public sealed class ServerModule(
             Row("DBSIZE", 1, ReadOnly | Fast, ServerCommands.KeyCount, "1.0.0", "O(1)",
                 "Counts the keys of the database.", "request_policy:all_shards", "response_policy:agg_sum")
                 .InCategories("keyspace"),
-            Row("FLUSHALL", -1, Write | WholeKeyspace | Dangerous, ServerCommands.FlushAll, "1.0.0",
+            Row("FLUSHALL", -1, Write | WholeKeyspace | Dangerous, _server.FlushAll, "1.0.0",
                 "O(N) where N is the number of keys.",
                 "Removes every key of every database.", "request_policy:all_shards", "response_policy:all_succeeded")
                 .InCategories("keyspace"),
-            Row("FLUSHDB", -1, Write | WholeKeyspace | Dangerous, ServerCommands.FlushDatabase, "1.0.0",
+            Row("FLUSHDB", -1, Write | WholeKeyspace | Dangerous, _server.FlushDatabase, "1.0.0",
                 "O(N) where N is the number of keys.",
                 "Removes every key of the database.", "request_policy:all_shards", "response_policy:all_succeeded")
                 .InCategories("keyspace"),

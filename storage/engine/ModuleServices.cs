@@ -47,6 +47,9 @@ public sealed class ModuleServices : IMemoryReservations, IDerivedStorage, IScat
         Running.PumpOf(subscriber).OpenAsync(space, partition, cancellation);
 
     /// <inheritdoc/>
+    public INodeIndex? FindNodeIndex(string subscriber) => _runtime is { IsRunning: true } runtime ? runtime.IndexOf(subscriber) : null;
+
+    /// <inheritdoc/>
     public Task<IReadOnlyList<byte[]>> QueryAsync(string handler, int database, byte[] request, CancellationToken cancellation) =>
         Running.Queries.QueryAsync(handler, database, request, cancellation);
 

@@ -258,6 +258,7 @@ internal sealed class Checkpointer
     {
         _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
         _data.Objects.Write(_batch);
+        _data.Subscriptions?.SaveNodeRows(_batch);
         _batch.Sort();
         _journal.Sync();
         _store.Commit(_batch);

@@ -2,7 +2,6 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Checkpoints;
-using Marekvs.Storage.Engine.Resident;
 using Marekvs.Storage.Engine.Subscribers;
 using Microsoft.Extensions.Logging;
 
@@ -10,11 +9,14 @@ namespace Marekvs.Storage.Engine.Extensions;
 
 /// <summary>Delivers the pending changes to one subscriber, slice by slice, outside all locks.</summary>
 internal sealed class ChangePump(
-    ChangeSubscriptions subscriptions, ChangeSubscription subscription, ModuleReads reads, KeyReader keys, CheckpointRounds checkpoints,
+    ChangeSubscriptions subscriptions, ChangeSubscription subscription, ModuleReads reads, CheckpointRounds checkpoints,
     bool runsInline, ILogger logger, CancellationToken stopping)
 {
     private readonly Lock _lock = new();
     private TaskCompletionSource? _running;
+
+    /// <summary>Completes with the next round, which has all slices that are queued by then.</summary>
+    private TaskCompletionSource? _nextRound;
     private bool _isWoken;
     private string? _lastFailure;
 
@@ -36,7 +38,7 @@ internal sealed class ChangePump(
         lock (_lock)
         {
             _isWoken = true;
-            if (_running is not null || subscription.Backlog.Ready.IsEmpty || stopping.IsCancellationRequested)
+            if (_running is not null || (subscription.Backlog.Ready.IsEmpty && _nextRound is null) || stopping.IsCancellationRequested)
             {
                 return;
             }
@@ -70,12 +72,42 @@ internal sealed class ChangePump(
             : throw QueryErrors.NotHeld;
     }
 
+    /// <inheritdoc cref="INodeIndex.CatchUpAsync"/>
+    public async ValueTask CatchUpAsync(CancellationToken cancellation)
+    {
+        Task round;
+        lock (_lock)
+        {
+            if (_running is null && subscription.Backlog.Ready.IsEmpty)
+            {
+                return;
+            }
+
+            round = (_nextRound ??= new TaskCompletionSource(subscription.Backlog.Continuations)).Task;
+        }
+
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
+        Wake();
+        await round.WaitAsync(either.Token).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="INodeIndex.WaitForRoomAsync"/>
+    public ValueTask WaitForRoomAsync(CancellationToken cancellation) =>
+        subscription.Backlog.RowBytes > subscription.Backlog.BytesMax ? new ValueTask(checkpoints.RunAsync(flush: false, cancellation)) : default;
+
     /// <summary>Goes through the queue until a round delivers nothing, so that a failing slice waits for the next wake-up.</summary>
     private async Task RunAsync()
     {
+        List<TaskCompletionSource> waiting = [];
         for (bool hasDelivered = true; Continues(hasDelivered);)
         {
-            hasDelivered = false;
+            (hasDelivered, bool hasFailed, bool wasInterrupted) = (false, false, false);
+            lock (_lock)
+            {
+                waiting.AddRange(_nextRound is null ? [] : [_nextRound]);
+                _nextRound = null;
+            }
+
             for (int left = subscription.Backlog.Ready.Count; left > 0 && !stopping.IsCancellationRequested; left--)
             {
                 subscription.Backlog.Ready.TryDequeue(out SliceFeed? slice);
@@ -85,7 +117,19 @@ internal sealed class ChangePump(
                     continue;
                 }
 
-                hasDelivered |= await TryDeliverAsync(slice).ConfigureAwait(false);
+                Delivery delivery = slice.BeginDelivery();
+                bool isDelivered = await TryDeliverAsync(slice, delivery).ConfigureAwait(false);
+                bool wasReset = slice.RowsOf(delivery.Generation) is null;
+                hasDelivered |= isDelivered || wasReset;
+                hasFailed |= !isDelivered && !wasReset;
+                wasInterrupted |= wasReset;
+            }
+
+            // A slice that was reset during its delivery comes again in the next round. The stop cancels the waits.
+            if ((hasFailed || !wasInterrupted) && !stopping.IsCancellationRequested)
+            {
+                waiting.ForEach(round => _ = hasFailed ? round.TrySetException(Failure()) : round.TrySetResult());
+                waiting.Clear();
             }
         }
     }
@@ -106,9 +150,8 @@ internal sealed class ChangePump(
         }
     }
 
-    private async ValueTask<bool> TryDeliverAsync(SliceFeed slice)
+    private async ValueTask<bool> TryDeliverAsync(SliceFeed slice, Delivery delivery)
     {
-        Delivery delivery = slice.BeginDelivery();
         QueryException? failure = null;
         bool isEmpty = false;
         try
@@ -119,7 +162,7 @@ internal sealed class ChangePump(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            failure = new QueryException($"ERR '{subscription.Name}' cannot process changed keys; see the log of the node");
+            failure = Failure();
             if (slice.RowsOf(delivery.Generation) is not null && !stopping.IsCancellationRequested && e.Message != _lastFailure)
             {
                 _lastFailure = e.Message;
@@ -131,20 +174,19 @@ internal sealed class ChangePump(
         return failure is null;
     }
 
+    private QueryException Failure() => new($"ERR '{subscription.Name}' cannot process changed keys; see the log of the node");
+
     /// <returns>Whether the slice has no keys.</returns>
     private async ValueTask<bool> DeliverAsync(SliceFeed slice, Delivery delivery)
     {
         IEnumerable<ChangeNotice> changed = !delivery.IsScan ? delivery.Keys.Select(static key => Describe(key.Key, key.Value))
-            : subscriptions.IsFollowed(slice.Partition) ? keys.Pass(slice.Space, slice.Partition).Select(static key => Describe(key.Name, ChangeCauses.Scan))
+            : subscriptions.IsFollowed(slice.Partition) && subscription.Follows(slice.Space)
+            ? reads.ListKeys(slice.Space, slice.Partition).Where(subscription.Follows).Select(static name => Describe(name, ChangeCauses.Scan))
             : [];
         bool isFirst = true;
         foreach (ChangeNotice[] part in changed.Chunk(Limits.ChangeBatchKeys).DefaultIfEmpty([]))
         {
-            if (subscription.Backlog.RowBytes > subscription.Backlog.BytesMax)
-            {
-                await checkpoints.RunAsync(flush: false, stopping).ConfigureAwait(false);
-            }
-
+            await WaitForRoomAsync(stopping).ConfigureAwait(false);
             var batch = new ChangeBatch(reads, subscription.Keys, slice, delivery.Generation, stopping) { IsReset = delivery.IsScan && isFirst, Keys = part };
             await subscription.Subscriber.OnChangesAsync(batch, stopping).ConfigureAwait(false);
             batch.Commit();

@@ -32,9 +32,9 @@ internal sealed class ModuleQueries(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
         try
         {
-            var share = new PartitionQuery(query.Space, [.. query.Partitions.Members], query.Module.Request);
+            var share = new PartitionQuery(query.Space, query.Partitions, query.Module.Request, context.Origin.Node);
             byte[] answer = await handler.AnswerAsync(share, either.Token).ConfigureAwait(false);
-            return !share.Partitions.All(context.Presence.IsHere) ? null
+            return context.Cluster.Leases is not null && !share.Partitions.All(context.Presence.IsHere) ? null
                 : answer.Length > Limits.QueryAnswerBytesMax ? KeyListing.Failed($"ERR a node's answer may have at most {Limits.QueryAnswerBytesMax} bytes")
                 : KeyListing.Answered([answer]);
         }

@@ -10,10 +10,9 @@ namespace Marekvs.Storage.Engine.Extensions;
 
 /// <summary>Reads rows and keys for the threads of modules, which may outlive the keyspace. No read stays open while module code runs
 /// outside a lock.</summary>
-internal sealed class ModuleReads(KeyspaceData data, IStore store, CallRunner runner, bool runsInline)
+internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader keys, CallRunner runner, bool runsInline)
 {
     private const int PageBytes = 64 * 1024;
-    private const int FirstPageRows = 32;
 
     private int _running;
     private volatile bool _isClosed;
@@ -21,14 +20,31 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, CallRunner ru
     /// <summary>The database that stands for a space; -1 if the <c>databases</c> setting leaves it out.</summary>
     public int DatabaseOf(int space) => data.Databases.NumberOf(space);
 
+    public int SpaceOf(int database) => data.Databases.SpaceOf(database);
+
+    /// <summary>The stored names of a slice's keys.</summary>
+    public IEnumerable<byte[]> ListKeys(int space, ushort partition)
+    {
+        if (data.Partitions.Find(space, partition) is null)
+        {
+            yield break;
+        }
+
+        using IEnumerator<PassedKey> pass = keys.Pass(space, partition).GetEnumerator();
+        for (Func<bool> next = pass.MoveNext; Guarded(next);)
+        {
+            yield return pass.Current.Name;
+        }
+    }
+
     public byte[]? Get(byte[] key) => Guarded(() => store.Get(key));
 
     /// <summary>Reads the first rows of a range, with their keys shortened by a prefix.</summary>
     /// <returns>Whether these are all.</returns>
-    public bool ReadPage(byte[] from, byte[] to, int prefixBytes, bool isFirst, List<DerivedRow> rows) => Guarded(() =>
+    public bool ReadPage(byte[] from, byte[] to, int prefixBytes, int rowsMax, List<DerivedRow> rows) => Guarded(() =>
     {
         using IStoreScan scan = store.Scan(from, to);
-        for (long bytes = 0; bytes < PageBytes && !(isFirst && rows.Count == FirstPageRows); bytes += rows[^1].Bytes)
+        for (long bytes = 0; bytes < PageBytes && rows.Count < rowsMax; bytes += rows[^1].Bytes)
         {
             if (!scan.MoveNext())
             {

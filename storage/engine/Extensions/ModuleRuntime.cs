@@ -19,6 +19,7 @@ internal sealed class ModuleRuntime : IAsyncDisposable
     private readonly ChangeSubscriptions _subscriptions;
     private readonly ModuleReads _reads;
     private readonly Dictionary<string, ChangePump> _pumps;
+    private readonly Dictionary<string, NodeIndex> _indexes;
     private volatile bool _isRunning;
 
     public ModuleRuntime(
@@ -27,10 +28,11 @@ internal sealed class ModuleRuntime : IAsyncDisposable
     {
         _data = data;
         _subscriptions = new ChangeSubscriptions(
-            [.. extensions.OfType<IChangeSubscriber>().Select(subscriber => new ChangeSubscription(subscriber, runsInline))], data.Partitions, held);
-        _reads = new ModuleReads(data, store, runner, runsInline);
+            [.. extensions.OfType<IChangeSubscriber>().Select(subscriber => new ChangeSubscription(subscriber, new FeedBacklog(runsInline)))], data.Partitions, held);
+        _reads = new ModuleReads(data, store, keys, runner, runsInline);
         _pumps = _subscriptions.All.ToDictionary(
-            one => one.Name, one => new ChangePump(_subscriptions, one, _reads, keys, checkpoints, runsInline, logger, _stop.Token));
+            one => one.Name, one => new ChangePump(_subscriptions, one, _reads, checkpoints, runsInline, logger, _stop.Token));
+        _indexes = _subscriptions.All.ToDictionary(one => one.Name, one => new NodeIndex(_subscriptions, one, _pumps[one.Name], _reads));
         Memory = new ModuleMemory(data.Memory, [.. extensions.OfType<IMemoryConsumer>()], logger);
         Queries = new ModuleQueries(data, context, [.. extensions.OfType<IQueryHandler>()], runsInline, logger, _stop.Token);
     }
@@ -51,8 +53,9 @@ internal sealed class ModuleRuntime : IAsyncDisposable
 
     public void Start() => _isRunning = true;
 
-    public ChangePump PumpOf(string subscriber) =>
-        _pumps.GetValueOrDefault(subscriber) ?? throw new ArgumentException($"there is no change subscriber '{subscriber}'", nameof(subscriber));
+    public ChangePump PumpOf(string subscriber) => Find(_pumps, subscriber);
+
+    public INodeIndex IndexOf(string subscriber) => Find(_indexes, subscriber);
 
     public void Tick()
     {
@@ -76,6 +79,9 @@ internal sealed class ModuleRuntime : IAsyncDisposable
         await StopAsync().ConfigureAwait(false);
         _reads.Close();
     }
+
+    private static T Find<T>(Dictionary<string, T> all, string subscriber) =>
+        all.GetValueOrDefault(subscriber) ?? throw new ArgumentException($"there is no change subscriber '{subscriber}'", nameof(subscriber));
 
     private void LimitBuffers()
     {

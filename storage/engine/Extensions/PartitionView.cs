@@ -9,6 +9,8 @@ namespace Marekvs.Storage.Engine.Extensions;
 /// afterwards, so rows of a rebuild never pass for a complete result.</remarks>
 internal class PartitionView(ModuleReads reads, DerivedKeys keys, SliceFeed slice, int generation, CancellationToken cancellation) : IPartitionView
 {
+    private const int FirstPageRows = 32;
+
     public int Space => slice.Space;
 
     public ushort Partition => slice.Partition;
@@ -29,14 +31,14 @@ internal class PartitionView(ModuleReads reads, DerivedKeys keys, SliceFeed slic
     {
         byte[] prefix = keys.RowPrefix(Space, Partition);
         byte[] storeLimit = limit.Length == 0 ? keys.RowPrefix(Space, Partition + 1) : [.. prefix, .. limit];
-        for (byte[]? from = start; from is not null && IsBefore(from, limit);)
+        for (byte[]? from = start; from is not null && DerivedRow.IsBefore(from, limit);)
         {
             DerivedRows rows = Rows;
             List<DerivedRow> stored = [];
-            bool isLast = rows.Stored != StoredRows.Current || reads.ReadPage([.. prefix, .. from], storeLimit, prefix.Length, isFirst: from == start, stored);
+            bool isLast = rows.Stored != StoredRows.Current || reads.ReadPage([.. prefix, .. from], storeLimit, prefix.Length, from == start ? FirstPageRows : int.MaxValue, stored);
             CheckedRows();
             byte[] end = isLast ? limit : [.. stored[^1].Key, 0];
-            foreach (DerivedRow row in Merge(rows.From(from).TakeWhile(row => IsBefore(row.Key, end)), stored))
+            foreach (DerivedRow row in DerivedRow.Merge(rows.From(from).TakeWhile(row => DerivedRow.IsBefore(row.Key, end)), stored))
             {
                 if (row.Value is not null)
                 {
@@ -63,29 +65,5 @@ internal class PartitionView(ModuleReads reads, DerivedKeys keys, SliceFeed slic
     {
         cancellation.ThrowIfCancellationRequested();
         return slice.RowsOf(generation) ?? throw QueryErrors.WasReset;
-    }
-
-    private static bool IsBefore(byte[] key, byte[] limit) => limit.Length == 0 || key.AsSpan().SequenceCompareTo(limit) < 0;
-
-    private static IEnumerable<DerivedRow> Merge(IEnumerable<DerivedRow> unsaved, List<DerivedRow> stored)
-    {
-        int next = 0;
-        foreach (DerivedRow row in unsaved)
-        {
-            for (int order; next < stored.Count && (order = stored[next].Key.AsSpan().SequenceCompareTo(row.Key)) <= 0; next++)
-            {
-                if (order < 0)
-                {
-                    yield return stored[next];
-                }
-            }
-
-            yield return row;
-        }
-
-        for (; next < stored.Count; next++)
-        {
-            yield return stored[next];
-        }
     }
 }

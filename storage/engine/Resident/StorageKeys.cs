@@ -18,7 +18,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones (TombstoneSweeper); empty value
 /// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
 /// 0x17 space u16 | hash u64 | object ID u64 | index u32      a page of a large payload, see StoredValue; the hash is its PagedValue.Home
-/// 0x20 to 0x22                                     the rows of modules' change subscribers, see DerivedKeys
+/// 0x20 to 0x23                                     the rows of modules' change subscribers, see DerivedKeys
 /// </code>
 /// Derived records stand beside those they are derived from: under tag 2 deadline u64 | suffix for an element with
 /// a deadline of its own, under tag 3 how many elements lie where (see CollectionRuns), under the tag of an index what

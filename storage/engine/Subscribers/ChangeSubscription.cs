@@ -1,12 +1,15 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Subscribers;
 
 /// <summary>The slices of one subscriber.</summary>
-internal sealed class ChangeSubscription(IChangeSubscriber subscriber, bool runsInline)
+internal sealed class ChangeSubscription(IChangeSubscriber subscriber, FeedBacklog backlog)
 {
     private readonly Lock _lock = new();
+    private volatile KeyFilter? _filter = subscriber.FollowsAllKeys ? null : KeyFilter.None;
+    private volatile bool _hasSlices;
 
     /// <summary>By partition. The inner arrays are replaced, never changed, so that readers need no lock.</summary>
     private readonly SliceFeed[][] _slices = [.. Enumerable.Repeat<SliceFeed[]>([], Limits.Partitions)];
@@ -17,7 +20,15 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, bool runs
 
     public DerivedKeys Keys { get; } = new(subscriber.Name);
 
-    public FeedBacklog Backlog { get; } = new(runsInline);
+    public FeedBacklog Backlog => backlog;
+
+    public NodeRows NodeRows { get; } = new(backlog);
+
+    /// <summary>The keys that it follows; null for all.</summary>
+    public KeyFilter? Filter => _filter;
+
+    /// <summary>Whether it follows no key and has no slice, so that flushes and checkpoints need not visit the partitions.</summary>
+    public bool IsUnused => !_hasSlices && _filter is { Space: null };
 
     /// <summary>The subscriber's version for which all slices were last reset.</summary>
     public long Version
@@ -28,6 +39,26 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, bool runs
 
     /// <summary><see cref="Version"/> when the running checkpoint began.</summary>
     public long SavedVersion { get; set; }
+
+    /// <summary>Changes the filter, and saves it as the node-wide row without a key.</summary>
+    public void Follow(KeyFilter filter)
+    {
+        lock (_lock)
+        {
+            byte[] stored = filter.ToBytes();
+            if (_filter?.ToBytes().AsSpan().SequenceEqual(stored) == false)
+            {
+                _filter = filter;
+                NodeRows.Write([new([], stored)]);
+            }
+        }
+    }
+
+    public void LoadFilter(IStore store) => _filter = _filter is not null && store.Get(Keys.AllNodeRows.From) is { } stored ? KeyFilter.Read(stored) : _filter;
+
+    public bool Follows(byte[] storedName) => _filter?.Matches(storedName) != false;
+
+    public bool Follows(int space) => _filter is not { } filter || filter.Space == space;
 
     public SliceFeed[] In(ushort partition) => Volatile.Read(ref _slices[partition]);
 
@@ -42,6 +73,7 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, bool runs
         {
             if (Find(space, partition) is null)
             {
+                _hasSlices = true;
                 Volatile.Write(ref _slices[partition], [.. _slices[partition], new SliceFeed(Backlog, space, partition)]);
             }
 

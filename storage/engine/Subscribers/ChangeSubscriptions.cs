@@ -1,4 +1,5 @@
 using System.IO.Hashing;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Hosting;
@@ -17,6 +18,7 @@ namespace Marekvs.Storage.Engine.Subscribers;
 internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTable partitions, PartitionSet held)
 {
     private readonly Lock _versions = new();
+    private readonly Lock _following = new();
     private readonly RecordWriter _scratch = new();
     private readonly List<(SliceFeed Slice, (int, DerivedRows) Saved)> _saving = [];
 
@@ -27,6 +29,18 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     public IReadOnlyList<ChangeSubscription> All => all;
 
     public bool HasUnsaved => Array.Exists(all, static one => one.Backlog.HasUnsaved);
+
+    /// <summary>The held partitions, whose resets are all queued.</summary>
+    public PartitionSet Held
+    {
+        get
+        {
+            lock (_following)
+            {
+                return _followed;
+            }
+        }
+    }
 
     public bool IsFollowed(ushort partition) => _followed.Contains(partition);
 
@@ -53,6 +67,7 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
                 var keys = new DerivedKeys(name);
                 obsolete.DeleteRange(keys.AllStates.From, keys.AllStates.To);
                 obsolete.DeleteRange(keys.AllRows.From, keys.AllRows.To);
+                obsolete.DeleteRange(keys.AllNodeRows.From, keys.AllNodeRows.To);
                 obsolete.Delete(keys.Header);
             }
         }
@@ -77,9 +92,9 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     {
         foreach (KeyEntry entry in changed)
         {
-            if (IsFollowed(entry.Partition))
+            foreach (ChangeSubscription subscription in all)
             {
-                foreach (ChangeSubscription subscription in all)
+                if (subscription.Follows(entry.Name) && IsFollowed(entry.Partition))
                 {
                     subscription.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition).Note(entry.Name, causes);
                 }
@@ -90,25 +105,37 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     /// <summary>Records the flush of a space, or of all; all shards are locked.</summary>
     public void NoteFlush(int? space)
     {
-        foreach (SliceFeed slice in PartitionSet.All.Members.SelectMany(SlicesIn).Where(slice => !slice.IsBlank && slice.Space == (space ?? slice.Space)))
+        foreach (ChangeSubscription subscription in all)
         {
-            slice.Reset();
+            for (ushort partition = 0; partition < Limits.Partitions && !subscription.IsUnused; partition++)
+            {
+                foreach (SliceFeed slice in KnownSlices(subscription, partition))
+                {
+                    if (slice.Space == (space ?? slice.Space))
+                    {
+                        slice.Reset();
+                    }
+                }
+            }
         }
     }
 
     /// <summary>Records that partitions were gained or lost.</summary>
     public void Follow(PartitionSet now)
     {
-        PartitionSet changed = now.Except(_followed).Union(_followed.Except(now));
-        (_readable, _followed) = (_readable.Intersect(now), now);
-        Array.ForEach(all, subscription => Reset(subscription, changed));
-        _readable = now;
+        lock (_following)
+        {
+            PartitionSet changed = now.Except(_followed).Union(_followed.Except(now));
+            (_readable, _followed) = (_readable.Intersect(now), now);
+            Array.ForEach(all, subscription => Reset(subscription, changed));
+            _readable = now;
+        }
     }
 
     /// <summary>Makes the reset of a slice part of the batch of a bulk load, which no journal records.</summary>
     public void SaveLoad(int space, ushort partition, WriteBatch load)
     {
-        foreach (ChangeSubscription subscription in IsFollowed(partition) ? all : [])
+        foreach (ChangeSubscription subscription in all.Where(one => IsFollowed(partition) && one.Follows(space)))
         {
             load.Put(subscription.Keys.State(space, partition), SliceFeed.NeedsScanState);
         }
@@ -117,7 +144,7 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     /// <summary>Records that the store has that batch.</summary>
     public void NoteLoad(int space, ushort partition)
     {
-        foreach (ChangeSubscription subscription in IsFollowed(partition) ? all : [])
+        foreach (ChangeSubscription subscription in all.Where(one => IsFollowed(partition) && one.Follows(space)))
         {
             subscription.SliceOf(space, partition).Reset();
         }
@@ -146,7 +173,7 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     {
         Array.ForEach(all, static one => (one.SavedVersion, one.Backlog.HasUnsaved) = (one.Version, false));
         Interlocked.MemoryBarrier();
-        foreach (SliceFeed slice in PartitionSet.All.Members.SelectMany(SlicesIn).Where(static slice => slice.IsUnsaved))
+        foreach (SliceFeed slice in all.Where(static one => !one.IsUnused).SelectMany(static one => PartitionSet.All.Members.SelectMany(one.In)).Where(static slice => slice.IsUnsaved))
         {
             partitions.IsQueued[slice.Partition] = true;
         }
@@ -157,11 +184,14 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     {
         foreach (ChangeSubscription subscription in all)
         {
-            foreach (SliceFeed slice in subscription.In(partition).Where(static slice => slice.IsUnsaved))
+            foreach (SliceFeed slice in subscription.In(partition))
             {
-                // Listed first, so that a failure halfway leaves it unsaved.
-                _saving.Add((slice, default));
-                _saving[^1] = (slice, slice.Save(subscription.Keys, batch, _scratch));
+                if (slice.IsUnsaved)
+                {
+                    // Listed first, so that a failure halfway leaves it unsaved.
+                    _saving.Add((slice, default));
+                    _saving[^1] = (slice, slice.Save(subscription.Keys, batch, _scratch));
+                }
             }
         }
     }
@@ -175,8 +205,12 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
         }
     }
 
+    /// <summary>Adds the node-wide rows to a batch, after its slices and before the journal is synced.</summary>
+    public void SaveNodeRows(WriteBatch batch) => Array.ForEach(all, one => one.NodeRows.Save(one.Keys.AllNodeRows.From, batch));
+
     public void EndBatch(bool isStored)
     {
+        Array.ForEach(all, one => one.NodeRows.EndSave(isStored));
         _saving.ForEach(one => one.Slice.EndSave(isStored ? one.Saved : null));
         _saving.Clear();
         Array.ForEach(isStored ? [] : all, static one => one.Backlog.HasUnsaved = true);
@@ -184,12 +218,20 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
 
     private static void LoadStates(ChangeSubscription subscription, IStore store)
     {
+        subscription.LoadFilter(store);
         using IStoreScan states = store.ScanOnce(subscription.Keys.AllStates.From, subscription.Keys.AllStates.To);
         while (states.MoveNext())
         {
             (int space, ushort partition) = DerivedKeys.SliceIn(states.Key);
             subscription.SliceOf(space, partition).Load(states.Value);
         }
+    }
+
+    /// <summary>The slices whose keys a subscriber may know. One with a filter lists existing keys itself, so a blank slice proves nothing.</summary>
+    private static IEnumerable<SliceFeed> KnownSlices(ChangeSubscription subscription, ushort partition)
+    {
+        IEnumerable<SliceFeed> noted = subscription.In(partition).Where(static slice => !slice.IsBlank);
+        return subscription.Filter?.Space is { } space ? noted.Where(slice => slice.Space != space).Append(subscription.SliceOf(space, partition)) : noted;
     }
 
     private ReadOnlySpan<byte> HeaderOf(long version, ReadOnlySpan<byte> state, ulong watermark)
@@ -200,15 +242,14 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
         return _scratch.Written;
     }
 
-    private IEnumerable<SliceFeed> SlicesIn(ushort partition) => all.SelectMany(subscription => subscription.In(partition));
-
     /// <summary>Resets the slices that the subscriber knows, and those with keys that it has to know.</summary>
     private void Reset(ChangeSubscription subscription, PartitionSet where)
     {
-        foreach (ushort partition in where.Members)
+        foreach (ushort partition in subscription.IsUnused ? [] : where.Members)
         {
-            IEnumerable<SliceFeed> withKeys = IsFollowed(partition) ? partitions.SlicesOf(partition).Select(one => subscription.SliceOf(one.Space, partition)) : [];
-            foreach (SliceFeed slice in subscription.In(partition).Where(static slice => !slice.IsBlank).Union(withKeys))
+            IEnumerable<SliceFeed> withKeys = !IsFollowed(partition) ? []
+                : partitions.SlicesOf(partition).Where(one => subscription.Follows(one.Space)).Select(one => subscription.SliceOf(one.Space, partition));
+            foreach (SliceFeed slice in KnownSlices(subscription, partition).Union(withKeys))
             {
                 slice.Reset();
             }

@@ -9,6 +9,8 @@ namespace Marekvs.Storage.Engine.Subscribers;
 /// 0x20 name                                        version i64 | seal u64, see ChangeSubscriptions
 /// 0x21 name | 0 | space u16 | partition u16        needs a scan u8 | { length, key name }: the changes that the rows lack
 /// 0x22 name | 0 | space u16 | partition u16 | key  a derived row
+/// 0x23 name | 0                                    the keys that it follows, see KeyFilter
+/// 0x23 name | 0 | key                              a node-wide row
 /// </code>
 /// </summary>
 internal sealed class DerivedKeys(string subscriber)
@@ -16,6 +18,7 @@ internal sealed class DerivedKeys(string subscriber)
     public const byte Headers = 0x20;
     private const byte States = 0x21;
     private const byte Rows = 0x22;
+    private const byte NodeRows = 0x23;
 
     private readonly byte[] _name = Encoding.ASCII.GetBytes(subscriber);
 
@@ -24,6 +27,8 @@ internal sealed class DerivedKeys(string subscriber)
     public (byte[] From, byte[] To) AllStates => All(States);
 
     public (byte[] From, byte[] To) AllRows => All(Rows);
+
+    public (byte[] From, byte[] To) AllNodeRows => All(NodeRows);
 
     public static string SubscriberIn(ReadOnlySpan<byte> header) => Encoding.ASCII.GetString(header[1..]);
 

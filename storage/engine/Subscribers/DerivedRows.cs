@@ -50,6 +50,33 @@ internal sealed class DerivedRow(byte[] key, byte[]? value)
     public byte[]? Value => value;
 
     public long Bytes => OverheadBytes + key.Length + (value?.Length ?? 0);
+
+    /// <param name="key">A key.</param>
+    /// <param name="limit">Empty for the end.</param>
+    public static bool IsBefore(byte[] key, byte[] limit) => limit.Length == 0 || key.AsSpan().SequenceCompareTo(limit) < 0;
+
+    /// <summary>Merges rows that are in order. Of two with one key, the newer stays.</summary>
+    public static IEnumerable<DerivedRow> Merge(IEnumerable<DerivedRow> newer, List<DerivedRow> older)
+    {
+        int next = 0;
+        foreach (DerivedRow row in newer)
+        {
+            for (int order; next < older.Count && (order = older[next].Key.AsSpan().SequenceCompareTo(row.Key)) <= 0; next++)
+            {
+                if (order < 0)
+                {
+                    yield return older[next];
+                }
+            }
+
+            yield return row;
+        }
+
+        for (; next < older.Count; next++)
+        {
+            yield return older[next];
+        }
+    }
 }
 
 internal enum StoredRows

@@ -1,0 +1,74 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Subscribers;
+
+namespace Marekvs.Storage.Engine.Extensions;
+
+/// <summary>Reads a subscriber's node-wide rows: the unsaved ones over those of the store.</summary>
+/// <remarks>The unsaved rows are taken before the store is read, so a checkpoint in between loses none.</remarks>
+internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscription subscription, ChangePump pump, ModuleReads reads) : INodeIndex
+{
+    /// <summary>Many scans only look for their first row, so pages start small and grow.</summary>
+    private const int FirstPageRows = 4;
+    private const int PageRowsMax = 1024;
+
+    private readonly byte[] _prefix = subscription.Keys.AllNodeRows.From;
+
+    public PartitionSet Partitions => subscriptions.Held;
+
+    public int SpaceOf(int database) => reads.SpaceOf(database);
+
+    public void Follow(int space, IReadOnlyList<byte[]> prefixes) => subscription.Follow(new KeyFilter(space, [.. prefixes]));
+
+    public ValueTask CatchUpAsync(CancellationToken cancellation) => pump.CatchUpAsync(cancellation);
+
+    public IEnumerable<byte[]> ListKeys(int space, ushort partition) =>
+        reads.ListKeys(space, partition).Select(static name => StoredName.ForClients(name).ToArray());
+
+    public ValueTask<T> ReadKeyAsync<T>(int space, byte[] name, KeyFunction<T> read, CancellationToken cancellation) =>
+        reads.ReadKeyAsync(space, name, read, cancellation);
+
+    public byte[]? Find(ReadOnlySpan<byte> key) => subscription.NodeRows.TryFind(key, out byte[]? value) ? value : reads.Get([.. _prefix, .. key]);
+
+    public IEnumerable<(byte[] Key, byte[] Value)> Scan(byte[] start, byte[] limit)
+    {
+        byte[] storeLimit = limit.Length == 0 ? subscription.Keys.AllNodeRows.To : [.. _prefix, .. limit];
+        int count = FirstPageRows;
+
+        // The row without a key is the filter.
+        for (byte[]? from = start.Length == 0 ? [0] : start; from is not null && DerivedRow.IsBefore(from, limit); count = Math.Min(count * 4, PageRowsMax))
+        {
+            List<DerivedRow>[] layers = subscription.NodeRows.Read(from, limit, count);
+            List<DerivedRow> stored = [];
+            byte[]? last = reads.ReadPage([.. _prefix, .. from], storeLimit, _prefix.Length, count, stored) ? null : stored[^1].Key;
+            IEnumerable<DerivedRow> rows = stored;
+            for (int i = layers.Length - 1; i >= 0; i--)
+            {
+                // The page ends where the first of its sources ends.
+                last = layers[i].Count == count && (last is null || DerivedRow.IsBefore(layers[i][^1].Key, last)) ? layers[i][^1].Key : last;
+                rows = layers[i].Count == 0 ? rows : DerivedRow.Merge(layers[i], rows as List<DerivedRow> ?? [.. rows]);
+            }
+
+            from = last is null ? null : [.. last, 0];
+            foreach (DerivedRow row in rows)
+            {
+                if (from is not null && !DerivedRow.IsBefore(row.Key, from))
+                {
+                    break;
+                }
+
+                if (row.Value is not null)
+                {
+                    yield return (row.Key, row.Value);
+                }
+            }
+        }
+    }
+
+    public void Write(IEnumerable<KeyValuePair<byte[], byte[]?>> rows) => subscription.NodeRows.Write(rows);
+
+    public void Discard(byte[] start, byte[] limit) => subscription.NodeRows.Discard([.. _prefix, .. start], [.. _prefix, .. limit]);
+
+    public ValueTask WaitForRoomAsync(CancellationToken cancellation) => pump.WaitForRoomAsync(cancellation);
+}
