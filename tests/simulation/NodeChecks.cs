@@ -49,6 +49,7 @@ internal static class NodeChecks
             "list" => node.Run("LRANGE", key, "0", "-1"),
             "array" => node.Run("DUMP", key),
             "ReJSON-RL" => node.Run("JSON.GET", key),
+            "trietype0" => node.Run("DUMP", key),
             "stream" => node.Run("XRANGE", key, "-", "+") + ShowGroups(node, key),
             _ => "",
         };

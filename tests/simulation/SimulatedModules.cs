@@ -1,5 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions;
+using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Modules.Arrays;
@@ -9,6 +10,7 @@ using Marekvs.Modules.Json;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Scripting;
+using Marekvs.Modules.Search.Suggestions;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
@@ -39,7 +41,7 @@ internal static class SimulatedModules
             nested, new ScriptStatus(), maps, new NoPeers(), new JumpingTimeProvider(DateTimeOffset.UnixEpoch),
             NullLogger<ScriptingModule>.Instance);
         var table = new ModuleTable(
-            new StringsModule(), new KeysModule(), new SetsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
+            new StringsModule(), new KeysModule(), new SetsModule(), new SuggestionsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
             new StreamsModule(), new ArraysModule(), new JsonModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting);
         ((MemorySharedMap)maps.Open("functions")).ReplaceElsewhere(new Dictionary<byte[], byte[]>(BytesComparer.Instance)
         {
@@ -47,5 +49,13 @@ internal static class SimulatedModules
                 $"#!lua name={Library}\nredis.register_function('{Scripts.MoveFunction}', function(KEYS, ARGV)\n{Scripts.Move}\nend)"),
         });
         return table;
+    }
+
+    /// <summary>The part of the search module that has keys.</summary>
+    private sealed class SuggestionsModule : IModule
+    {
+        public string Name => "search";
+
+        public void Register(IModuleRegistry registry) => SuggestionCommands.Register(registry);
     }
 }

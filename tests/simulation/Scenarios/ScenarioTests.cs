@@ -80,6 +80,16 @@ public sealed class ScenarioTests
 
     private static readonly Scenario[] Collections =
     [
+        new("suggestions all stay, and their increments add up")
+        {
+            Before = ["FT.SUGADD k Ab 10"], A = ["3*FT.SUGADD k Ab 1 INCR"], B = ["FT.SUGADD k Ab 0.5 INCR PAYLOAD p", "FT.SUGADD k b 1"],
+            After = [("FT.SUGGET k ab WITHSCORES WITHPAYLOADS", "Ab 13.5 p"), ("FT.SUGLEN k", "2")],
+        },
+        new("a deleted suggestion keeps the increments that the deleter did not see")
+        {
+            Before = ["FT.SUGADD k Ab 10 PAYLOAD p"], A = ["FT.SUGDEL k Ab"], B = ["FT.SUGADD k Ab 2 INCR"],
+            After = [("FT.SUGGET k ab WITHSCORES", "Ab 2")],
+        },
         new("an element removed after it was added again and again")
         {
             Before = ["SADD s m"], A = ["4*SADD s m", "SREM s m"], After = [("EXISTS s", "0")],
