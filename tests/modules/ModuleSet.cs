@@ -9,7 +9,7 @@ using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.PubSub;
 using Marekvs.Modules.Scripting;
-using Marekvs.Modules.Search;
+using Marekvs.Modules.Search.Suggestions;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
@@ -41,7 +41,7 @@ internal static class ModuleSet
             new ArraysModule(),
             new JsonModule(),
             new PubSubModule(new MessageHub()),
-            new SearchModule(),
+            new SuggestionsModule(),
             nested,
             new ScriptingModule(
                 nested, new ScriptStatus(), new MemorySharedMaps(), new NoPeers(), time ?? TimeProvider.System,
@@ -59,4 +59,12 @@ internal static class ModuleSet
     /// <summary>One in which runs of scripts can be counted: no clock makes them begin again.</summary>
     internal static KeyspaceRunner Open(RunnerSettings settings, StepsModule steps) =>
         new(settings, new SortedStore(), [.. Create(new FakeTimeProvider()), steps]);
+
+    /// <summary>The part of the search module that works on keys. Its indexes need a whole node.</summary>
+    private sealed class SuggestionsModule : IModule
+    {
+        public string Name => "search";
+
+        public void Register(IModuleRegistry registry) => SuggestionCommands.Register(registry);
+    }
 }

@@ -1,0 +1,119 @@
+using Marekvs.Modules.Search.Values;
+
+namespace Marekvs.Modules.Search.Aggregation;
+
+/// <summary>Sums up the rows of one group.</summary>
+internal sealed record Reducer(Action<Row> Add, Func<Value> Result);
+
+/// <summary>The functions of REDUCE. The numeric ones skip values that are no numbers.</summary>
+internal static class Reducers
+{
+    private const int SampleMax = 1000;
+
+    /// <param name="function">Its name.</param>
+    /// <param name="args">Its arguments.</param>
+    /// <param name="useProperty">Checks a property, and yields its name without the <c>@</c>.</param>
+    /// <param name="random">For samples.</param>
+    public static Func<QueryBudget, Reducer> Parse(string function, Arguments args, Func<string, string> useProperty, Random random)
+    {
+        string name = function.ToUpperInvariant();
+        string property = name == "COUNT" ? "" : useProperty(args.Next(name));
+        Func<QueryBudget, Reducer> create = name switch
+        {
+            "COUNT" => static _ => Fold(static _ => 1, 0, static (sum, one) => sum + one),
+            "SUM" => _ => Fold(row => row[property].AsNumber(), 0, static (sum, one) => sum + one),
+            "MIN" => _ => Fold(row => row[property].AsNumber(), double.PositiveInfinity, Math.Min),
+            "MAX" => _ => Fold(row => row[property].AsNumber(), double.NegativeInfinity, Math.Max),
+            "AVG" => _ => Moments(property, static (count, sum, _) => sum / count),
+            "STDDEV" => _ => Moments(property, static (count, _, squares) => count < 2 ? 0 : Math.Sqrt(squares / (count - 1))),
+            "COUNT_DISTINCT" or "COUNT_DISTINCTISH" => budget => Distinct(row => [row[property]], budget, static values => values.Count),
+            "TOLIST" => budget => Distinct(row => row[property].List ?? [row[property]], budget, Value.Of),
+            "QUANTILE" => Quantile(property, args.Number(name, min: 0, max: 1)),
+            "FIRST_VALUE" => First(property, args.Accept("BY") ? useProperty(args.Next("BY")) : null, isDescending: !args.Accept("ASC") && args.Accept("DESC")),
+            "RANDOM_SAMPLE" => Sample(property, (int)args.Integer(name, min: 0, SampleMax), random),
+            _ => throw Errors.Unsupported($"The reducer `{Errors.Shown(function)}`"),
+        };
+        args.ExpectEnd();
+        return create;
+    }
+
+    private static Reducer Fold(Func<Row, double?> read, double state, Func<double, double, double> combine) =>
+        new(row => state = read(row) is { } number ? combine(state, number) : state, () => state);
+
+    /// <summary>Yields a function of the count, the sum, and the squared deviations by Welford's method.</summary>
+    private static Reducer Moments(string property, Func<double, double, double, double> finish)
+    {
+        (double count, double sum, double squares) = (0, 0, 0);
+        return new Reducer(
+            row =>
+            {
+                if (row[property].AsNumber() is { } number)
+                {
+                    double deviation = count == 0 ? 0 : number - (sum / count);
+                    (count, sum) = (count + 1, sum + number);
+                    squares += deviation * (number - (sum / count));
+                }
+            },
+            () => finish(count, sum, squares));
+    }
+
+    private static Reducer Distinct(Func<Row, Value[]> read, QueryBudget budget, Func<HashSet<Value>, Value> finish)
+    {
+        HashSet<Value> values = [];
+        return new Reducer(row => Array.ForEach(read(row), value => budget.Hold(!value.IsNull && values.Add(value) ? value.Bytes : 0)), () => finish(values));
+    }
+
+    /// <summary>By the nearest rank.</summary>
+    private static Func<QueryBudget, Reducer> Quantile(string property, double quantile) => budget =>
+    {
+        List<double> numbers = [];
+        return new Reducer(
+            row =>
+            {
+                if (row[property].AsNumber() is { } number)
+                {
+                    budget.Hold(sizeof(double));
+                    numbers.Add(number);
+                }
+            },
+            () => numbers.Count == 0 ? double.NaN : numbers.Order().ElementAt(Math.Max(0, (int)Math.Ceiling(quantile * numbers.Count) - 1)));
+    };
+
+    private static Func<QueryBudget, Reducer> First(string property, string? by, bool isDescending) => budget =>
+    {
+        (Value Value, Value Key)? best = null;
+        return new Reducer(
+            row =>
+            {
+                Value key = by is null ? Value.Null : row[by];
+                if (best is not { } known || Value.CompareForSort(key, known.Key, isDescending) < 0)
+                {
+                    budget.Hold(row[property].Bytes + key.Bytes - (best?.Value.Bytes + best?.Key.Bytes ?? 0));
+                    best = (row[property], key);
+                }
+            },
+            () => best?.Value ?? Value.Null);
+    };
+
+    /// <summary>Reservoir sampling.</summary>
+    private static Func<QueryBudget, Reducer> Sample(string property, int size, Random random) => budget =>
+    {
+        List<Value> sample = [];
+        long seen = 0;
+        return new Reducer(
+            row =>
+            {
+                if (row[property] is { IsNull: false } value && ++seen <= size)
+                {
+                    budget.Hold(value.Bytes);
+                    sample.Add(value);
+                }
+                else if (!row[property].IsNull && random.NextInt64(seen) is var place && place < size)
+                {
+                    budget.Hold(row[property].Bytes - sample[(int)place].Bytes);
+                    sample[(int)place] = row[property];
+                }
+            },
+            () => Value.Of(sample));
+    };
+}

@@ -1,0 +1,112 @@
+using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Modules.Search.Catalog;
+using Marekvs.Modules.Search.Distribution;
+using Marekvs.Modules.Search.Schema;
+using Marekvs.Modules.Search.Values;
+
+namespace Marekvs.Modules.Search.Commands;
+
+/// <summary>The commands that create, describe and drop indexes.</summary>
+internal sealed class IndexCommands(IndexCatalog catalog, Coordinator coordinator, Cursors cursors, INodeCommands commands)
+{
+    private const int KeysPerDelete = 64;
+
+    /// <summary>Acknowledges a change of the catalog once the connected nodes have it.</summary>
+    public static Reply Shared(in CommandCall call, Task change)
+    {
+        call.Session.HoldReply(change);
+        return Reply.Ok;
+    }
+
+    /// <summary>For the forms that a Redis master sends, which do nothing where the plain command fails for the state that it finds.</summary>
+    public static CommandHandler Unless(Func<string[], bool> isDone, CommandHandler handler) => (in call) => isDone(Arguments.Copy(call.Args)) ? Reply.Ok : handler(call);
+
+    public Reply Create(in CommandCall call) => Shared(call, call.Database == 0 ? catalog.Create(Arguments.Copy(call.Args)) : throw Errors.Of("Cannot create index on db != 0"));
+
+    public Reply Alter(in CommandCall call) => Shared(call, catalog.Alter(Arguments.Copy(call.Args)));
+
+    /// <param name="call">FT.DROPINDEX, or the older FT.DROP.</param>
+    /// <param name="deletesByDefault">Which of the two.</param>
+    public Reply Drop(in CommandCall call, bool deletesByDefault)
+    {
+        var args = new Arguments(Arguments.Copy(call.Args));
+        IndexDefinition index = catalog.Current.Find(args.Next("the index")) ?? throw Errors.NoIndexToDrop;
+        bool deletes = args.Accept("DD") || (!args.Accept("KEEPDOCS") && !args.Accept("_FORCEKEEPDOCS") && deletesByDefault);
+
+        // Older versions of redis-py send an empty argument in place of none.
+        args.Accept("");
+        args.ExpectEnd();
+        if (!deletes)
+        {
+            return Shared(call, catalog.Drop(index));
+        }
+
+        KeyAccess.Of(call.Session, forWriting: true).RequireAllOf(index);
+        return call.ReplyLater(async (reply, cancellation) =>
+        {
+            await DropWithDocumentsAsync(index, cancellation);
+            reply.Write(Reply.Ok);
+        });
+    }
+
+    /// <summary>The index goes last, so a drop that was interrupted can be repeated.</summary>
+    public async Task DropWithDocumentsAsync(IndexDefinition index, CancellationToken cancellation)
+    {
+        var request = ShardRequest.Of(RequestKind.Aggregate, index, [index.Name, "*", "TIMEOUT", "0"], KeyAccess.All);
+        using GatheredRows gathered = await coordinator.GatherAsync(index, request, cancellation);
+        await foreach (Row[] rows in gathered.ReadAsync(coordinator.CreateBudget(TimeSpan.Zero, cancellation)).Chunk(KeysPerDelete))
+        {
+            RespValue deleted = await commands.RunAsync(database: 0, ["DEL".ToBytes(), .. rows.Select(static row => row.Key.ToBytes())]);
+            _ = deleted.IsError ? throw new QueryException(deleted.Text!) : 0;
+        }
+
+        await catalog.Drop(index);
+    }
+
+    public Reply Info(in CommandCall call)
+    {
+        IndexDefinition index = catalog.Current.Find(ByteText.Of(call.Args[1])) ?? throw Errors.NoIndexToDescribe;
+        bool showsKeys = KeyAccess.Of(call.Session, forWriting: false).AllowsAllOf(index);
+        return call.ReplyLater(async (reply, cancellation) =>
+        {
+            IndexStatistics sum = (await coordinator.ListAsync(RequestKind.Statistics, index, [], cancellation)).Select(IndexStatistics.Of).Aggregate(static (one, other) => one.Add(other));
+            reply.Tree(IndexInfo.Describe(index, showsKeys ? sum : sum with { LastErrorKey = "" }, cursors.Count, reply.IsResp3));
+        });
+    }
+
+    public Reply List(in CommandCall call) => WriteSet(call.Writer, catalog.Current.Indexes.Keys);
+
+    public Reply SetAlias(in CommandCall call, bool mayReplace) => Shared(call, catalog.SetAlias(ByteText.Of(call.Args[1]), ByteText.Of(call.Args[2]), mayReplace));
+
+    public Reply RemoveAlias(in CommandCall call) => Shared(call, catalog.RemoveAlias(ByteText.Of(call.Args[1])));
+
+    public Reply ListAliases(in CommandCall call)
+    {
+        CatalogSnapshot definitions = catalog.Current;
+        IndexDefinition index = definitions.Find(ByteText.Of(call.Args[1])) ?? throw Errors.NoIndexToDescribe;
+        return WriteSet(call.Writer, definitions.Aliases.Where(alias => alias.Value == index).Select(static alias => alias.Key));
+    }
+
+    public Reply SetConfig(in CommandCall call) => Shared(call, catalog.Configure(ByteText.Of(call.Args[2]), ByteText.Of(call.Args[3])));
+
+    /// <param name="call">FT.CONFIG GET or HELP.</param>
+    /// <param name="describes">Which of the two.</param>
+    public Reply GetConfig(in CommandCall call, bool describes)
+    {
+        (string Name, string Description, string Value)[] found = [.. catalog.Current.Settings.Find(call.Args.Count > 2 ? ByteText.Of(call.Args[2]) : "*")];
+        call.Writer.Tree(call.Writer.IsResp3
+            ? Array.ConvertAll(found, one => (one.Name, describes ? ReplyWriter.Map(("Description", one.Description), ("Value", one.Value)) : (object?)one.Value))
+            : Array.ConvertAll(found, one => describes ? ReplyWriter.List(one.Name, "Description", one.Description, "Value", one.Value) : ReplyWriter.List(one.Name, one.Value)));
+        return Reply.Written;
+    }
+
+    public static Reply WriteSet(RespWriter reply, IEnumerable<string> items)
+    {
+        List<string> sorted = [.. items.Distinct().Order(StringComparer.Ordinal)];
+        reply.Set(sorted.Count);
+        sorted.ForEach(reply.Tree);
+        return Reply.Written;
+    }
+}

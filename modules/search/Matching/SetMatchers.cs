@@ -1,0 +1,101 @@
+using Marekvs.Modules.Search.Indexing;
+using Marekvs.Modules.Search.Queries;
+using Marekvs.Modules.Search.Schema;
+using Marekvs.Modules.Search.Values;
+
+namespace Marekvs.Modules.Search.Matching;
+
+/// <summary>Documents that are collected in memory.</summary>
+internal class SetMatcher(QueryBudget budget, string kind, string label = "") : Matcher(kind, label)
+{
+    private readonly List<ulong> _documents = [];
+    private bool _isSorted;
+    private int _next;
+
+    public override long Estimate => _documents.Count;
+
+    public void Add(ulong document)
+    {
+        budget.Hold(sizeof(ulong));
+        _documents.Add(document);
+    }
+
+    public void AddAll(Matcher matcher)
+    {
+        for (ulong document = matcher.Advance(1); document != End; document = matcher.Advance(document + 1))
+        {
+            Add(document);
+        }
+    }
+
+    protected override ulong Seek(ulong target)
+    {
+        if (!_isSorted)
+        {
+            _documents.Sort();
+            _isSorted = true;
+        }
+
+        while (_next < _documents.Count && _documents[_next] < target)
+        {
+            _next++;
+        }
+
+        return _next < _documents.Count ? _documents[_next] : End;
+    }
+}
+
+/// <summary>A range of numbers or places. Its documents are collected only as far as that is cheaper than testing each candidate's column,
+/// so a wide range beside a selective condition costs little.</summary>
+internal sealed class RangeMatcher(IndexReader reader, RangeNode node) : SetMatcher(reader.Budget, node.Field.Type == FieldType.Geo ? "GEO" : "NUMERIC", node.Label)
+{
+    /// <summary>Collecting so many documents costs about as much as testing one.</summary>
+    private const int DocumentsPerProbe = 4;
+
+    private readonly IEnumerator<ulong> _uncollected = List(reader, node).GetEnumerator();
+    private readonly ColumnReader _column = new(reader, node.Field);
+    private bool _isComplete;
+
+    public override long Estimate => _isComplete ? base.Estimate : reader.Index.Documents;
+
+    /// <summary>Collects up to so many more documents.</summary>
+    /// <returns>Whether that was all.</returns>
+    public bool Collect(long count)
+    {
+        for (; count > 0 && !_isComplete; count--)
+        {
+            _isComplete = !_uncollected.MoveNext();
+            if (!_isComplete)
+            {
+                Add(_uncollected.Current);
+            }
+        }
+
+        return _isComplete;
+    }
+
+    protected override ulong Seek(ulong target)
+    {
+        Collect(long.MaxValue);
+        return base.Seek(target);
+    }
+
+    protected override bool Probe(ulong document) => Collect(DocumentsPerProbe)
+        ? base.Probe(document)
+        : _column.Values(document)?.SelectMany(value => Term.Of(node.Field, value)).Any(node.Matches) == true;
+
+    private static IEnumerable<ulong> List(IndexReader reader, RangeNode node)
+    {
+        foreach ((Term term, PostingHead head) in node.Ranges.SelectMany(range => reader.Heads(node.Field.Number, range.First, range.Last)))
+        {
+            if (node.Matches(term.Text))
+            {
+                var postings = new PostingMatcher(reader, term, head, "", "");
+                for (ulong document = postings.Advance(1); document != End; document = postings.Advance(document + 1))
+                {
+                    yield return document;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,58 @@
+using System.Net.Sockets;
+using Marekvs.Abstractions.Resp;
+using Marekvs.Testing;
+using Marekvs.Testing.Processes;
+
+namespace Marekvs.EndToEnd;
+
+[TestClass]
+public sealed class SearchCrashTests
+{
+    [TestMethod]
+    public async Task Kill9_KeepsTheIndex_WithoutARebuild()
+    {
+        using var data = new TemporaryDirectory();
+        var model = new SearchModel(seed: 5, keys: 400);
+        using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = data.Path, MemoryMax = "8mb" });
+        using (RedisConnection client = Connect(node))
+        {
+            // A rebuild would lose the count of this failure.
+            model.CreateIndex(client);
+            SearchModel.Call(client, "HSET", "doc:bad", "n", "none");
+            Assert.AreEqual(1, FailuresOf(client));
+            SearchModel.Call(client, "DEL", "doc:bad");
+            model.Write(client, 500);
+            model.Check(client, count: 5);
+            SearchModel.Call(client, "SAVE");
+        }
+
+        for (int round = 0; round < TestSize.Of(3, whenLong: 30); round++)
+        {
+            using (RedisConnection client = Connect(node))
+            {
+                model.Write(client, 200);
+                model.Check(client, count: round % 2);
+                model.Write(client, 100);
+            }
+
+            node.Kill();
+            await node.RestartAsync();
+            using RedisConnection again = Connect(node);
+            model.Check(again, count: 10);
+            Assert.AreEqual(1, FailuresOf(again));
+        }
+    }
+
+    private static long FailuresOf(RedisConnection client)
+    {
+        IReadOnlyList<RespValue> info = SearchModel.Call(client, "FT.INFO", "model").Items!;
+        return info.SkipWhile(item => item.Text != "hash_indexing_failures").ElementAt(1).Number;
+    }
+
+    private static RedisConnection Connect(NodeProcess node)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        socket.Connect(node.Resp);
+        return new RedisConnection(new NetworkStream(socket, ownsSocket: true));
+    }
+}
