@@ -50,7 +50,7 @@ public sealed class SearchModule : IModule, IChangeSubscriber, IQueryHandler, IF
         _cursors = new Cursors(time);
         _indexCommands = new IndexCommands(Catalog, _coordinator, _cursors, commands);
         _temporary = new TemporaryIndexes(Catalog, _indexCommands, time);
-        Catalog.Changed += _indexes.Follow;
+        Catalog.Changed += () => _indexes.Follow();
         Catalog.Changed += _scan.Wake;
     }
 

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
@@ -14,7 +13,7 @@ public sealed class SearchCrashTests
         using var data = new TemporaryDirectory();
         var model = new SearchModel(seed: 5, keys: 400);
         using NodeProcess node = await NodeProcess.StartAsync(new NodeSettings { DataDirectory = data.Path, MemoryMax = "8mb" });
-        using (RedisConnection client = Connect(node))
+        using (RedisConnection client = node.ConnectRaw())
         {
             // A rebuild would lose the count of this failure.
             model.CreateIndex(client);
@@ -28,7 +27,7 @@ public sealed class SearchCrashTests
 
         for (int round = 0; round < TestSize.Of(3, whenLong: 30); round++)
         {
-            using (RedisConnection client = Connect(node))
+            using (RedisConnection client = node.ConnectRaw())
             {
                 model.Write(client, 200);
                 model.Check(client, count: round % 2);
@@ -37,7 +36,7 @@ public sealed class SearchCrashTests
 
             node.Kill();
             await node.RestartAsync();
-            using RedisConnection again = Connect(node);
+            using RedisConnection again = node.ConnectRaw();
             model.Check(again, count: 10);
             Assert.AreEqual(1, FailuresOf(again));
         }
@@ -47,12 +46,5 @@ public sealed class SearchCrashTests
     {
         IReadOnlyList<RespValue> info = SearchModel.Call(client, "FT.INFO", "model").Items!;
         return info.SkipWhile(item => item.Text != "hash_indexing_failures").ElementAt(1).Number;
-    }
-
-    private static RedisConnection Connect(NodeProcess node)
-    {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        socket.Connect(node.Resp);
-        return new RedisConnection(new NetworkStream(socket, ownsSocket: true));
     }
 }

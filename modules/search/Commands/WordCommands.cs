@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Modules.Search.Catalog;
@@ -31,7 +32,7 @@ internal sealed class WordCommands(IndexCatalog catalog, Coordinator coordinator
     /// <param name="adds">Which of the two.</param>
     public Reply ChangeDictionary(in CommandCall call, bool adds)
     {
-        string[] args = Arguments.Copy(call.Args);
+        string[] args = Arguments.Copy(call.Args, Limits.SearchDocumentBytesMax);
         call.Session.HoldReply(catalog.ChangeDictionary(args[0], args[1..], adds, out int count));
         return Reply.Integer(count);
     }

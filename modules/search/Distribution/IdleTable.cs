@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Hosting;
 using Marekvs.Modules.Search.Values;
 
 namespace Marekvs.Modules.Search.Distribution;
@@ -18,6 +20,11 @@ internal sealed class IdleTable<T>(string what, int countMax, TimeProvider time)
     /// <returns>Positive, and exact as a double, because clients in JavaScript send it back.</returns>
     public long Add(T item, TimeSpan idle)
     {
+        if (!HeapRoom.OfProcess.HasSome)
+        {
+            throw new QueryException($"OOM there is no memory for more {what}");
+        }
+
         while (_entries.Count < countMax)
         {
             long id = RandomNumberGenerator.GetInt32(1, int.MaxValue) * (1L << 20) | (uint)RandomNumberGenerator.GetInt32(1 << 20);

@@ -21,7 +21,10 @@ internal sealed class DocumentWriter(LocalIndex index, RowTransaction rows, stri
         }
         catch (FormatException e)
         {
-            (index.Failures, index.LastError, index.LastErrorKey) = (index.Failures + 1, ByteText.FromUnicode(e.Message), Errors.Shown(name));
+            // The scan and the feed may both bring a new key.
+            (string, string) failure = (ByteText.FromUnicode(e.Message), Errors.Shown(name));
+            index.Failures += failure == (index.LastError, index.LastErrorKey) ? 0 : 1;
+            (index.LastError, index.LastErrorKey) = failure;
             Write((ParsedDocument?)null);
             index.SaveCounters(rows);
         }

@@ -23,7 +23,11 @@ internal sealed class IndexReader(LocalIndex index, LocalIndexes indexes, Partit
     public INodeIndex Store { get; } = indexes.Store;
 
     /// <summary>Runs a function while no document changes.</summary>
-    public T Locked<T>(Func<T> read) => indexes.Read(read);
+    public T Locked<T>(Func<T> read) => indexes.Read(() =>
+    {
+        Verify();
+        return read();
+    });
 
     /// <summary>Throws if what was read so far may be incomplete.</summary>
     public void Verify()

@@ -21,6 +21,9 @@ internal sealed class LocalIndexes(IndexCatalog catalog, IDerivedStorage storage
     /// <summary>Null until it is loaded, and after a write has failed halfway.</summary>
     private volatile State? _state;
 
+    /// <summary>The space of the indexes. Only <see cref="Reconcile"/> changes it, since no change there may be missed while they exist.</summary>
+    private int? _followedSpace;
+
     public INodeIndex Store => storage.FindNodeIndex(SubscriberName) ?? throw new QueryException("LOADING the data is not open");
 
     /// <summary>The indexes, or null if <see cref="Reconcile"/> is due.</summary>
@@ -28,13 +31,14 @@ internal sealed class LocalIndexes(IndexCatalog catalog, IDerivedStorage storage
 
     /// <summary>Has the node note the changes of all keys that some index covers. That must not wait for <see cref="Reconcile"/>, or
     /// a write right after FT.CREATE would be left to the background scan.</summary>
-    public void Follow()
+    public void Follow(int? space = null)
     {
         lock (_following)
         {
             if (storage.FindNodeIndex(SubscriberName) is { } store)
             {
-                store.Follow(store.SpaceOf(0), [.. catalog.Current.Indexes.Values.SelectMany(static index => index.Prefixes).Distinct().Select(ByteText.ToBytes)]);
+                _followedSpace = space ?? _followedSpace;
+                store.Follow(_followedSpace ?? store.SpaceOf(0), [.. catalog.Current.Indexes.Values.SelectMany(static index => index.Prefixes).Distinct().Select(ByteText.ToBytes)]);
             }
         }
     }
@@ -48,7 +52,7 @@ internal sealed class LocalIndexes(IndexCatalog catalog, IDerivedStorage storage
         }
 
         (CatalogSnapshot wanted, int space) = (catalog.Current, Store.SpaceOf(0));
-        Follow();
+        Follow(space);
         List<LocalIndex> indexes = [];
         Write(rows =>
         {

@@ -13,9 +13,15 @@ internal sealed class Arguments(IReadOnlyList<string> all)
     public bool HasMore => _next < all.Count;
 
     /// <summary>Copies all arguments but the command's name.</summary>
-    public static string[] Copy(CommandArgs args)
+    public static string[] Copy(CommandArgs args, int bytesMax = Limits.QueryRequestBytesMax)
     {
-        string[] copy = new string[args.Count - 1];
+        long bytes = 0;
+        foreach (ArgumentRange argument in args.Ranges)
+        {
+            bytes += argument.Length;
+        }
+
+        string[] copy = bytes > bytesMax ? throw Errors.TooMany("bytes in the arguments", bytesMax) : new string[args.Count - 1];
         for (int i = 0; i < copy.Length; i++)
         {
             copy[i] = ByteText.Of(args[i + 1]);

@@ -52,6 +52,11 @@ public sealed class LayerTests
     public void RedisReplication_RdbReading_RefersToNoOtherFolder_AndOnlyImportRefersToImport() =>
         AssertLayers(typeof(ReplicationNode).Assembly, "modules/redis-replication", [["RdbReading"], ["Following", "Replicas", "Sharding", ""], ["Import"]]);
 
+    [TestMethod]
+    public void Search_Folders_ReferToLowerOnesAlone() => AssertLayers(
+        Assembly.LoadFrom(Path.Combine(PluginRoot.HostPlugins, "modules/search/Marekvs.Modules.Search.dll")), "modules/search",
+        [["Values"], ["Text", "Expressions"], ["Schema"], ["Catalog"], ["Indexing"], ["Queries"], ["Matching", "Aggregation"], ["Planning"], ["Distribution"], ["Commands", "Suggestions"], ["", "Rdb"]]);
+
     /// <summary>To understand one type of a cycle is to understand all.</summary>
     [TestMethod]
     public void LargestCycleOfTypes_IsSmall()

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 
 namespace Marekvs.Testing.Processes;
@@ -124,6 +125,14 @@ public sealed partial class NodeProcess : IDisposable
     }
 
     public RespClient Connect() => RespClient.Connect(Resp);
+
+    /// <summary>A connection that returns replies as they are on the wire.</summary>
+    public RedisConnection ConnectRaw()
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        socket.Connect(Resp);
+        return new RedisConnection(new NetworkStream(socket, ownsSocket: true));
+    }
 
     /// <summary>Waits until the node says where it listens.</summary>
     public async Task WaitForReadyAsync()
