@@ -52,7 +52,7 @@ public sealed class ElementChange(RecordKind kind, ReadOnlyMemory<byte> name)
     /// <summary>What it holds.</summary>
     public ReadOnlyMemory<byte> Payload { get; init; }
 
-    /// <summary>What it held, if its kind has a merge function.</summary>
+    /// <summary>What it held. Unless its kind has a merge function, that may be unknown, and is empty then.</summary>
     public ReadOnlyMemory<byte> PayloadBefore { get; init; }
 
     /// <summary>What increments add to the payload, if there are any.</summary>

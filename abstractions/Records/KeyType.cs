@@ -72,6 +72,9 @@ public sealed class KeyType
     /// <summary>How other modules read the type's documents by path, or null if its values are not documents.</summary>
     public DocumentForm? Documents { get; init; }
 
+    /// <summary>Finds garbage in keys that have records of a kind that <see cref="RecordKind.IsDependent"/>, or null.</summary>
+    public GarbageFinder? FindGarbage { get; init; }
+
     /// <summary>The kind whose elements are counted and make the key exist.</summary>
     public RecordKind Kind => Kinds[0];
 }

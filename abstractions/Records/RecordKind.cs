@@ -63,6 +63,11 @@ public sealed class RecordKind
     /// the source as its destination.</summary>
     public bool IsRenewed { get; init; }
 
+    /// <summary>Whether its records count only beside a record of another, independent kind of the type, which has to be written first.
+    /// Alone they do not make the key exist, so a delete wins over concurrent writes of this kind. The keyspace drops such leftovers.
+    /// Not for the first kind of a type, and not for counters.</summary>
+    public bool IsDependent { get; init; }
+
     /// <summary>The order its elements lie in; part of the format on disk.</summary>
     public ElementOrder Order { get; init; }
 

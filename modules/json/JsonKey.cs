@@ -17,6 +17,8 @@ internal static class JsonKey
     public static readonly KeyType Type = new(Name, order: 8, isSingle: false, static _ => "raw", JsonRecords.Root, JsonRecords.Part, JsonRecords.Increment)
     {
         Rdb = RdbForm.OfModule(new RdbModuleType(Name, TextVersion, CborVersion), Save, Load),
+        Propagate = JsonPropagation.Write,
+        FindGarbage = JsonGarbage.Find,
         Documents = new JsonDocuments(),
     };
 
@@ -27,12 +29,9 @@ internal static class JsonKey
             ? throw new JsonCommandException(System.Text.Encoding.UTF8.GetString(Reply.WrongType.Payload))
             : key.Exists ? JsonNode.RootOf(key) : null;
 
-    private static void Save(Key key, RdbModuleWriter writer)
-    {
-        // A write that was concurrent with a delete leaves a key without a root.
-        var text = new JsonText { BytesMax = int.MaxValue };
-        writer.WriteString(JsonNode.RootOf(key) is { } root ? text.Write(key, root).Written : "null"u8);
-    }
+    /// <remarks>The root is missing only while it has to be loaded.</remarks>
+    private static void Save(Key key, RdbModuleWriter writer) =>
+        writer.WriteString(JsonNode.RootOf(key) is { } root ? new JsonText { BytesMax = int.MaxValue }.Write(key, root).Written : default);
 
     private static void Load(ref RdbModuleReader reader, Key key)
     {

@@ -113,9 +113,7 @@ internal static class JsonWrites
             editor.Remove(key, node);
         }
 
-        // A write that was concurrent with a delete leaves a key without a root.
-        bool isLeftover = path.IsRoot && matches.Count == 0 && key.Exists && key.Discard();
-        Notify(call, editor.HasWritten || isLeftover, "json.del", key);
+        Notify(call, editor.HasWritten, "json.del", key);
         return Reply.Integer(matches.Count);
     }
 

@@ -171,8 +171,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _holdings = new PartitionHoldings(
             _data, _context, journal, _remembered.Held, cursors, _copyStamps, partitions, applyLock);
         _incarnations = new Incarnations(_context, locks, journal, _remembered.Starts, _copyStamps);
+        EngineCall newInlineCall() => new(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random)
+        {
+            Pages = { ReadsAtOnce = true },
+        };
+        var garbage = new GarbageSweeper(_data, _context, _reader, _changes, newInlineCall());
         _scrub = new DigestScrub(
-            _data, times, _reader, options.ScrubRecordsPerSecond, options.ScrubInterval, logger);
+            _data, times, _reader, garbage, options.ScrubRecordsPerSecond, options.ScrubInterval, logger);
 
         // The store.
         _state = new NodeState(_data, _context, journal, _remembered, hashSeed, applyLock);
@@ -183,11 +188,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         Backup = new KeyspaceBackup(store, journal, _rounds, locks, _sliced.Commits);
         Snapshots = new PartitionSnapshots(_context, store, journal, _rounds, _sliced.Commits, _exchange);
         _archive = options.IsArchived ? new JournalArchive(_context, journal, options.JournalDirectory) : null;
-        var feed = new ChangeFeed(_data, _context, _changes, _reader, () =>
-            new EngineCall(_data, _context, _reader, _tombstones, _notifications, _refusals, locks, random)
-            {
-                Pages = { ReadsAtOnce = true },
-            });
+        var feed = new ChangeFeed(_data, _context, _changes, _reader, newInlineCall);
         Export = new KeyspaceExport(_data, _context, store, _rounds, locks, feed, time, _sliced.Commits);
         _loader = new BulkLoader(
             _data, _context, store, journal, _tombstones, _rounds, _exchange,
@@ -200,7 +201,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             options.Modules?.Extensions ?? [], _data, _context, _remembered.Held.All, store, _reader.Keys, _runner, _rounds, options.RunsInline, logger);
         options.Modules?.Attach(_modules);
         var tasks = new UpkeepTasks(
-            flushes, _waits.Arrivals, _sweeper, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules);
+            flushes, _waits.Arrivals, _sweeper, garbage, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules);
         _upkeep = new Upkeep(
             _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
             logger);

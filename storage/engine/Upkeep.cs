@@ -52,7 +52,7 @@ internal sealed class Upkeep : IDisposable
             logger,
             Here(journal.RetryPrepare), Here(tasks.Arrivals.RunAgain), Here(context.Forget), Here(tasks.Tombstones.Sweep),
             Here(tasks.Partitions.Sweep), Here(tasks.Learner.LearnIfDue), Here(LayToRest), Here(ReviewEviction),
-            () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Modules.Tick), Here(tasks.Scrub.Work));
+            () => runsInline ? ReapAsync() : Task.Run(ReapAsync), Here(tasks.Modules.Tick), Here(tasks.Garbage.Sweep), Here(tasks.Scrub.Work));
         _checkpoints = new BackgroundRounds(logger, rounds.RunDueAsync, Here(rounds.ReclaimIfDue));
         _flushes = new BackgroundRounds(logger, tasks.Flushes.SweepAllAsync);
         _collection = collection;
@@ -166,6 +166,7 @@ internal sealed class Upkeep : IDisposable
 /// <param name="Flushes">Finishes the flushes of peers.</param>
 /// <param name="Arrivals">Lets calls look again that wait for what other nodes wrote.</param>
 /// <param name="Tombstones">Forgets what records hold that no reader sees.</param>
+/// <param name="Garbage">Drops records that nobody can reach.</param>
 /// <param name="Partitions">Removes partitions that were given up.</param>
 /// <param name="Learner">Learns which keys the store has.</param>
 /// <param name="Reaper">Removes what has expired.</param>
@@ -173,5 +174,5 @@ internal sealed class Upkeep : IDisposable
 /// <param name="Cache">Empties the cache of the store.</param>
 /// <param name="Modules">Delivers changes to modules, and reviews their memory.</param>
 internal sealed record UpkeepTasks(
-    FlushSweeper Flushes, ArrivalWaits Arrivals, TombstoneSweeper Tombstones, PartitionSweeper Partitions, StoredKeyLearner Learner, Reaper Reaper,
-    DigestScrub Scrub, StoreCache Cache, ModuleRuntime Modules);
+    FlushSweeper Flushes, ArrivalWaits Arrivals, TombstoneSweeper Tombstones, GarbageSweeper Garbage, PartitionSweeper Partitions,
+    StoredKeyLearner Learner, Reaper Reaper, DigestScrub Scrub, StoreCache Cache, ModuleRuntime Modules);

@@ -6,7 +6,7 @@ namespace Marekvs.Storage.Engine.Tests;
 [TestClass]
 public sealed class CollectionTests
 {
-    private readonly Collection _elements = new();
+    private readonly Collection _elements = new(new KeyTypeCatalog());
     private readonly RunRules _rules = new([], Length: 4);
 
     [TestMethod]
@@ -47,7 +47,7 @@ public sealed class CollectionTests
         _elements.Set([200, 9], Value(1));
         TrimAll(isClean: true);
         Assert.IsFalse(_elements.Knows([200, 9]));
-        Assert.IsFalse(Collection.Paged(new CollectionRow([(200, 1)], 0, HasCounters: false)).Knows([200, 9]));
+        Assert.IsFalse(Collection.Paged(new KeyTypeCatalog(), new CollectionRow([(200, 1)], 0, HasCounters: false)).Knows([200, 9]));
     }
 
     [TestMethod]

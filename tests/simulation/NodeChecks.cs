@@ -83,7 +83,7 @@ internal static class NodeChecks
             Cell cell = node.Keyspace.Tombstones.StateOf(record).ToCell();
             int before = Size(cell);
             node.Keyspace.Context.Prune(cell, record.Entry.Partition);
-            if (Size(cell) != before)
+            if (Size(cell) != before || record.Entry is { IsDropped: false, IsOrphaned: true })
             {
                 return $"a tombstone of {Encoding.Latin1.GetString(record.Entry.Name)} is kept beyond its time";
             }

@@ -34,7 +34,8 @@ public sealed class SimulationTests
         [Full] = SimulationOptions.From,
         ["usual"] = SimulationOptions.AtUsualPace,
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
-        ["json"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Json },
+        ["json"] = static seed =>
+            SimulationOptions.From(seed) with { Families = Workload.Json, LargeKeyRecords = seed % 3 == 0 ? 1 : null, HasFlushes = seed % 4 == 0 },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
@@ -61,7 +62,8 @@ public sealed class SimulationTests
     public void Arrays_ManySeeds_BecomeTheSameAndLoseNothing() => RunMany((1, FamilySeeds), "arrays");
 
     [TestMethod]
-    public void Json_ManySeeds_Converges() => RunMany((1, FamilySeeds), "json");
+    public void Json_ManySeeds_Converges() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "json");
 
     [TestMethod]
     public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");

@@ -50,6 +50,20 @@ internal sealed class JsonArray
     /// <returns>Null if the index is out of range.</returns>
     public JsonNode? At(Key key, long index) => index >= 0 && index < Count ? From(key, index).Next(key) : null;
 
+    /// <summary>The number of elements before a position, and the element that has it.</summary>
+    public (long Index, JsonNode? Element) Find(Key key, byte[] position)
+    {
+        (int packed, int high) = (0, _packed.Count);
+        while (packed < high)
+        {
+            int middle = (packed + high) / 2;
+            (packed, high) = _packed[middle].Node.Place.SequenceCompareTo(position) < 0 ? (middle + 1, high) : (packed, middle);
+        }
+
+        long index = packed + (_records == 0 ? 0 : key.RankOf(JsonRecords.Part, [.. _start, .. position]) - _firstRank);
+        return (index, At(key, index) is { } element && element.Place.SequenceEqual(position) ? element : null);
+    }
+
     public ChildCursor From(Key key, long index)
     {
         (int packed, int high) = (0, _packed.Count);

@@ -10,14 +10,23 @@ internal static class JsonObject
     /// <summary>While members are sorted, longer values are not held, and are read again.</summary>
     private const int HeldBytesMax = 128;
 
-    public static JsonNode? Find(Key key, JsonNode parent, ReadOnlyMemory<byte> name)
+    /// <summary>A packed member, without its override.</summary>
+    public static JsonNode? FindPacked(JsonNode parent, ReadOnlySpan<byte> name)
     {
-        JsonNode? packed = null;
-        for (var children = new PackedChildren(parent.Value); packed is null && children.MoveNext();)
+        for (var children = new PackedChildren(parent.Value); children.MoveNext();)
         {
-            packed = children.Name.Span.SequenceEqual(name.Span) ? JsonNode.OfPacked(parent, children) : null;
+            if (children.Name.Span.SequenceEqual(name))
+            {
+                return JsonNode.OfPacked(parent, children);
+            }
         }
 
+        return null;
+    }
+
+    public static JsonNode? Find(Key key, JsonNode parent, ReadOnlyMemory<byte> name)
+    {
+        JsonNode? packed = FindPacked(parent, name.Span);
         return parent.HasParts(key) && key.TryGet(JsonRecords.Part, [.. parent.Prefix, JsonRecords.Children, .. name.Span], out ElementValue record)
             ? JsonNode.OfRecord(parent, name, packed?.Ordinal ?? -1, record.Payload)
             : packed;

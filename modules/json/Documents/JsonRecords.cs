@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Json.Values;
@@ -38,12 +39,14 @@ internal static class JsonRecords
 
     public static readonly RecordKind Part = new((byte)'j', "JSON value")
     {
+        IsDependent = true,
         IsRanked = true,
         Test = static (name, payload) => !name.IsEmpty && (ValueIn(payload).IsEmpty || Packed.IsValid(ValueIn(payload))),
     };
 
     public static readonly RecordKind Increment = new((byte)'i', "JSON increment")
     {
+        IsDependent = true,
         Test = static (name, payload) => !name.IsEmpty && Packed.IsValid(payload) && Packed.TypeOf(payload) is JsonType.Integer or JsonType.Float,
     };
 
@@ -70,6 +73,55 @@ internal static class JsonRecords
         container == JsonType.Array ? [.. prefix, Descendants, .. name]
         : name.Length <= PlainNameBytesMax ? [.. prefix, Descendants, (byte)name.Length, .. name]
         : [.. prefix, Descendants, Hashed, .. SHA256.HashData(name).AsSpan(0, HashBytes)];
+
+    /// <summary>The slot of the child that a record lies below.</summary>
+    /// <param name="name">The record's name.</param>
+    /// <param name="prefixLength">That of the container's prefix, with which the name begins.</param>
+    /// <param name="container">The container's type.</param>
+    /// <returns>Empty if the record is not below a child.</returns>
+    public static ReadOnlySpan<byte> SlotIn(ReadOnlySpan<byte> name, int prefixLength, JsonType container)
+    {
+        int length = name[prefixLength..] is not [Descendants, byte first, ..] ? 0
+            : container == JsonType.Array ? Position.LengthOf(name[(prefixLength + 1)..])
+            : container == JsonType.Object ? 1 + (first == Hashed ? HashBytes : first)
+            : 0;
+        return length > 0 && prefixLength + 1 + length < name.Length ? name[..(prefixLength + 1 + length)] : default;
+    }
+
+    /// <summary>The position or the member name that a slot ends with.</summary>
+    /// <returns>Null for a long name, of which the slot has only a hash: see <see cref="LongNames"/>.</returns>
+    public static byte[]? IdIn(ReadOnlySpan<byte> slot, int prefixLength, JsonType container) =>
+        container == JsonType.Array ? slot[(prefixLength + 1)..].ToArray()
+        : slot[prefixLength + 1] == Hashed ? null
+        : slot[(prefixLength + 2)..].ToArray();
+
+    /// <summary>The long member names of an object, by their slots. It reads all member records.</summary>
+    /// <returns>Null if those have more than so many bytes.</returns>
+    public static Dictionary<byte[], byte[]>? LongNames(Key key, byte[] prefix, ReadOnlyMemory<byte> packed, long bytesMax)
+    {
+        var names = new Dictionary<byte[], byte[]>(BytesComparer.Instance);
+        for (var children = new PackedChildren(packed); children.MoveNext();)
+        {
+            add(children.Name.Span);
+        }
+
+        byte[] start = [.. prefix, Children];
+        for (ElementCursor cursor = key.Scan(Part, start); bytesMax >= 0 && cursor.MoveWithin(start);)
+        {
+            bytesMax -= cursor.Element.Length + cursor.Value.Payload.Length;
+            add(cursor.Element[start.Length..]);
+        }
+
+        return bytesMax >= 0 ? names : null;
+
+        void add(ReadOnlySpan<byte> name)
+        {
+            if (name.Length > PlainNameBytesMax)
+            {
+                names[Slot(prefix, JsonType.Object, name)] = name.ToArray();
+            }
+        }
+    }
 
     /// <summary>A name after all that begin with a slot or a prefix.</summary>
     public static byte[] End(ReadOnlySpan<byte> slot) => [.. slot, 0xFF];

@@ -10,7 +10,7 @@ namespace Marekvs.Modules.Json.Documents;
 /// <summary>Builds JSON text from values of a document.</summary>
 internal sealed class JsonText
 {
-    private static readonly SearchValues<byte> Escaped =
+    public static readonly SearchValues<byte> Escaped =
         SearchValues.Create([.. Enumerable.Range(0, ' ').Select(static control => (byte)control), (byte)'"', (byte)'\\']);
 
     private readonly RecordWriter _text = new() { Room = HeapRoom.OfProcess };

@@ -41,6 +41,18 @@ internal static class Position
         return position;
     }
 
+    /// <summary>The length of the position that the bytes begin with; 0 if there is none.</summary>
+    public static int LengthOf(ReadOnlySpan<byte> bytes)
+    {
+        int at = 0;
+        while (at < bytes.Length && bytes[at] != Here)
+        {
+            at += 1 + sizeof(int) + (bytes[at] == Original ? 0 : DotBytes);
+        }
+
+        return at < bytes.Length ? at + 1 : 0;
+    }
+
     public static byte[] Encode(Dot dot, bool isNewestFirst = false)
     {
         byte[] bytes = new byte[DotBytes];

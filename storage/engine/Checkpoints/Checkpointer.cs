@@ -240,10 +240,10 @@ internal sealed class Checkpointer
             _collections.Write(shard, entry, elements);
         }
 
-        if (entry.Incoming is not null)
+        if (entry.Incoming is not null || entry.IsOrphaned)
         {
-            // In the same batch, so that a start finds these pages after any crash.
-            StorageKeys.WriteTombstone(_key, entry.Partition, entry.Name, [StorageKeys.IncomingTag]);
+            // In the same batch, so that a start finds these pages or records after any crash.
+            StorageKeys.WriteTombstone(_key, entry.Partition, entry.Name, [entry.Incoming is null ? StorageKeys.RegisterTag : StorageKeys.IncomingTag]);
             _batch.Put(_key.Written, default);
         }
 

@@ -223,7 +223,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     {
         if (entry.Elements is not { } elements)
         {
-            elements = entry.Elements = new Collection();
+            elements = entry.Elements = new Collection(_types);
             at = elements.Tree.Find(suffix);
         }
 
@@ -285,7 +285,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <param name="state">What it is to be.</param>
     public void AddElement(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState state)
     {
-        entry.Elements ??= new Collection();
+        entry.Elements ??= new Collection(_types);
         RememberElement(entry, suffix, default, wasKnown: true, state);
         entry.Elements.Add(suffix, state);
         Derive(entry, suffix, default, state);
@@ -294,7 +294,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
     /// <summary>Replaces a collection's time-to-live register.</summary>
     public void SetRegister(KeyEntry entry, in RecordState state)
     {
-        Collection elements = entry.Elements ??= new Collection();
+        Collection elements = entry.Elements ??= new Collection(_types);
         ReadOnlySpan<byte> suffix = [StorageKeys.RegisterTag];
         ref UndoStep step = ref Remember(entry, UndoKind.Register);
         step.State = elements.Register;

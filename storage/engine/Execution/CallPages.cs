@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Execution;
@@ -52,6 +53,25 @@ internal sealed class CallPages(KeyspaceData data, ColdReader reader, ColdNeeds 
 
     /// <summary>Asks the store at once whether it lacks an element, if the call <see cref="MissesInVain"/>.</summary>
     public bool FindsAbsentAtOnce(KeyEntry entry, ReadOnlySpan<byte> suffix) => MissesInVain && !reader.HasElement(entry, suffix);
+
+    /// <summary>Loads the elements that a call which <see cref="ReadsAtOnce"/> has missed.</summary>
+    /// <returns>Whether there were any, so that it has to run again.</returns>
+    public bool LoadMissing()
+    {
+        if (needs.IsEmpty)
+        {
+            return false;
+        }
+
+        ColdElement[] missing = needs.For(_ticket!).Elements;
+        Invariant.That(missing.Length > 0, "a call that cannot be parked reads nothing but elements of its key");
+        foreach (ColdElement element in missing.Where(static element => !element.Elements.Knows(element.Suffix)))
+        {
+            reader.LoadElement(element.Entry, element.Suffix);
+        }
+
+        return true;
+    }
 
     /// <summary>Lets go of a page the call needs no more.</summary>
     /// <remarks>A write that has missed often keeps it. Its removals can join the runs that it has divided, so it would load and drop

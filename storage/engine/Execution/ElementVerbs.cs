@@ -522,7 +522,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     /// <summary>The key goes with its last element, and its time to live with it.</summary>
     private void ClearIfEmptied(KeyEntry entry)
     {
-        if (!entry.Elements!.IsVisible && !entry.Elements.Register.IsEmpty)
+        if (!entry.Elements!.HasContent && !entry.Elements.Register.IsEmpty)
         {
             Clear(entry);
         }

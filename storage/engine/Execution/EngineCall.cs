@@ -632,6 +632,12 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         KeyEntry entry = Keys.ForWrite(key);
         if (!IsSingle(kind))
         {
+            if (!kind.IsDependent && entry.IsOrphaned)
+            {
+                // They must not attach to the new key.
+                _elements.Clear(entry);
+            }
+
             return _elements.Put(entry, kind, element, payload, options);
         }
 

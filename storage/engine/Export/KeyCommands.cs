@@ -51,7 +51,7 @@ internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, Engin
                 isTold = TryWrite(key, type, was, change);
                 call.End();
             }
-            while (LoadMissing());
+            while (call.Pages.LoadMissing());
 
             return isTold ? commands : throw TooMany(entry);
         }
@@ -109,21 +109,4 @@ internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, Engin
             .Order(Comparer<StoredElement>.Create(static (left, right) => left.Suffix.AsSpan().SequenceCompareTo(right.Suffix)))
             .Select(element => KeyDifference.Between(types.KindOf(element.Suffix[0])!, element.Suffix, default, element.State)),
     ];
-
-    private bool LoadMissing()
-    {
-        if (call.Needs.IsEmpty)
-        {
-            return false;
-        }
-
-        ColdElement[] missing = call.Needs.For(_ticket).Elements;
-        Invariant.That(missing.Length > 0, "who tells of a change reads nothing but elements of its key");
-        foreach (ColdElement element in missing.Where(static element => !element.Elements.Knows(element.Suffix)))
-        {
-            reader.LoadElement(element.Entry, element.Suffix);
-        }
-
-        return true;
-    }
 }

@@ -210,7 +210,7 @@ internal sealed class KeyConverter(KeyspaceData data, WriteBatch batch)
 
     private Collection LoadBuffered()
     {
-        var elements = new Collection();
+        var elements = new Collection(data.Types);
         foreach ((byte[] suffix, RecordState state) in _buffered.Where(static element => element.Suffix[0] != StorageKeys.RunTag))
         {
             elements.Load(suffix, state);

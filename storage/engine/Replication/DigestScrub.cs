@@ -23,11 +23,12 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <param name="data">The data.</param>
 /// <param name="times">The time that passes.</param>
 /// <param name="reader">Reads the store.</param>
+/// <param name="garbage">Gets the keys that may have garbage.</param>
 /// <param name="recordsPerSecond">How much is read in a second; 0 for nothing.</param>
 /// <param name="interval">All is read at most this often.</param>
 /// <param name="logger">Reports.</param>
 internal sealed class DigestScrub(
-    KeyspaceData data, DeadlineClock times, ColdReader reader, int recordsPerSecond, TimeSpan interval, ILogger logger)
+    KeyspaceData data, DeadlineClock times, ColdReader reader, GarbageSweeper garbage, int recordsPerSecond, TimeSpan interval, ILogger logger)
 {
     private const int ChunkBytes = 32 * 1024;
     private const int AttemptsMax = 3;
@@ -44,6 +45,7 @@ internal sealed class DigestScrub(
 
     private readonly RecordDigests _digests = new(data.Types);
     private readonly KeyRange _ranges = new(data, reader);
+    private readonly List<ColdKey> _withDependents = [];
     private IEnumerator<int>? _round;
     private ushort _partition;
     private long _credit;
@@ -125,7 +127,8 @@ internal sealed class DigestScrub(
                 continue;
             }
 
-            foreach (int looked in Check(_partition))
+            // Garbage afterwards, because dropping it would make the check begin again.
+            foreach (int looked in Check(_partition).Concat(_withDependents.SelectMany(garbage.Sweep)))
             {
                 yield return looked;
             }
@@ -150,6 +153,7 @@ internal sealed class DigestScrub(
 
             long epoch = Volatile.Read(ref shard.StoreVersion);
             sums.Clear();
+            _withDependents.Clear();
             List<ColdKey> keys = [];
             foreach (PassedKey passed in reader.Keys.Pass(partition))
             {
@@ -190,12 +194,14 @@ internal sealed class DigestScrub(
                 if (entry is not null)
                 {
                     supplies.Pin(entry);
+                    NoteDependents(key, entry);
                 }
             }
 
             if (entry is null)
             {
                 KeyEntry stored = reader.Keys.Read(key);
+                NoteDependents(key, stored);
                 if (stored.Elements is not { } elements || elements.Restamp is { IsProvisional: true } ||
                     (!elements.IsPaged && elements.DigestSum == _digests.SumOf(stored)))
                 {
@@ -220,6 +226,14 @@ internal sealed class DigestScrub(
         finally
         {
             supplies.Release();
+        }
+    }
+
+    private void NoteDependents(ColdKey key, KeyEntry entry)
+    {
+        if (entry.Elements is { HasDependents: true })
+        {
+            _withDependents.Add(key);
         }
     }
 

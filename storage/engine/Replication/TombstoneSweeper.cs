@@ -109,6 +109,13 @@ internal sealed class TombstoneSweeper(
             return KeepsIncoming(entry);
         }
 
+        if (suffix[0] == StorageKeys.RegisterTag && entry is { IsDropped: false, IsOrphaned: true })
+        {
+            // After a start, nothing else has queued it.
+            data.Garbage.Add(entry);
+            return true;
+        }
+
         RecordState state = tombstones.StateOf(record);
         if (!IsHidden(record, state))
         {

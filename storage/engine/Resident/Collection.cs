@@ -11,8 +11,9 @@ namespace Marekvs.Storage.Engine.Resident;
 /// is yet to remove it. Counts and digest cover all elements in both cases.
 /// </para>
 /// </summary>
+/// <param name="types">Knows the kinds of its elements.</param>
 /// <param name="tree">The elements that it begins with.</param>
-internal sealed class Collection(ElementTree? tree = null)
+internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 {
     private const int ObjectCost = 200;
     private const int TrimStep = 256;
@@ -147,6 +148,40 @@ internal sealed class Collection(ElementTree? tree = null)
 
     public bool IsVisible => _visible.Total > 0;
 
+    /// <summary>Whether it has an element that makes its key exist.</summary>
+    public bool HasContent
+    {
+        get
+        {
+            for (int i = 0; i < _visible.Kinds; i++)
+            {
+                if (_visible[i] is (byte tag, > 0) && types.IsContent(tag))
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>Whether it has an element of a dependent kind.</summary>
+    public bool HasDependents
+    {
+        get
+        {
+            for (int i = 0; i < _visible.Kinds; i++)
+            {
+                if (_visible[i] is (byte tag, > 0) && types.IsDependent(tag))
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+
     public bool IsBlank => !IsPaged && Tree.Count == 0 && Register.IsEmpty;
 
     /// <summary>Whether a bundle and at most a plain deadline are all there is to say of it.</summary>
@@ -157,9 +192,9 @@ internal sealed class Collection(ElementTree? tree = null)
     public ref readonly ElementCounts Counts => ref _visible;
 
     /// <summary>A collection of which nothing is in memory yet.</summary>
-    public static Collection Paged(in CollectionRow row)
+    public static Collection Paged(KeyTypeCatalog types, in CollectionRow row)
     {
-        var paged = new Collection
+        var paged = new Collection(types)
         {
             IsPaged = true,
             _pagedBytes = row.PayloadBytes,
@@ -177,11 +212,12 @@ internal sealed class Collection(ElementTree? tree = null)
     }
 
     /// <summary>A collection of the elements of an <see cref="ElementBundle"/>.</summary>
+    /// <param name="types">Knows their kinds.</param>
     /// <param name="elements">Expanded, or a view; taken over.</param>
     /// <param name="register">Its time to live.</param>
     /// <param name="hasCounters">See <see cref="HasCounters"/>.</param>
-    public static Collection Bundled(ElementTree elements, in RecordState register, bool hasCounters) =>
-        new(elements) { _visible = elements.CountKinds(), Register = register, HasCounters = hasCounters, IsBundled = true };
+    public static Collection Bundled(KeyTypeCatalog types, ElementTree elements, in RecordState register, bool hasCounters) =>
+        new(types, elements) { _visible = elements.CountKinds(), Register = register, HasCounters = hasCounters, IsBundled = true };
 
     public long CountOf(byte tag) => _visible.Of(tag);
 

@@ -14,7 +14,7 @@ internal static class EntryTypes
             return types.Single;
         }
 
-        // Any element tells of its type, not only those that are counted: of a stream deleted on one node and added to on
+        // Any independent element tells of its type, not only those that are counted: of a stream deleted on one node and added to on
         // another, entries are left without a head.
         KeyType? first = null;
         for (int i = 0; i < entry.Elements?.Counts.Kinds; i++)

@@ -136,7 +136,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
         if (HasElements(block))
         {
             bundle = BundleIn(block, out RecordState register);
-            entry.Elements = Collection.Bundled(ElementBundle.Expand(types, bundle), register, HasCounters(block));
+            entry.Elements = Collection.Bundled(types, ElementBundle.Expand(types, bundle), register, HasCounters(block));
         }
         else
         {
@@ -188,7 +188,7 @@ internal sealed class KeyBlock(KeyTypeCatalog types)
 
     /// <summary>A read-only view of the elements, valid until the reader is used again.</summary>
     public Collection ViewElements(ReadOnlySpan<byte> block, BundleReader reader) =>
-        Collection.Bundled(new ElementTree(reader.Open(types, BundleIn(block, out RecordState register))), register, HasCounters(block));
+        Collection.Bundled(types, new ElementTree(reader.Open(types, BundleIn(block, out RecordState register))), register, HasCounters(block));
 
     /// <summary>The <see cref="ElementBundle"/> of a key that has elements.</summary>
     public static ReadOnlySpan<byte> BundleIn(ReadOnlySpan<byte> block, out RecordState register)

@@ -126,7 +126,11 @@ internal sealed class KeyEntry : KeyHandle
     /// <summary>Whether a call or a checkpoint refers to this object.</summary>
     public bool IsHeld => IsFlushing || IsTouched || Volatile.Read(ref Pins) != 0;
 
-    public bool HasContent => Value.IsVisible || (Elements is not null && Elements.IsVisible);
+    public bool HasContent => Value.IsVisible || (Elements is not null && Elements.HasContent);
+
+    /// <summary>Whether it has dependent records and nothing else: the key does not exist. Like any key with records but no content, it is
+    /// listed in the <see cref="TombstoneTable"/>, under its register.</summary>
+    public bool IsOrphaned => Elements is { HasDependents: true } && !HasContent;
 
     /// <summary>Neither content nor a tombstone: nothing to store.</summary>
     public bool IsBlank => Value.IsEmpty && (Elements is null || Elements.IsBlank) && Incoming is null;

@@ -170,14 +170,14 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         RecordState register = head.Register.IsEmpty ? default : RecordState.Read(head.Register);
         if (head.ObjectId == 0)
         {
-            entry.Elements = head.Bundle.IsEmpty ? new Collection { Register = register } : ReadBundle(head, register);
+            entry.Elements = head.Bundle.IsEmpty ? new Collection(data.Types) { Register = register } : ReadBundle(head, register);
             entry.Elements.DigestSum = new RecordDigests(data.Types).SumOf(entry);
             return;
         }
 
         CollectionRow summary = CollectionRow.Read(head.Summary);
         Collection elements = entry.Elements =
-            data.NeedsPaging(summary.Elements, summary.PayloadBytes) ? Collection.Paged(summary) : new Collection();
+            data.NeedsPaging(summary.Elements, summary.PayloadBytes) ? Collection.Paged(data.Types, summary) : new Collection(data.Types);
         (elements.ObjectId, elements.Register, elements.DigestSum) = (head.ObjectId, register, summary.DigestSum);
         (elements.DigestSeed, elements.Restamp) = (summary.DigestSeed, summary.Restamp);
         if (elements.IsPaged)
@@ -191,7 +191,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
     }
 
     private Collection ReadBundle(in HeadRow head, in RecordState register) =>
-        Collection.Bundled(ElementBundle.Expand(data.Types, head.Bundle), register, head.HasCounters);
+        Collection.Bundled(data.Types, ElementBundle.Expand(data.Types, head.Bundle), register, head.HasCounters);
 
     private void ReadRuns(KeyEntry entry, Collection elements)
     {

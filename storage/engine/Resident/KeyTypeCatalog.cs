@@ -15,6 +15,7 @@ public sealed class KeyTypeCatalog
     private readonly RecordKind?[] _kinds = new RecordKind?[256];
     private readonly KeyType?[] _typeOfTag = new KeyType?[256];
     private readonly bool[] _isDerived = new bool[256];
+    private readonly bool[] _isDependent = new bool[256];
 
     /// <summary>Creates an empty catalog.</summary>
     public KeyTypeCatalog() =>
@@ -70,6 +71,11 @@ public sealed class KeyTypeCatalog
             return $"key type \"{type.Name}\" is a single record, which has no order to index";
         }
 
+        if (type.Kind.IsDependent)
+        {
+            return $"record kind \"{type.Kind.Name}\" is the first of its type, and cannot be dependent";
+        }
+
         foreach (RecordKind kind in type.Kinds.Concat(indexes))
         {
             if (kind.Tag <= ReservedTags || kind.Tag is StorageKeys.RegisterTag or byte.MaxValue)
@@ -92,6 +98,7 @@ public sealed class KeyTypeCatalog
         {
             _kinds[kind.Tag] = kind;
             _typeOfTag[kind.Tag] = type;
+            _isDependent[kind.Tag] = kind.IsDependent;
         }
 
         foreach (RecordKind index in indexes)
@@ -120,12 +127,18 @@ public sealed class KeyTypeCatalog
     /// <summary>Whether records under a tag are derived from others: index entries, element deadlines, runs.</summary>
     internal bool IsDerived(byte tag) => _isDerived[tag];
 
+    /// <summary>See <see cref="RecordKind.IsDependent"/>.</summary>
+    internal bool IsDependent(byte tag) => _isDependent[tag];
+
+    /// <summary>Whether a record under a tag makes its key exist.</summary>
+    internal bool IsContent(byte tag) => !_isDerived[tag] && !_isDependent[tag];
+
     /// <summary>The type a kind belongs to, or null.</summary>
     internal KeyType? TypeOf(byte tag) => _typeOfTag[tag];
 
     /// <summary>Which type a collection shows that has an element with a tag besides those of some type.</summary>
     internal KeyType? Shown(KeyType? other, byte tag) =>
-        !_isDerived[tag] && _typeOfTag[tag] is { } type && !(other?.Order <= type.Order) ? type : other;
+        IsContent(tag) && _typeOfTag[tag] is { } type && !(other?.Order <= type.Order) ? type : other;
 
     /// <summary>Whether records with a tag can hide what a doubted deadline ended: merged ones cannot.</summary>
     internal bool CanHide(byte tag) => !_isDerived[tag] && KindOf(tag) is { Merge: null } or { IsAmendment: not null };

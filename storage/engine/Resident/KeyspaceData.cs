@@ -36,6 +36,7 @@ internal sealed class KeyspaceData
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
         Memory = new MemoryBound(this, memoryMax);
         Packing = new KeyPacking(this);
+        Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);
     }
 
@@ -83,6 +84,8 @@ internal sealed class KeyspaceData
 
     /// <summary>The records that hold what no reader sees.</summary>
     public TombstoneTable Tombstones { get; } = new();
+
+    public GarbageQueue Garbage { get; }
 
     public ObjectIds Objects { get; } = new();
 

@@ -81,9 +81,14 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             data.Databases.Settle(entry, wasCounted, hadDeadline);
         }
 
-        if (!counted && entry.Elements is { Register.IsEmpty: false })
+        if (!counted && entry.Elements is { Register.IsEmpty: false } or { HasDependents: true })
         {
             data.Tombstones.Add(new Tombstone(entry, [StorageKeys.RegisterTag]));
+        }
+
+        if (entry.Elements is { HasDependents: true })
+        {
+            data.Garbage.Add(entry);
         }
 
         if (entry is { IsUnwritten: true, IsBlank: true, IsDropped: false } && Volatile.Read(ref entry.Pins) == 0)

@@ -1,7 +1,10 @@
 using System.Globalization;
+using System.Text;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Host.Tests.Access;
+using Marekvs.Host.Tests.Import;
 using Marekvs.Host.Tests.Startup;
+using Marekvs.Modules.RedisReplication.Import;
 using Marekvs.Testing;
 
 namespace Marekvs.Host.Tests.Following;
@@ -29,6 +32,31 @@ public sealed class JsonExchangeTests
         await master.RunAsync("JSON.ARRAPPEND text $ 5", "JSON.NUMINCRBY cbor $[0] 1", "JSON.SET new . true");
         Assert.AreEqual(Testing.Resp.Bulks("[1,5]", "[3]", "true"), client.Run("JSON.MGET text cbor new ."));
         Assert.AreEqual("0", client.Info("master_left_out"));
+    }
+
+    [TestMethod]
+    public async Task Import_LoadsBothEncodings_AndALargeDocumentWithItsExpiry()
+    {
+        const long Deadline = 4_100_000_000_000;
+        string large = $"[{string.Join(',', Enumerable.Range(0, 20_000).Select(static i => $"{{\"n\":{i}}}"))}]";
+        byte[] file = HandMadeRdb.File(
+            "REDIS0011", RdbOpcode.Deadline, Deadline, RdbValueType.Module, "large", Id, (byte)3, 5, large.Length, Encoding.ASCII.GetBytes(large), 0,
+            RdbValueType.Module, "broken", Id, (byte)3, 5, "{", 0);
+        await using TestNode node = await TestNode.StartAsync(Modules);
+        using RedisConnection client = node.Connect();
+        client.Do("JSON.SET large $ {}", "JSON.SET large $.replaced 1");
+        using var directory = new TemporaryDirectory();
+        await File.WriteAllBytesAsync(directory.Combine("small.rdb"), Documents);
+        using var output = new StringWriter(CultureInfo.InvariantCulture);
+        using var input = new MemoryStream(file);
+        var tools = ImportProgram.On(new Dictionary<string, string>(), new Terminal(input, output, output, isWatched: false, TimeProvider.System));
+
+        int exit = tools.Run(["import", "--to", $"{node.Server.RespEndPoint}", "--state", directory.Combine("state"), directory.Combine("small.rdb"), "-"]);
+
+        Assert.AreEqual(4, exit, $"{output}");
+        Assert.Contains("left out: RESTORE broken: ERR Bad data format", $"{output}");
+        Assert.AreEqual(Testing.Resp.Bulks("[1]", "[2]", large), client.Run("JSON.MGET text cbor large ."));
+        Assert.AreEqual(Testing.Resp.Integer(Deadline), client.Run("PEXPIRETIME large"));
     }
 
     [TestMethod]

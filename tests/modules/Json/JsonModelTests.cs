@@ -12,12 +12,13 @@ public sealed class JsonModelTests
     [TestMethod]
     [DataRow(1, false)]
     [DataRow(2, true)]
-    [DataRow(3, true)]
-    public async Task RandomWrites_MatchTheModel(int seed, bool isSmall)
+    [DataRow(3, true, false)]
+    public async Task RandomWrites_MatchTheModel(int seed, bool isSmall, bool crashes = true)
     {
         var random = new Random(seed);
         await using KeyspaceRunner runner = ModuleSet.Open(
             isSmall ? new RunnerSettings(MemoryMax: 1024 * 1024, ResidentElementsMax: 8) { RangeTombstoneElements = 4 } : new RunnerSettings());
+        await using BacklogReplica? replica = crashes ? null : new BacklogReplica(runner.Keyspace, ModuleSet.Create());
         var root = new JsonObject();
         runner.Run("JSON.SET k $ {}");
         for (int step = 0; step < 500; step++)
@@ -28,7 +29,14 @@ public sealed class JsonModelTests
             Assert.AreEqual(reply, runner.Connection.RunArguments(command), shown);
             if (random.Next(10) == 0)
             {
-                await (random.Next(5) == 0 ? runner.CrashAsync() : runner.Keyspace.ReloadAsync());
+                await CollectGarbageAsync(runner);
+                await (random.Next(5) == 0 && crashes ? runner.CrashAsync() : runner.Keyspace.ReloadAsync());
+            }
+
+            if (replica is not null)
+            {
+                await replica.CatchUpAsync();
+                Assert.AreEqual(Resp.Bulk(root.ToJsonString()), replica.Runner.Run("JSON.GET k"), shown);
             }
 
             string length = node is JsonArray ? "JSON.ARRLEN" : "JSON.OBJLEN";
@@ -58,6 +66,41 @@ public sealed class JsonModelTests
     }
 
     [TestMethod]
+    [DataRow("JSON.SET k o.n 2", """JSON.SET k $["o"]["n"] 2""")]
+    [DataRow("JSON.NUMINCRBY k a[1] 5", """JSON.SET k $["a"][1] 6""")]
+    [DataRow("JSON.DEL k o", """JSON.DEL k $["o"]""")]
+    [DataRow("JSON.ARRTRIM k a 3 3", """JSON.DEL k $["a"][0:3]""")]
+    [DataRow("JSON.ARRAPPEND k a 4 []", """JSON.ARRINSERT k $["a"] 4 4 []""")]
+    [DataRow("JSON.CLEAR k a", """JSON.SET k $["a"] []""")]
+    [DataRow("""JSON.SET k 'o["\""]' 2""", """JSON.SET k $["o"] {"n":1,"\"":2}""")]
+    public async Task Replica_GetsTheChangeAlone(string command, string sent)
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open();
+        await using var replica = new BacklogReplica(runner.Keyspace, ModuleSet.Create());
+        runner.Run("""JSON.SET k $ '{"a":[0,1,2,3],"o":{"n":1}}'""");
+        await replica.CatchUpAsync();
+        runner.Run(command);
+        Assert.AreEqual(sent, Assert.ContainsSingle(await replica.CatchUpAsync()));
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task OverriddenContent_IsCollected_AlsoIfTheNodeRestartsFirst(bool restarts)
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open(new RunnerSettings(ScrubRecordsPerSecond: restarts ? 1000 : 0));
+        runner.Run($$"""JSON.SET k $ '{"a":[1,"{{new string('x', 5000)}}",3],"b":"{{new string('y', 5000)}}","c":"kept"}'""");
+        runner.Run("JSON.DEL k a[1]");
+        runner.Run("JSON.SET k b 2");
+        await (restarts ? runner.ReopenAsync() : Task.CompletedTask);
+        Assert.IsGreaterThan(10_000, StoredBytes(runner));
+        await CollectGarbageAsync(runner);
+        await runner.ReopenAsync();
+        Assert.IsLessThan(200, StoredBytes(runner));
+        Assert.AreEqual(Resp.Bulk("""{"a":[1,3],"b":2,"c":"kept"}"""), runner.Run("JSON.GET k"));
+    }
+
+    [TestMethod]
     public void Positions_OfRandomInserts_SortBetweenTheirNeighbours()
     {
         var random = new Random(1);
@@ -71,6 +114,14 @@ public sealed class JsonModelTests
         }
 
         Assert.IsTrue(positions.Zip(positions.Skip(1)).All(static pair => pair.First.AsSpan().SequenceCompareTo(pair.Second) < 0));
+    }
+
+    private static long StoredBytes(KeyspaceRunner runner) => long.Parse(runner.Run("JSON.DEBUG MEMORY k").AsSpan(1..^2), provider: null);
+
+    private static Task CollectGarbageAsync(KeyspaceRunner runner)
+    {
+        runner.Advance(30_000);
+        return runner.Keyspace.TickAsync();
     }
 
     /// <summary>Segments may be preallocated, so this counts the bytes that are not zero.</summary>

@@ -298,14 +298,15 @@ public sealed class ScenarioTests
             Before = ["JSON.SET j $ [[1],[2],[3]]"], A = ["JSON.DEL j $[2]", "JSON.SET j $[0] []"],
             B = ["JSON.ARRAPPEND j $[*] 5", "JSON.NUMINCRBY j $[*][0] 1"], After = [("JSON.GET j", "[[],[3,5]]")],
         },
-        new("deleting a document wins over changes inside it, but leaves an empty key")
+        new("deleting a document wins over changes inside it")
         {
             Before = ["JSON.SET j $ [1]"], A = ["DEL j"], B = ["JSON.ARRAPPEND j $ 2", "JSON.NUMINCRBY j $[0] 1"],
-            After = [("JSON.DEBUG MEMORY j", "0"), ("EXISTS j", "1")],
+            After = [("EXISTS j", "0"), ("TYPE j", "none"), ("KEYS j*", "")],
         },
-        new("the empty key that this leaves can be deleted")
+        new("a key of another type has nothing of a deleted document")
         {
-            Before = ["JSON.SET j $ [1]"], A = ["DEL j"], B = ["JSON.ARRAPPEND j $ 2"], Then = ["JSON.DEL j"], After = [("EXISTS j", "0")],
+            Before = ["JSON.SET j $ [1]"], A = ["DEL j"], B = ["JSON.ARRAPPEND j $ 2"],
+            Then = ["SADD j m", "EXPIRE j 100", "SREM j m", "SADD j n"], After = [("SMEMBERS j", "n"), ("TTL j", "-1")],
         },
         new("a document that is created again has nothing of the deleted one")
         {

@@ -100,10 +100,10 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
     public static IReadOnlyList<Family> Json() =>
     [
         new MixedFamily(
-            "doc", """JSON.SET K $ {"n":0,"a":[1,[2]],"o":{"n":1}} NX""", """JSON.SET K $ {"n":0,"a":[],"o":{}}""", "JSON.NUMINCRBY K $..n 1",
+            "doc", """JSON.SET K $ {"n":0,"a":["long-enough-to-be-collected",[2]],"o":{"n":1}} NX""", """JSON.SET K $ {"n":0,"a":[],"o":{}}""", "JSON.NUMINCRBY K $..n 1",
             "JSON.NUMINCRBY K $.a[*] 0.1", "JSON.ARRAPPEND K $.a 1 [2]", "JSON.ARRINSERT K $..[?(length(@)>0)] 1 [3]", "JSON.ARRPOP K $.a 0",
             "JSON.ARRTRIM K $.a 1 4", "JSON.SET K $.a[0] 5", """JSON.MERGE K $ {"o":{"n":2,"x":[]}}""", "JSON.DEL K $.o", "JSON.DEL K $.o.n",
-            "JSON.CLEAR K $.o", "JSON.DEL K", "COPY K L REPLACE", "PEXPIRE K T"),
+            "JSON.CLEAR K $.o", "JSON.DEL K", "COPY K L REPLACE", "RENAME K L", "PEXPIRE K T"),
     ];
 
     /// <summary>Collections that are trimmed often. A member's score is unique, so the oracle knows what a range removes.</summary>
