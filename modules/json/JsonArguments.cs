@@ -12,7 +12,17 @@ internal static class JsonArguments
     public static JsonCommandException NoPath(JsonPath path, string detail = "") => new($"ERR Path '{path.Text}' does not exist{detail}");
 
     /// <summary>An absent path is the root in the legacy syntax.</summary>
-    public static JsonPath PathAt(in CommandCall call, int index) => JsonPath.Parse(index < call.Args.Count ? call.Args[index] : default);
+    public static JsonPath PathAt(in CommandCall call, int index, bool mayCompute = false) =>
+        index < call.Args.Count ? JsonPath.Parse(call.Args[index], mayCompute) : JsonPath.LegacyRoot;
+
+    /// <summary>The error for a legacy path without a match of a type.</summary>
+    public static JsonCommandException NoPath(JsonPath path, JsonType type) => NoPath(path, type switch
+    {
+        JsonType.Array => " or not an array",
+        JsonType.Object => " or not an object",
+        JsonType.String => " or not a string",
+        _ => " or not a bool",
+    });
 
     public static long IntegerAt(in CommandCall call, int index, long absent = 0) =>
         index >= call.Args.Count ? absent

@@ -24,10 +24,11 @@ internal static class JsonKey
 
     /// <summary>Opens the key that an argument names.</summary>
     /// <returns>Its root value, or null if it does not exist.</returns>
-    public static JsonNode? Open(scoped in CommandCall call, int argument, out Key key) =>
-        !call.TryOpen(call.Args[argument], Type, out key)
-            ? throw new JsonCommandException(System.Text.Encoding.UTF8.GetString(Reply.WrongType.Payload))
-            : key.Exists ? JsonNode.RootOf(key) : null;
+    public static JsonNode? Open(scoped in CommandCall call, int argument, out Key key) => JsonNode.RootOf(key = Open(call, argument));
+
+    /// <summary>The same without reading the root.</summary>
+    public static Key Open(scoped in CommandCall call, int argument) =>
+        call.TryOpen(call.Args[argument], Type, out Key key) ? key : throw new JsonCommandException("WRONGTYPE Existing key has wrong Redis type");
 
     /// <remarks>The root is missing only while it has to be loaded.</remarks>
     private static void Save(Key key, RdbModuleWriter writer) =>

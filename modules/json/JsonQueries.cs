@@ -35,13 +35,14 @@ internal static class JsonQueries
         return Reply.Written;
     }
 
-    public static Reply StringLength(in CommandCall call) => Query(call, JsonType.String, static (_, node, writer) => writer.Integer(node.Text.Length));
+    public static Reply StringLength(in CommandCall call) =>
+        Query(call, JsonType.String, namesTypes: true, static (_, node, writer) => writer.Integer(node.Text.Length));
 
-    public static Reply ArrayLength(in CommandCall call) => Query(call, JsonType.Array, Count);
+    public static Reply ArrayLength(in CommandCall call) => Query(call, JsonType.Array, namesTypes: false, Count);
 
-    public static Reply ObjectLength(in CommandCall call) => Query(call, JsonType.Object, Count);
+    public static Reply ObjectLength(in CommandCall call) => Query(call, JsonType.Object, namesTypes: true, Count);
 
-    public static Reply ObjectKeys(in CommandCall call) => Query(call, JsonType.Object, static (key, node, writer) =>
+    public static Reply ObjectKeys(in CommandCall call) => Query(call, JsonType.Object, namesTypes: false, static (key, node, writer) =>
     {
         (int mark, long count) = (writer.Length, 0);
         for (ChildCursor members = node.Children(key); members.Next(key) is { } member; count++)
@@ -72,7 +73,9 @@ internal static class JsonQueries
     }
 
     /// <summary>Replies for each match of a JSONPath, with nil for one of another type; for a legacy path, for its first match.</summary>
-    public static Reply Answer(in CommandCall call, Key key, JsonNode root, JsonPath path, JsonType? type, MatchAnswer answer, bool mayLack = false)
+    /// <remarks>Redis has two errors for a match of another type; with <c>namesTypes</c> it is the one that names both types.</remarks>
+    public static Reply Answer(
+        in CommandCall call, Key key, JsonNode root, JsonPath path, JsonType? type, MatchAnswer answer, bool mayLack = false, bool namesTypes = true)
     {
         List<JsonNode> matches = path.Select(key, root);
         if (!path.IsLegacy)
@@ -85,7 +88,9 @@ internal static class JsonQueries
         }
         else if (type is { } expected && matches[0].Type != expected)
         {
-            throw new JsonCommandException($"WRONGTYPE wrong type of path value - expected {NameOf(expected)} but found {TypeName(key, matches[0])}");
+            throw namesTypes
+                ? new JsonCommandException($"WRONGTYPE wrong type of path value - expected {NameOf(expected)} but found {TypeName(key, matches[0])}")
+                : NoPath(path, expected);
         }
 
         foreach (JsonNode node in path.IsLegacy ? matches.Take(1) : matches)
@@ -103,13 +108,13 @@ internal static class JsonQueries
         return Reply.Written;
     }
 
-    private static Reply Query(in CommandCall call, JsonType type, MatchAnswer answer)
+    private static Reply Query(in CommandCall call, JsonType type, bool namesTypes, MatchAnswer answer)
     {
         AtMost(call, 3);
         JsonPath path = PathAt(call, 2);
-        return JsonKey.Open(call, 1, out Key key) is { } root ? Answer(call, key, root, path, type, answer, mayLack: type == JsonType.Object)
+        return JsonKey.Open(call, 1, out Key key) is { } root ? Answer(call, key, root, path, type, answer, mayLack: type == JsonType.Object, namesTypes)
             : path.IsLegacy ? Reply.Nil
-            : throw NoKey();
+            : throw (type == JsonType.Object && namesTypes ? NoPath(path, type) : NoKey());
     }
 
     private static string TypeName(Key key, JsonNode node) => NameOf(!node.IsNumber ? node.Type : node.Number(key).IsInteger ? JsonType.Integer : JsonType.Float);

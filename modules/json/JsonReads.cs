@@ -16,7 +16,8 @@ internal static class JsonReads
     public static Reply Get(in CommandCall call)
     {
         var text = new JsonText();
-        var paths = new OrderedDictionary<byte[], JsonPath>(BytesComparer.Instance);
+        ReplyFormat format = ReplyFormat.String;
+        List<(int Argument, JsonPath Path)> paths = [];
         for (int i = 2; i < call.Args.Count; i++)
         {
             ReadOnlySpan<byte> word = call.Args[i];
@@ -32,9 +33,13 @@ internal static class JsonReads
             {
                 text.Space = OptionValue(call, ++i);
             }
+            else if (i + 1 < call.Args.Count && Ascii.EqualsIgnoreCase(word, "FORMAT"u8))
+            {
+                format = ReplyFormats.Parse(call, ++i, ReplyFormat.String);
+            }
             else if (!Ascii.EqualsIgnoreCase(word, "NOESCAPE"u8))
             {
-                paths[word.ToArray()] = JsonPath.Parse(word);
+                paths.Add((i, JsonPath.Parse(word, mayCompute: true)));
             }
         }
 
@@ -43,17 +48,31 @@ internal static class JsonReads
             return Reply.Nil;
         }
 
-        bool isLegacy = paths.Values.All(static path => path.IsLegacy);
-        if (paths.Count < 2)
+        if (paths.Count == 0)
         {
-            WriteMatches(key, root, paths.Values.FirstOrDefault() ?? JsonPath.Parse(default), isLegacy, text);
+            paths.Add((0, JsonPath.LegacyRoot));
+        }
+
+        if (format != ReplyFormat.String)
+        {
+            return WriteExpanded(call.Writer, key, root, paths.ConvertAll(static one => one.Path), format);
+        }
+
+        if (paths is [(_, JsonPath only)])
+        {
+            WriteMatches(key, root, only, only.IsLegacy, text);
             return Reply.Bulk(text.Written);
         }
 
+        bool areLegacy = paths.TrueForAll(static one => one.Path.IsLegacy || one.Path.Computed is not null);
+        var written = new HashSet<byte[]>(BytesComparer.Instance);
         text.Begin(JsonType.Object);
-        foreach ((byte[] name, JsonPath path) in paths)
+        foreach ((int argument, JsonPath path) in paths)
         {
-            WriteMatches(key, root, path, isLegacy, text.Member(name));
+            if (written.Add(call.Args[argument].ToArray()))
+            {
+                WriteMatches(key, root, path, areLegacy && path.IsLegacy, text.Member(call.Args[argument]));
+            }
         }
 
         text.End(JsonType.Object);
@@ -62,7 +81,7 @@ internal static class JsonReads
 
     public static Reply GetMany(in CommandCall call)
     {
-        JsonPath path = PathAt(call, call.Args.Count - 1);
+        JsonPath path = PathAt(call, call.Args.Count - 1, mayCompute: true);
         call.Writer.Array(call.Args.Count - 2);
         for (int i = 1; i < call.Args.Count - 1; i++)
         {
@@ -84,20 +103,24 @@ internal static class JsonReads
     public static Reply AsResp(in CommandCall call)
     {
         AtMost(call, 3);
-        JsonPath path = PathAt(call, 2);
+        JsonPath path = PathAt(call, 2, mayCompute: true);
         return JsonKey.Open(call, 1, out Key key) is { } root ? JsonQueries.Answer(call, key, root, path, type: null, WriteResp) : Reply.Nil;
     }
 
-    private static void WriteNumber(RespWriter writer, JsonNumber number)
+    private static Reply WriteExpanded(RespWriter writer, Key key, JsonNode root, List<JsonPath> paths, ReplyFormat format)
     {
-        if (number.IsInteger && number.Integer <= long.MaxValue)
+        writer.Array(paths.Count);
+        foreach (JsonPath path in paths)
         {
-            writer.Integer((long)number.Integer);
+            List<JsonNode> matches = path.Select(key, root);
+            writer.Array(matches.Count);
+            foreach (JsonNode node in matches)
+            {
+                ReplyFormats.Write(key, node, format, writer);
+            }
         }
-        else
-        {
-            writer.Double(number.Float);
-        }
+
+        return Reply.Written;
     }
 
     private static byte[] OptionValue(in CommandCall call, int index) =>
@@ -120,7 +143,7 @@ internal static class JsonReads
                 writer.Simple(node.IsTrue ? "true"u8 : "false"u8);
                 break;
             case JsonType.Integer or JsonType.Float:
-                WriteNumber(writer, node.Number(key));
+                ReplyFormats.Write(key, node, ReplyFormat.Expand, writer);
                 break;
             case JsonType.String:
                 writer.Bulk(node.Text);

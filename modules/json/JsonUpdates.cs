@@ -2,6 +2,7 @@ using System.Numerics;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Resp;
 using Marekvs.Modules.Json.Documents;
 using Marekvs.Modules.Json.Paths;
 using Marekvs.Modules.Json.Values;
@@ -30,7 +31,7 @@ internal static class JsonUpdates
     {
         AtMost(call, 4);
         var suffix = JsonNode.Literal(JsonParser.Parse(call.Args[call.Args.Count - 1]));
-        JsonPath path = JsonPath.Parse(call.Args.Count == 4 ? call.Args[2] : default);
+        JsonPath path = call.Args.Count == 4 ? PathAt(call, 2) : JsonPath.LegacyRoot;
         return ForEach(call, path, JsonType.String, "json.strappend", (editor, key, node) =>
         {
             long length = (long)node.Text.Length + (suffix.Type == JsonType.String
@@ -49,9 +50,19 @@ internal static class JsonUpdates
 
     public static Reply Pop(in CommandCall call)
     {
-        AtMost(call, 4);
-        long index = IntegerAt(call, 3, absent: -1);
-        return ForEach(call, PathAt(call, 2), JsonType.Array, "json.arrpop", (editor, key, node) =>
+        bool hasFormat = call.Args.Count > 3 && System.Text.Ascii.EqualsIgnoreCase(call.Args[2], "FORMAT"u8);
+        ReplyFormat format = hasFormat ? ReplyFormats.Parse(call, 3, ReplyFormat.Strings) : ReplyFormat.Strings;
+        int at = hasFormat ? 4 : 2;
+        AtMost(call, at + 2);
+        long index = IntegerAt(call, at + 1, absent: -1);
+        JsonPath path = hasFormat && at == call.Args.Count ? JsonPath.Root : PathAt(call, at);
+        if (hasFormat && path.IsLegacy)
+        {
+            throw new JsonCommandException("ERR FORMAT needs a path that starts with $");
+        }
+
+        RespWriter writer = call.Writer;
+        return ForEach(call, path, JsonType.Array, "json.arrpop", (editor, key, node) =>
         {
             var array = new JsonArray(key, node);
             if (array.At(key, Normalize(index, array.Count)) is not { } element)
@@ -59,9 +70,9 @@ internal static class JsonUpdates
                 return Reply.Nil;
             }
 
-            JsonText text = new JsonText().Write(key, element);
+            ReplyFormats.Write(key, element, format, writer);
             editor.Remove(key, element);
-            return Reply.Bulk(text.Written);
+            return Reply.Written;
         });
     }
 
@@ -110,7 +121,7 @@ internal static class JsonUpdates
         List<JsonNode> matches = WriteTargets.Distinct(path.Select(key, root));
         if (path.IsLegacy && !matches.Exists(node => node.Type == type))
         {
-            throw NoPath(path, type switch { JsonType.Array => " or not an array", JsonType.String => " or not a string", _ => " or not a bool" });
+            throw NoPath(path, type);
         }
 
         // Inner values first: an update of an outer array may remove them. Each update then has to see the earlier ones.
@@ -157,8 +168,13 @@ internal static class JsonUpdates
             }
 
             JsonNumber amount = operand.IsNumber ? operand.Number(key) : throw new JsonCommandException("ERR bad input number");
-            JsonNumber result = operation(node.Number(key), amount);
-            if (!result.IsStorable)
+            JsonNumber number = node.Number(key);
+
+            // As in Redis, only arrays have unsigned arithmetic. Elsewhere a larger integer takes part as a float.
+            Int128 max = node.Parent?.Type == JsonType.Array ? ulong.MaxValue : long.MaxValue;
+            amount = number.Integer > max || amount.Integer > max ? JsonNumber.Of(amount.Float) : amount;
+            JsonNumber result = operation(number, amount);
+            if (!result.IsStorable || result.Integer > max)
             {
                 throw new JsonCommandException(result.IsInteger ? "ERR numeric overflow" : "ERR result is not a number");
             }

@@ -40,8 +40,13 @@ internal static class JsonWrites
             {
                 mayAdd = false;
             }
-            else if (i + 1 < call.Args.Count && Ascii.EqualsIgnoreCase(call.Args[i], "FPHA"u8))
+            else if (Ascii.EqualsIgnoreCase(call.Args[i], "FPHA"u8))
             {
+                if (i + 1 == call.Args.Count)
+                {
+                    return Reply.WrongArity(call.Command);
+                }
+
                 round = FloatPrecision.Named(call.Args[++i]);
             }
             else
@@ -76,24 +81,28 @@ internal static class JsonWrites
         }
 
         var editor = new JsonEditor(call.Keyspace, maySlice: keys.Count == call.Args.Count / 3);
+        bool areAllSet = true;
         for (int i = 1; i < call.Args.Count; i += 3)
         {
-            SetAt(call, i, editor, JsonParser.Parse(call.Args[i + 2]), "json.mset");
+            areAllSet &= SetAt(call, i, editor, JsonParser.Parse(call.Args[i + 2]), "json.mset");
         }
 
-        return Reply.Ok;
+        return areAllSet ? Reply.Ok : Reply.Nil;
     }
 
     public static Reply Merge(in CommandCall call)
     {
         JsonPath path = PathAt(call, 2);
         ReadOnlyMemory<byte> patch = JsonParser.Parse(call.Args[3]);
-        var editor = new JsonEditor(call.Keyspace);
         JsonNode? root = JsonKey.Open(call, 1, out Key key);
-        List<JsonNode> matches = root is null ? [] : WriteTargets.Outermost(path.Select(key, root));
-        foreach (JsonNode node in matches)
+        List<JsonNode> matches = root is null ? [] : WriteTargets.Distinct(path.Select(key, root));
+
+        // Inner values first. The patch of an outer one then has to see what has become of them.
+        bool isNested = WriteTargets.Outermost(matches).Count < matches.Count;
+        var editor = new JsonEditor(call.Keyspace, maySlice: !isNested);
+        foreach (JsonNode node in matches.OrderByDescending(static node => node.Depth))
         {
-            MergePatch.Apply(editor, key, node, patch);
+            MergePatch.Apply(editor, key, isNested ? node.Refreshed() : node, patch);
         }
 
         bool isNull = Packed.TypeOf(patch.Span) == JsonType.Null;
@@ -155,7 +164,10 @@ internal static class JsonWrites
         in CommandCall call, int argument, JsonEditor editor, ReadOnlyMemory<byte> value, string eventName, bool mayAdd = true, bool mayReplace = true)
     {
         JsonPath path = PathAt(call, argument + 1);
-        JsonNode? root = JsonKey.Open(call, argument, out Key key);
+        Key key = JsonKey.Open(call, argument);
+
+        // A document that is replaced in any case need not be read.
+        JsonNode? root = path.IsRoot && mayAdd && mayReplace ? null : JsonNode.RootOf(key);
         List<JsonNode> matches = root is null ? [] : WriteTargets.Outermost(path.Select(key, root));
         foreach (JsonNode node in mayReplace ? matches : [])
         {

@@ -50,33 +50,7 @@ internal sealed class FilterEvaluator(PathEvaluator path)
         }
     }
 
-    private static bool IsValue(Operation operation) => operation.Name is "+" or "-" or "*" or "/" or "%" or "length" or "count" or "value";
-
-    private static List<JsonNode> Computed(JsonNumber number) => number.IsStorable ? [JsonNode.Literal(number.Pack())] : [];
-
-    private static long? LengthOf(Key key, JsonNode node) => node.Type switch
-    {
-        JsonType.String => Encoding.UTF8.GetString(node.Text).EnumerateRunes().Count(),
-        JsonType.Array or JsonType.Object => node.Count(key),
-        _ => null,
-    };
-
-    private static int? Order(Key key, JsonNode left, JsonNode right) =>
-        left.IsNumber && right.IsNumber ? left.Number(key).CompareTo(right.Number(key))
-        : left.Type != right.Type || Packed.IsContainer(left.Value.Span) ? null
-        : left.Type == JsonType.String ? left.Text.SequenceCompareTo(right.Text)
-        : left.Value.Span.SequenceCompareTo(right.Value.Span);
-
-    private static JsonNumber Calculate(string name, JsonNumber left, JsonNumber right) => name switch
-    {
-        "+" => left + right,
-        "-" => left - right,
-        "*" => left * right,
-        "/" => JsonNumber.Of(left.Float / right.Float),
-        _ => left.IsInteger && right.IsInteger && right.Integer != 0 ? JsonNumber.Of(left.Integer % right.Integer) : JsonNumber.Of(left.Float % right.Float),
-    };
-
-    private List<JsonNode> Evaluate(Key key, Expression expression, JsonNode current)
+    public List<JsonNode> Evaluate(Key key, Expression expression, JsonNode current)
     {
         path.Charge(1);
         switch (expression)
@@ -86,20 +60,21 @@ internal sealed class FilterEvaluator(PathEvaluator path)
             case PathExpression query:
                 return path.Select(key, query.IsRelative ? current : path.Root, query.Segments);
             case Operation operation when IsValue(operation):
-                List<JsonNode> values = Evaluate(key, operation.Left, current);
-                return (operation.Name, values) switch
-                {
-                    ("count", _) => Computed(JsonNumber.Of((Int128)values.Count)),
-                    ("value", [_]) => values,
-                    ("length", [JsonNode one]) => LengthOf(key, one) is long length ? Computed(JsonNumber.Of((Int128)length)) : [],
-                    (_, [{ IsNumber: true } left]) when Evaluate(key, operation.Right!, current) is [{ IsNumber: true } right] =>
-                        Computed(Calculate(operation.Name, left.Number(key), right.Number(key))),
-                    _ => [],
-                };
+                return PathFunctions.Apply(
+                    path, key, operation, Evaluate(key, operation.Left, current), operation.Right is null ? [] : Evaluate(key, operation.Right, current));
             default:
                 return [JsonNode.Literal(Packed.Boolean(Holds(key, expression, current)))];
         }
     }
+
+    private static bool IsValue(Operation operation) => operation.Name is not ("||" or "&&" or "!" or "==" or "!=" or "<" or "<=" or ">" or ">=" or
+        "=~" or "in" or "nin" or "subsetof" or "anyof" or "noneof" or "size" or "sizeof" or "empty" or "match" or "search");
+
+    private static int? Order(Key key, JsonNode left, JsonNode right) =>
+        left.IsNumber && right.IsNumber ? left.Number(key).CompareTo(right.Number(key))
+        : left.Type != right.Type || Packed.IsContainer(left.Value.Span) ? null
+        : left.Type == JsonType.String ? left.Text.SequenceCompareTo(right.Text)
+        : left.Value.Span.SequenceCompareTo(right.Value.Span);
 
     private bool Compare(Key key, string name, JsonNode left, JsonNode right)
     {
@@ -116,8 +91,8 @@ internal sealed class FilterEvaluator(PathEvaluator path)
             "subsetof" => areArrays && !HasElement(key, left, right, isContained: false),
             "anyof" => areArrays && HasElement(key, left, right, isContained: true),
             "noneof" => areArrays && !HasElement(key, left, right, isContained: true),
-            "size" or "sizeof" => right.IsNumber && LengthOf(key, left) == right.Number(key).Float,
-            "empty" => right.Type == JsonType.Boolean && LengthOf(key, left) is long length && (length == 0) == right.IsTrue,
+            "size" or "sizeof" => right.IsNumber && PathFunctions.LengthOf(key, left) == right.Number(key).Float,
+            "empty" => right.Type == JsonType.Boolean && PathFunctions.LengthOf(key, left) is long length && (length == 0) == right.IsTrue,
             _ => left.Type == JsonType.String && right.Type == JsonType.String &&
                 Compile(right.Text, isWhole: name == "match")?.IsMatch(Encoding.UTF8.GetString(left.Text)) == true,
         };

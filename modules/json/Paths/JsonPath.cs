@@ -1,34 +1,54 @@
 using System.Text;
 using Marekvs.Abstractions.Records;
 using Marekvs.Modules.Json.Documents;
+using Marekvs.Modules.Json.Values;
 
 namespace Marekvs.Modules.Json.Paths;
 
 /// <summary>A parsed path.</summary>
-/// <param name="Text">The path as JSONPath, for messages.</param>
+/// <param name="Bytes">The path as JSONPath.</param>
 /// <param name="IsLegacy">Whether it has the older syntax without <c>$</c>, for which commands reply with one value.</param>
 /// <param name="Segments">Its steps from the root.</param>
-internal sealed record JsonPath(string Text, bool IsLegacy, Segment[] Segments)
+/// <param name="Computed">What it computes instead, such as <c>$.a + 1</c>. Those values are not part of the document.</param>
+internal sealed record JsonPath(byte[] Bytes, bool IsLegacy, Segment[] Segments, Expression? Computed = null)
 {
-    public bool IsRoot => Segments.Length == 0;
+    public static readonly JsonPath Root = new([(byte)'$'], IsLegacy: false, []);
+    public static readonly JsonPath LegacyRoot = Root with { IsLegacy = true };
+
+    /// <summary>For messages.</summary>
+    public string Text => Encoding.UTF8.GetString(Bytes);
+
+    public bool IsRoot => Segments.Length == 0 && Computed is null;
 
     /// <summary>Whether it names one location, by member names and indexes only.</summary>
     public bool IsStatic => Array.TrueForAll(Segments, static segment => segment is { IsDescendant: false, Selectors: [NameSelector or IndexSelector] });
 
-    /// <exception cref="Values.JsonCommandException">The path is invalid or too complex.</exception>
-    public static JsonPath Parse(ReadOnlySpan<byte> text)
+    /// <exception cref="JsonCommandException">The path is invalid or too complex.</exception>
+    public static JsonPath Parse(ReadOnlySpan<byte> text, bool mayCompute = false)
     {
+        if (text is [(byte)'$' or (byte)'.'])
+        {
+            return text[0] == '$' ? Root : LegacyRoot;
+        }
+
         PathParser.CheckLength(text);
-        bool isLegacy = text is not ([(byte)'$'] or [(byte)'$', (byte)'.' or (byte)'[', ..]);
+        bool isLegacy = !PathParser.IsJsonPath(text);
         byte[] full = !isLegacy ? [.. text]
-            : text is [] or [(byte)'.'] ? [(byte)'$']
-            : text[0] is (byte)'.' or (byte)'[' ? [(byte)'$', .. text]
+            : text is [(byte)'.' or (byte)'[', ..] ? [(byte)'$', .. text]
             : [.. "$."u8, .. text];
-        return new JsonPath(Encoding.UTF8.GetString(full), isLegacy, new PathParser(full).Parse());
+        return new PathParser(full).Parse() switch
+        {
+            PathExpression path => new JsonPath(full, isLegacy, path.Segments),
+            var computed when mayCompute => new JsonPath(full, IsLegacy: false, [], computed),
+            _ => throw new JsonCommandException("ERR invalid JSON path: only JSON.GET, JSON.MGET and JSON.RESP can compute values"),
+        };
     }
 
     /// <summary>The matching values, in document order.</summary>
-    public List<JsonNode> Select(Key key, JsonNode root) => new PathEvaluator(root).Select(key, root, Segments);
+    public List<JsonNode> Select(Key key, JsonNode root) =>
+        Computed is not null ? new FilterEvaluator(new PathEvaluator(root)).Evaluate(key, Computed, root)
+        : IsRoot ? [root]
+        : new PathEvaluator(root).Select(key, root, Segments);
 }
 
 /// <summary>One step of a path.</summary>

@@ -36,7 +36,8 @@ internal sealed class PathEvaluator(JsonNode root)
 
     private static long Clamp(long index, long count) => Math.Clamp(index < 0 ? index + count : index, 0, count);
 
-    private void Select(Key key, JsonNode? node, ReadOnlySpan<Segment> segments, List<JsonNode> matches)
+    /// <summary>Adds the matches to a list.</summary>
+    public void Select(Key key, JsonNode? node, ReadOnlySpan<Segment> segments, List<JsonNode> matches)
     {
         if (node is null)
         {

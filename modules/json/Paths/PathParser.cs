@@ -9,10 +9,11 @@ using Marekvs.Modules.Json.Values;
 namespace Marekvs.Modules.Json.Paths;
 
 /// <summary>A recursive descent parser for JSONPath.</summary>
-/// <param name="text">A path that begins with <c>$</c>.</param>
+/// <param name="text">A path that <see cref="IsJsonPath"/>.</param>
 internal sealed class PathParser(byte[] text)
 {
     private const int ComparisonLevel = 2;
+    private const int SumLevel = 3;
 
     private static readonly SearchValues<byte> NameEnds = SearchValues.Create(" \t\r\n.[]()*"u8);
     private static readonly SearchValues<byte> FilterNameEnds = SearchValues.Create(" \t\r\n.[]()*,=!<>&|+/%"u8);
@@ -27,7 +28,11 @@ internal sealed class PathParser(byte[] text)
         ["*", "/", "%"],
     ];
 
-    private static readonly string[] Functions = ["length", "count", "value", "match", "search"];
+    private static readonly string[] Functions =
+    [
+        "length", "count", "value", "abs", "ceiling", "floor", "sum", "min", "max", "avg", "stddev", "first", "last", "keys",
+        "match", "search", "index", "concat", "append",
+    ];
 
     private int _at = 1;
     private int _terms;
@@ -39,10 +44,22 @@ internal sealed class PathParser(byte[] text)
 
     public static void CheckLength(ReadOnlySpan<byte> path) => Limit(path.Length, Limits.JsonPathBytesMax, "bytes");
 
-    public Segment[] Parse()
+    /// <summary>Whether a text is no legacy path: it begins with the root, a parenthesis or a function, possibly negated.</summary>
+    public static bool IsJsonPath(ReadOnlySpan<byte> path) =>
+        path.TrimStart("- "u8) is [(byte)'$'] or [(byte)'$', (byte)'.' or (byte)'[' or (byte)'~', ..] ||
+        (path.IndexOf((byte)'(') is >= 0 and int open && !path[..open].Trim("- "u8).ContainsAnyExceptInRange((byte)'a', (byte)'z'));
+
+    /// <returns>A <see cref="PathExpression"/>, unless the path computes values.</returns>
+    public Expression Parse()
     {
-        Segment[] segments = ParseSegments();
-        return Rest.IsEmpty ? segments : throw Expected("'.' or '['");
+        if (text[0] == '$' && ParseSegments() is var segments && Rest.IsEmpty)
+        {
+            return new PathExpression(IsRelative: false, segments);
+        }
+
+        (_at, _terms) = (0, 0);
+        Expression computed = ParseBinary(SumLevel);
+        return Rest.IsEmpty ? computed : throw Expected("'.' or '['");
     }
 
     private static void Limit(int count, int max, string unit)
@@ -85,7 +102,7 @@ internal sealed class PathParser(byte[] text)
     private Segment[] ParseSegments()
     {
         List<Segment> segments = [];
-        while (Next is '.' or '[')
+        while (Next == '[' || (Next == '.' && !IsMethodNext()))
         {
             bool isDescendant = Take("..");
             _ = isDescendant || Take(".");
@@ -95,6 +112,8 @@ internal sealed class PathParser(byte[] text)
         return [.. segments];
     }
 
+    private bool IsMethodNext() => Rest[1..].IndexOfAnyExceptInRange((byte)'a', (byte)'z') is > 0 and int length && Rest[length + 1] == '(';
+
     private Selector ParseShorthand()
     {
         CountTerm();
@@ -103,7 +122,7 @@ internal sealed class PathParser(byte[] text)
             return new FilterSelector(Filter: null);
         }
 
-        int length = Rest.IndexOfAny(_nesting > 0 ? FilterNameEnds : NameEnds) is >= 0 and int end ? end : Rest.Length;
+        int length = Rest.IndexOfAny(_nesting > 0 ? FilterNameEnds : NameEnds) is >= 0 and int end ? end : Rest.TrimEnd((byte)'~').Length;
         _at += length > 0 ? length : throw Expected("a member name");
         return Named(text.AsSpan(_at - length, length));
     }
@@ -206,7 +225,25 @@ internal sealed class PathParser(byte[] text)
         return left;
     }
 
+    /// <summary>A term and the functions that are called on it: <c>x.f(y)</c> is <c>f(x, y)</c>, and <c>x~</c> is <c>keys(x)</c>.</summary>
     private Expression ParseOperand()
+    {
+        Expression operand = ParseTerm();
+        if (Take("~"))
+        {
+            return new Operation("keys", operand);
+        }
+
+        while (Next == '.' && IsMethodNext())
+        {
+            _at++;
+            operand = ParseCall(Array.Find(Functions, Take) ?? throw Expected("a function"), operand);
+        }
+
+        return operand;
+    }
+
+    private Expression ParseTerm()
     {
         CountTerm();
         if (TakeSpaced("("))
@@ -221,21 +258,37 @@ internal sealed class PathParser(byte[] text)
             return new PathExpression(text[_at++] == '@', ParseSegments());
         }
 
-        if (Array.Find(Functions, Take) is { } function)
+        if (Rest is [(byte)'-', < (byte)'0' or > (byte)'9', ..])
         {
-            Require("(");
-            var call = new Operation(function, ParseNested());
-            if (function is "match" or "search")
-            {
-                Require(",");
-                call = call with { Right = ParseNested() };
-            }
-
-            Require(")");
-            return call;
+            _at++;
+            return new Operation("negate", ParseOperand());
         }
 
-        return new LiteralExpression(JsonNode.Literal(ParseLiteral()));
+        return Array.Find(Functions, Take) is { } function ? ParseCall(function, receiver: null) : new LiteralExpression(JsonNode.Literal(ParseLiteral()));
+    }
+
+    private Operation ParseCall(string function, Expression? receiver)
+    {
+        CountTerm();
+        Require("(");
+        var call = new Operation(function, receiver ?? ParseNested());
+        if (function is "match" or "search" or "index" or "concat" or "append")
+        {
+            if (receiver is null)
+            {
+                Require(",");
+            }
+
+            call = call with { Right = ParseNested() };
+        }
+
+        while (function == "concat" && TakeSpaced(","))
+        {
+            call = new Operation(function, call, ParseNested());
+        }
+
+        Require(")");
+        return call;
     }
 
     private ReadOnlyMemory<byte> ParseLiteral()

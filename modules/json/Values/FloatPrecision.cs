@@ -8,12 +8,14 @@ namespace Marekvs.Modules.Json.Values;
 /// <summary>The floating-point types of <c>JSON.SET ... FPHA</c>. Values are rounded to them, and stored as doubles.</summary>
 internal static class FloatPrecision
 {
+    private static readonly string[] Formats = ["E0", "E1", "E2", "E3", "E4"];
+
     public static Func<double, double> Named(ReadOnlySpan<byte> name) =>
         Ascii.EqualsIgnoreCase(name, "FP64"u8) ? static value => value
         : Ascii.EqualsIgnoreCase(name, "FP32"u8) ? static value => Widen((float)value)
-        : Ascii.EqualsIgnoreCase(name, "FP16"u8) ? static value => Widen((float)(Half)value)
-        : Ascii.EqualsIgnoreCase(name, "BF16"u8) ? static value => Widen(RoundToBFloat((float)value))
-        : throw new JsonCommandException("ERR FPHA takes FP16, BF16, FP32 or FP64");
+        : Ascii.EqualsIgnoreCase(name, "FP16"u8) ? static value => Shortest(value, static value => (float)(Half)value)
+        : Ascii.EqualsIgnoreCase(name, "BF16"u8) ? static value => Shortest(value, static value => RoundToBFloat((float)value))
+        : throw new JsonCommandException("ERR invalid FPHA type: use FP16, BF16, FP32 or FP64");
 
     /// <summary>The double that prints like a float: 0.1, not 0.10000000149011612.</summary>
     public static double Widen(float value) => double.Parse(value.ToString("R", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
@@ -48,6 +50,14 @@ internal static class FloatPrecision
         }
 
         Packed.EndContainer(writer, start);
+    }
+
+    /// <summary>The number with the fewest digits that a type of 16 bits rounds like another.</summary>
+    private static double Shortest(double value, Func<double, float> round)
+    {
+        float rounded = round(value);
+        return Formats.Select(format => double.Parse(rounded.ToString(format, CultureInfo.InvariantCulture), CultureInfo.InvariantCulture))
+            .FirstOrDefault(shorter => round(shorter) == rounded, rounded);
     }
 
     private static bool IsVector(ReadOnlyMemory<byte> array)

@@ -25,7 +25,18 @@ public sealed class JsonCommandTests : CommandTests
     [DataRow("JSON.GET k INDENT _ NEWLINE / SPACE ~ $.o", "[/_{/__`a`:~`hi`,/__`t`:~true/_}/]")]
     [DataRow("JSON.GET k .x", "(error) ERR Path '$.x' does not exist")]
     [DataRow("JSON.GET none", "(nil)")]
-    [DataRow("JSON.GET text", "(error) WRONGTYPE Operation against a key holding the wrong kind of value")]
+    [DataRow("JSON.GET text", "(error) WRONGTYPE Existing key has wrong Redis type")]
+    [DataRow("JSON.GET k z z", "{`z`:1}")]
+    [DataRow("JSON.GET k ''", "(error) ERR invalid JSON path: expected a member name at offset 2")]
+    [DataRow("JSON.GET k FORMAT EXPAND $", "(error) ERR FORMAT is not supported on RESP2")]
+    [DataRow("JSON.GET k FORMAT XML $", "(error) ERR wrong reply format")]
+    [DataRow("JSON.GET k 'z + 1' f", "{`z + 1`:[2],`f`:1.5}")]
+    [DataRow("JSON.RESP k $.o~", "[a, t]")]
+    [DataRow("JSON.DEL k $.a.first()", "(error) ERR invalid JSON path: only JSON.GET, JSON.MGET and JSON.RESP can compute values")]
+    [DataRow("JSON.ARRLEN k z", "(error) ERR Path '$.z' does not exist or not an array")]
+    [DataRow("JSON.OBJKEYS k z", "(error) ERR Path '$.z' does not exist or not an object")]
+    [DataRow("JSON.OBJLEN none $", "(error) ERR Path '$' does not exist or not an object")]
+    [DataRow("JSON.MSET k $.x.y 2", "(nil)")]
     [DataRow("JSON.MGET k none text $.z", "[[1], (nil), (nil)]")]
     [DataRow("JSON.MGET k k .x", "[(nil), (nil)]")]
     [DataRow("JSON.TYPE k $.*", "[integer, array, object, number]")]
@@ -52,7 +63,7 @@ public sealed class JsonCommandTests : CommandTests
     [DataRow("JSON.ARRINSERT k $.a 4 0", "(error) ERR index out of bounds")]
     [DataRow("JSON.ARRAPPEND k z 0", "(error) ERR Path '$.z' does not exist or not an array")]
     [DataRow("JSON.NUMMULTBY k $.f 1.7e308", "(error) ERR result is not a number")]
-    [DataRow("JSON.NUMINCRBY k $.z 18446744073709551615", "(error) ERR numeric overflow")]
+    [DataRow("JSON.NUMINCRBY k $.z 9223372036854775807", "(error) ERR numeric overflow")]
     [DataRow("JSON.TOGGLE none $", "(error) ERR could not perform this operation on a key that doesn't exist")]
     [DataRow("JSON.DEL k $.x", "0")]
     [DataRow("TYPE k", "ReJSON-RL")]
@@ -69,7 +80,11 @@ public sealed class JsonCommandTests : CommandTests
     [DataRow("JSON.SET k . '{`b`:1,`a`:2,`b`:3}'", "OK", ".", "{`b`:3,`a`:2}")]
     [DataRow("JSON.SET k . [1.0,-0,1e16,1e15,1e-5,1.5e-7,18446744073709551615]", "OK", ".", "[1.0,-0.0,1e16,1000000000000000.0,0.00001,1.5e-7,18446744073709551615]")]
     [DataRow("JSON.SET k . '`\\u0001\\n\\/\\u00e9`'", "OK", ".", "`\\u0001\\n/é`")]
-    [DataRow("JSON.SET k . [[1,0.3],[257]] FPHA BF16", "OK", ".", "[[1.0,0.30078125],[257]]")]
+    [DataRow("JSON.SET k . [[1,0.3],[257]] FPHA BF16", "OK", ".", "[[1.0,0.3],[257]]")]
+    [DataRow("JSON.SET k . [0.123456,2049.0] FPHA FP16", "OK", ".", "[0.1235,2048.0]")]
+    [DataRow("JSON.NUMINCRBY k a[0] 9223372036854775808", "9223372036854775809", "a[0]", "9223372036854775809")]
+    [DataRow("JSON.NUMINCRBY k z 9223372036854775808", "9.223372036854776e18", "z", "9.223372036854776e18")]
+    [DataRow("JSON.MERGE k $..['o','a'] '{`x`:1}'", "OK", "o", "{`a`:{`x`:1},`t`:true,`x`:1}")]
     [DataRow("JSON.MSET k $.o {} k $.o.x 1 other . 2", "OK", "o", "{`x`:1}")]
     [DataRow("JSON.MERGE k $ '{`z`:null,`a`:[],`o`:{`a`:null,`n`:{`x`:null}}}'", "OK", ".", "{`a`:[],`o`:{`t`:true,`n`:{}},`f`:1.5}")]
     [DataRow("JSON.DEL k $..*", "4", ".", "{}")]
@@ -110,6 +125,14 @@ public sealed class JsonCommandTests : CommandTests
     [DataRow("$[?(@.t empty true)].n", "[2]")]
     [DataRow("$[?(@.n * 2 + 1 == 7 - count(@.x))].n", "[3]")]
     [DataRow("$[?(length(@.s) == 3 && match(@.s, 'b.*') && search(@.s, 'c'))].n", "[2]")]
+    [DataRow("$[?(-@.n == floor(-1.5) || abs(@.n - 5) == ceiling(1.2))].n", "[2,3]")]
+    [DataRow("$[?(concat(@.s, '-', @.s) == 'a1-a1' && sum(@.t) == 3 && @.t.last() == index(@.t, -1))].n", "[1]")]
+    [DataRow("($[0].t.max() + min($[0].t)) * avg($[0].t) - $[0].t.stddev()", "[4.0]")]
+    [DataRow("-$[2].n", "[-3]")]
+    [DataRow("$[1:].keys().length()", "[4]")]
+    [DataRow("$[0].t.append($[2])", "[1,2,{\"n\":3}]")]
+    [DataRow("$[*].s.length()", "[]")]
+    [DataRow("$[0].size()", "(error) ERR invalid JSON path: expected a function at offset 5")]
     [DataRow("$[?(@.n == )]", "(error) ERR invalid JSON path: expected a path or a value at offset 11")]
     public void Path_Selects(string path, string matches)
     {
@@ -123,6 +146,9 @@ public sealed class JsonCommandTests : CommandTests
         Assert.AreEqual("*4\r\n:2\r\n_\r\n_\r\n,2.5\r\n", Keyspace.Run3("JSON.NUMINCRBY k $.* 1"));
         Assert.AreEqual(Resp.Array(Resp.Bulks("integer")), Keyspace.Run3("JSON.TYPE k $.z"));
         Assert.AreEqual(Resp.Bulks("object"), Keyspace.Run3("JSON.TYPE k"));
+        Assert.AreEqual("*1\r\n*1\r\n%2\r\n$1\r\na\r\n$2\r\nhi\r\n$1\r\nt\r\n#t\r\n", Keyspace.Run3("JSON.GET k FORMAT EXPAND $.o"));
+        Assert.AreEqual("*2\r\n*1\r\n$7\r\n[1,2,3]\r\n*1\r\n:2\r\n", Keyspace.Run3("JSON.GET k FORMAT EXPAND1 $.a $.z"));
+        Assert.AreEqual("*1\r\n:1\r\n", Keyspace.Run3("JSON.ARRPOP k FORMAT EXPAND $.a 0"));
         Assert.Contains("MEMORY", Keyspace.Run3("JSON.DEBUG HELP"));
     }
 
@@ -153,6 +179,8 @@ public sealed class JsonCommandTests : CommandTests
         Assert.Contains("more than 65536 bytes", Run($"JSON.GET k {new string('a', 70_000)}"));
         Assert.Contains("more than 512 selectors", Run($"JSON.GET k $[?{new string('!', 5000)}@]"));
         Assert.Contains("more than 16 levels", Run($"JSON.GET k $[?{new string('(', 5000)}"));
+        Assert.Contains("more than 512 selectors", Run($"JSON.GET k {new string('-', 5000)}$.a"));
+        Assert.Contains("more than 512 selectors", Run($"JSON.GET k ${string.Concat(Enumerable.Repeat(".keys()", 5000))}"));
         Assert.Contains("matches more than", Run("JSON.TYPE k $..*..*..*..*..*"));
         Assert.Contains("visits more than", Run("JSON.TYPE k $..*..*..*..*..*..x"));
     }

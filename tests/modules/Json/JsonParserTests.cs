@@ -36,7 +36,11 @@ public sealed class JsonParserTests : CommandTests
     {
         var random = new Random(2);
         Keyspace.Connection.RunArguments("JSON.SET", "k", "$", Document);
-        string[] paths = ["$..a[0,-1,1:4:2]['a',\"b\\u0041\"].*", "a[?(@.a==true||!(@ in [1,'x'])&&length(@)%2>=$.c.d)]", "$..[?@.*anyof[{\"a\":1}]]"];
+        string[] paths =
+        [
+            "$..a[0,-1,1:4:2]['a',\"b\\u0041\"].*", "a[?(@.a==true||!(@ in [1,'x'])&&length(@)%2>=$.c.d)]", "$..[?@.*anyof[{\"a\":1}]]",
+            "-($.a.index(1) * abs($.c.d)) / $.c.keys().append(concat($.a[2],'x')).count()", "$..*~",
+        ];
         int refused = 0;
         for (int round = 0; round < 10_000; round++)
         {
