@@ -3,6 +3,7 @@ using Marekvs.Benchmarks.Backup;
 using Marekvs.Benchmarks.Cluster;
 using Marekvs.Benchmarks.Cold;
 using Marekvs.Benchmarks.Compare;
+using Marekvs.Benchmarks.Documents;
 using Marekvs.Benchmarks.Export;
 using Marekvs.Benchmarks.Import;
 using Marekvs.Benchmarks.Large;
@@ -39,6 +40,10 @@ const string Usage = """
       cold      throughput, CPU time, p99 latency and peak memory on data larger than memory, compared with Kvrocks
                   --scale 100            percentage of 4 million writes; 1000 is ten times the size
                   --memory 128           the node's memory.max and Kvrocks's block cache, in MB
+                  --kvrocks PROGRAM      path of kvrocks, if it is not on PATH
+      json      JSON.GET and JSON.SET on documents of 1 KB and 100 KB, compared with Kvrocks
+                  --rounds 3             interleaved rounds; the table shows medians
+                  --requests 100000      requests per workload; a hundredth of them for the large documents
                   --kvrocks PROGRAM      path of kvrocks, if it is not on PATH
       budget    peak memory while a node serves mixed types; fails if it exceeds memory.limit
                   --limit 256            memory.limit in MB
@@ -110,6 +115,9 @@ try
             return 0;
         case "cold":
             await ColdRun.RunAsync(options);
+            return 0;
+        case "json":
+            await JsonRun.RunAsync(options);
             return 0;
         case "budget":
             return await BudgetRun.RunAsync(options) ? 0 : 1;

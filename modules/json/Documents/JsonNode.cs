@@ -60,6 +60,8 @@ internal sealed class JsonNode
 
     public static JsonNode OfPacked(JsonNode parent, in PackedChildren child) => new(parent, child.Name, child.Ordinal, child.Value);
 
+    public static JsonNode OfPacked(JsonNode parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlyMemory<byte> value) => new(parent, name, ordinal, value);
+
     /// <returns>Null if the record marks a removal.</returns>
     public static JsonNode? OfRecord(JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlySpan<byte> payload)
     {
@@ -73,6 +75,9 @@ internal sealed class JsonNode
 
     /// <summary>Whether there are records of values below it.</summary>
     public bool HasParts(Key key) => _hasParts ??= Parent?.HasParts(key) != false && HasRecords(key, JsonRecords.Part);
+
+    /// <summary>Whether <see cref="Value"/> is all there is to it.</summary>
+    public bool IsUnchanged(Key key) => Packed.IsContainer(Value.Span) ? !HasParts(key) && !HasIncrements(key) : !IsNumber || !HasIncrements(key);
 
     /// <summary>The members or elements, in order.</summary>
     public ChildCursor Children(Key key) =>

@@ -11,18 +11,10 @@ internal static class JsonObject
     private const int HeldBytesMax = 128;
 
     /// <summary>A packed member, without its override.</summary>
-    public static JsonNode? FindPacked(JsonNode parent, ReadOnlySpan<byte> name)
-    {
-        for (var children = new PackedChildren(parent.Value); children.MoveNext();)
-        {
-            if (children.Name.Span.SequenceEqual(name))
-            {
-                return JsonNode.OfPacked(parent, children);
-            }
-        }
-
-        return null;
-    }
+    public static JsonNode? FindPacked(JsonNode parent, ReadOnlySpan<byte> name) =>
+        Packed.FindMember(parent.Value.Span, name, out Range nameAt, out Range valueAt) is >= 0 and int ordinal
+            ? JsonNode.OfPacked(parent, parent.Value[nameAt], ordinal, parent.Value[valueAt])
+            : null;
 
     public static JsonNode? Find(Key key, JsonNode parent, ReadOnlyMemory<byte> name)
     {

@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Text;
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -30,29 +30,27 @@ internal sealed class JsonText
 
     public JsonText Write(Key key, JsonNode node)
     {
-        switch (node.Type)
+        if (node.IsUnchanged(key))
         {
-            case JsonType.Null:
-                Append("null"u8);
-                break;
-            case JsonType.Boolean:
-                Append(node.IsTrue ? "true"u8 : "false"u8);
-                break;
-            case JsonType.Integer or JsonType.Float:
-                Append(Encoding.ASCII.GetBytes(node.Number(key).ToString()));
-                break;
-            case JsonType.String:
-                WriteString(node.Text);
-                break;
-            default:
-                Begin(node.Type);
-                for (ChildCursor children = node.Children(key); children.Next(key) is { } child;)
-                {
-                    (node.Type == JsonType.Object ? Member(child.Name.Span) : Element()).Write(key, child);
-                }
+            // One buffer for the usual text, which is a little longer than the packed value.
+            int length = _text.Length;
+            _text.Reserve(Math.Min(node.Value.Length, Limits.JsonPackedBytesMax) * 5 / 4);
+            _text.Truncate(length);
+            WritePacked(node.Value.Span);
+        }
+        else if (node.IsNumber)
+        {
+            WriteNumber(node.Number(key));
+        }
+        else
+        {
+            Begin(node.Type);
+            for (ChildCursor children = node.Children(key); children.Next(key) is { } child;)
+            {
+                (node.Type == JsonType.Object ? Member(child.Name.Span) : Element()).Write(key, child);
+            }
 
-                End(node.Type);
-                break;
+            End(node.Type);
         }
 
         return this;
@@ -72,14 +70,14 @@ internal sealed class JsonText
 
     public void Begin(JsonType container)
     {
-        Append(container == JsonType.Array ? "["u8 : "{"u8);
+        Append(container == JsonType.Array ? '[' : '{');
         (_depth, _isFirst) = (_depth + 1, true);
     }
 
     public JsonText Member(ReadOnlySpan<byte> name)
     {
         Element().WriteString(name);
-        Append(":"u8);
+        Append(':');
         Append(Space);
         return this;
     }
@@ -92,13 +90,68 @@ internal sealed class JsonText
             BreakLine();
         }
 
-        Append(container == JsonType.Array ? "]"u8 : "}"u8);
+        Append(container == JsonType.Array ? ']' : '}');
         _isFirst = false;
+    }
+
+    private void WritePacked(ReadOnlySpan<byte> value)
+    {
+        switch (Packed.TypeOf(value))
+        {
+            case JsonType.Null:
+                Append("null"u8);
+                break;
+            case JsonType.Boolean:
+                Append(value[1] != 0 ? "true"u8 : "false"u8);
+                break;
+            case JsonType.Integer or JsonType.Float:
+                WriteNumber(JsonNumber.Read(value));
+                break;
+            case JsonType.String:
+                WriteString(Packed.TextOf(value));
+                break;
+            default:
+                WritePackedContainer(Packed.TypeOf(value), value[Packed.ContainerHeadBytes..]);
+                break;
+        }
+    }
+
+    private void WritePackedContainer(JsonType type, ReadOnlySpan<byte> rest)
+    {
+        Begin(type);
+        while (!rest.IsEmpty)
+        {
+            if (type == JsonType.Object)
+            {
+                Member(Packed.TextOf(rest));
+                rest = rest[Packed.SizeOf(rest)..];
+            }
+            else
+            {
+                Element();
+            }
+
+            int size = Packed.SizeOf(rest);
+            WritePacked(rest[..size]);
+            rest = rest[size..];
+        }
+
+        End(type);
+    }
+
+    private void WriteNumber(JsonNumber number)
+    {
+        Span<byte> digits = stackalloc byte[JsonNumber.TextBytesMax];
+        Append(digits[..number.Format(digits)]);
     }
 
     private JsonText Element()
     {
-        Append(_isFirst ? default : ","u8);
+        if (!_isFirst)
+        {
+            Append(',');
+        }
+
         _isFirst = false;
         BreakLine();
         return this;
@@ -115,7 +168,7 @@ internal sealed class JsonText
 
     private void WriteString(ReadOnlySpan<byte> text)
     {
-        Append("\""u8);
+        Append('"');
         for (int at; (at = text.IndexOfAny(Escaped)) >= 0; text = text[(at + 1)..])
         {
             Append(text[..at]);
@@ -125,9 +178,21 @@ internal sealed class JsonText
         }
 
         Append(text);
-        Append("\""u8);
+        Append('"');
     }
 
-    private void Append(ReadOnlySpan<byte> bytes) => _text.WriteBytes(
-        bytes.Length <= BytesMax - _text.Length ? bytes : throw new JsonCommandException($"ERR the JSON text exceeds {BytesMax} bytes; read it in parts"));
+    private void Append(char ascii) => Reserve(1)[0] = (byte)ascii;
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        if (!bytes.IsEmpty)
+        {
+            bytes.CopyTo(Reserve(bytes.Length));
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Span<byte> Reserve(int count) => count <= BytesMax - _text.Length ? _text.Reserve(count) : throw TooLong();
+
+    private JsonCommandException TooLong() => new($"ERR the JSON text exceeds {BytesMax} bytes; read it in parts");
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Text;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Modules.Json.Values;
@@ -7,6 +8,8 @@ namespace Marekvs.Modules.Json.Values;
 /// <summary>An integer or a floating-point number. JSON keeps them apart: 1 and 1.0 have different types.</summary>
 internal readonly record struct JsonNumber(bool IsInteger, Int128 Integer, double Float)
 {
+    public const int TextBytesMax = 48;
+
     private const int PlainDigitsMax = 16;
     private const int LeadingZerosMax = 4;
 
@@ -14,6 +17,8 @@ internal readonly record struct JsonNumber(bool IsInteger, Int128 Integer, doubl
     public bool IsStorable => IsInteger ? Integer >= long.MinValue && Integer <= ulong.MaxValue : double.IsFinite(Float);
 
     public static JsonNumber Of(Int128 value) => new(IsInteger: true, value, (double)value);
+
+    public static JsonNumber Of(long value) => new(IsInteger: true, value, value);
 
     public static JsonNumber Of(double value) => new(IsInteger: false, 0, value);
 
@@ -36,7 +41,13 @@ internal readonly record struct JsonNumber(bool IsInteger, Int128 Integer, doubl
             return Of(BinaryPrimitives.ReadDoubleLittleEndian(value[1..]));
         }
 
-        UInt128 zigzag = new RecordReader(Packed.TextOf(value)).ReadVarint();
+        ReadOnlySpan<byte> varint = Packed.TextOf(value);
+        if (varint is [< 0x80 and byte only])
+        {
+            return Of((only >> 1) ^ -(only & 1L));
+        }
+
+        UInt128 zigzag = new RecordReader(varint).ReadVarint();
         return Of((Int128)(zigzag >> 1) ^ -(Int128)(zigzag & 1));
     }
 
@@ -66,6 +77,26 @@ internal readonly record struct JsonNumber(bool IsInteger, Int128 Integer, doubl
         var writer = new RecordWriter(24);
         Write(writer);
         return writer.ToArray();
+    }
+
+    /// <summary>Writes the text of <see cref="ToString"/>, without allocating unless it may need an exponent.</summary>
+    /// <returns>Its length.</returns>
+    public int Format(Span<byte> text)
+    {
+        int length;
+        if (IsInteger)
+        {
+            Integer.TryFormat(text, out length, provider: CultureInfo.InvariantCulture);
+            return length;
+        }
+
+        if (Math.Abs(Float) is < 1e-4 or >= 1e15 || !Float.TryFormat(text, out length, provider: CultureInfo.InvariantCulture))
+        {
+            return Encoding.ASCII.GetBytes(ToString(), text);
+        }
+
+        ".0"u8.CopyTo(text[length..]);
+        return text[..length].Contains((byte)'.') ? length : length + 2;
     }
 
     /// <summary>The shortest text that reads back as this number. A float always has a fraction or an exponent.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Unicode;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
@@ -40,6 +41,11 @@ internal static class JsonParser
     {
         Packed.EndContainer(writer, start);
         ReadOnlyMemory<byte> container = writer.WrittenMemory[(start - Packed.ContainerHeadBytes)..];
+        if (HasFewDistinctNames(container.Span))
+        {
+            return;
+        }
+
         var members = new OrderedDictionary<byte[], ReadOnlyMemory<byte>>(BytesComparer.Instance);
         var children = new PackedChildren(container);
         while (children.MoveNext())
@@ -62,6 +68,25 @@ internal static class JsonParser
         }
     }
 
+    private static bool HasFewDistinctNames(ReadOnlySpan<byte> container)
+    {
+        Span<int> hashes = stackalloc int[32];
+        int count = 0;
+        for (ReadOnlySpan<byte> rest = container[Packed.ContainerHeadBytes..]; !rest.IsEmpty; rest = rest[Packed.SizeOf(rest)..])
+        {
+            int hash = BytesComparer.Instance.GetHashCode(Packed.TextOf(rest));
+            if (count == hashes.Length || hashes[..count].Contains(hash))
+            {
+                return false;
+            }
+
+            hashes[count++] = hash;
+            rest = rest[Packed.SizeOf(rest)..];
+        }
+
+        return true;
+    }
+
     private static JsonCommandException Invalid(string problem, long offset) => new($"ERR invalid JSON: {problem} at offset {offset}");
 
     private static void ReadValue(ref Utf8JsonReader reader, RecordWriter writer)
@@ -71,13 +96,16 @@ internal static class JsonParser
             case JsonTokenType.StartArray or JsonTokenType.StartObject:
                 ReadContainer(ref reader, writer);
                 break;
+            case JsonTokenType.String or JsonTokenType.PropertyName when !reader.ValueIsEscaped && Utf8.IsValid(reader.ValueSpan):
+                Packed.WriteString(writer, reader.ValueSpan);
+                break;
             case JsonTokenType.String or JsonTokenType.PropertyName:
-                Span<byte> text = reader.ValueSpan.Length <= 256 ? stackalloc byte[256] : new byte[reader.ValueSpan.Length];
-                Packed.WriteString(writer, text[..reader.CopyString(text)]);
+                byte[] text = new byte[reader.ValueSpan.Length];
+                Packed.WriteString(writer, text.AsSpan(0, reader.CopyString(text)));
                 break;
             case JsonTokenType.Number:
                 JsonNumber number =
-                    reader.TryGetInt64(out long signed) && !reader.ValueSpan.SequenceEqual("-0"u8) ? JsonNumber.Of((Int128)signed)
+                    reader.TryGetInt64(out long signed) && !reader.ValueSpan.SequenceEqual("-0"u8) ? JsonNumber.Of(signed)
                     : reader.ValueSpan[0] != '-' && reader.TryGetUInt64(out ulong unsigned) ? JsonNumber.Of((Int128)unsigned)
                     : reader.TryGetDouble(out double real) && double.IsFinite(real) ? JsonNumber.Of(real)
                     : throw Invalid("number out of range", reader.TokenStartIndex);

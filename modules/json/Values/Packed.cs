@@ -16,6 +16,8 @@ internal static class Packed
 {
     public const int ContainerHeadBytes = 1 + sizeof(uint);
 
+    private const byte OneByteLengths = 0x80;
+
     public static JsonType TypeOf(ReadOnlySpan<byte> value) => (JsonType)value[0];
 
     public static bool IsContainer(ReadOnlySpan<byte> value) => TypeOf(value) is JsonType.Array or JsonType.Object;
@@ -41,6 +43,11 @@ internal static class Packed
     /// <summary>The content of the string that the bytes begin with.</summary>
     public static ReadOnlySpan<byte> TextOf(ReadOnlySpan<byte> value)
     {
+        if (value is [_, < OneByteLengths and byte length, ..] && length + 2 <= value.Length)
+        {
+            return value.Slice(2, length);
+        }
+
         var reader = new RecordReader(value[1..]);
         return reader.ReadBytes(reader.ReadLength());
     }
@@ -48,6 +55,11 @@ internal static class Packed
     /// <summary>The size of the value that the bytes begin with.</summary>
     public static int SizeOf(ReadOnlySpan<byte> value)
     {
+        if (value is [(byte)JsonType.String or (byte)JsonType.Integer, < OneByteLengths and byte length, ..] && length + 2 <= value.Length)
+        {
+            return length + 2;
+        }
+
         var reader = new RecordReader(value);
         reader.ReadBytes((JsonType)reader.ReadByte() switch
         {
@@ -59,6 +71,27 @@ internal static class Packed
             _ => throw new RecordFormatException("unknown type of a JSON value"),
         });
         return reader.Position;
+    }
+
+    /// <summary>Finds a member of an object.</summary>
+    /// <returns>Its ordinal, or -1.</returns>
+    public static int FindMember(ReadOnlySpan<byte> container, ReadOnlySpan<byte> name, out Range nameAt, out Range valueAt)
+    {
+        for (int at = ContainerHeadBytes, ordinal = 0; at < container.Length; ordinal++)
+        {
+            int value = at + SizeOf(container[at..]);
+            int end = value + SizeOf(container[value..]);
+            if (TextOf(container[at..]).SequenceEqual(name))
+            {
+                (nameAt, valueAt) = ((value - name.Length)..value, value..end);
+                return ordinal;
+            }
+
+            at = end;
+        }
+
+        (nameAt, valueAt) = (default, default);
+        return -1;
     }
 
     /// <returns>The offset to pass to <see cref="EndContainer"/>.</returns>

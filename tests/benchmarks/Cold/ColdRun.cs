@@ -54,7 +54,7 @@ internal static class ColdRun
         }
     }
 
-    private static async Task<LoadResult> MeasureAsync(
+    public static async Task<LoadResult> MeasureAsync(
         ServerProcess server, int requests, Func<ServerProcess, Task<LoadResult>> load, bool checkpoint)
     {
         TimeSpan before = await SustainedRun.CpuTimeWhenIdleAsync(server);

@@ -86,9 +86,9 @@ internal static class LoadGenerator
         await process.WaitForExitAsync();
         TimeSpan used = processorTime() - before;
 
-        // What it fills before a test it prints first.
+        // What it fills before a test it prints first. The test's name may contain commas.
         string[] columns = output.Split('\n', StringSplitOptions.RemoveEmptyEntries).LastOrDefault("")
-            .Split(',').Select(column => column.Trim('"')).ToArray();
+            .Split(',').TakeLast(ColumnCount).Select(column => column.Trim('"')).ToArray();
         if (process.ExitCode != 0 || columns.Length != ColumnCount || columns[0] == "test")
         {
             throw new InvalidOperationException(

@@ -84,7 +84,7 @@ public sealed class JsonCommandTests : CommandTests
     [DataRow("JSON.SET k . [0.123456,2049.0] FPHA FP16", "OK", ".", "[0.1235,2048.0]")]
     [DataRow("JSON.NUMINCRBY k a[0] 9223372036854775808", "9223372036854775809", "a[0]", "9223372036854775809")]
     [DataRow("JSON.NUMINCRBY k z 9223372036854775808", "9.223372036854776e18", "z", "9.223372036854776e18")]
-    [DataRow("JSON.MERGE k $..['o','a'] '{`x`:1}'", "OK", "o", "{`a`:{`x`:1},`t`:true,`x`:1}")]
+    [DataRow("JSON.MERGE k '$..[`o`,`a`]' '{`x`:1}'", "OK", "o", "{`a`:{`x`:1},`t`:true,`x`:1}")]
     [DataRow("JSON.MSET k $.o {} k $.o.x 1 other . 2", "OK", "o", "{`x`:1}")]
     [DataRow("JSON.MERGE k $ '{`z`:null,`a`:[],`o`:{`a`:null,`n`:{`x`:null}}}'", "OK", ".", "{`a`:[],`o`:{`t`:true,`n`:{}},`f`:1.5}")]
     [DataRow("JSON.DEL k $..*", "4", ".", "{}")]
