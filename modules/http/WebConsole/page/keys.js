@@ -6,6 +6,8 @@ import { count, duration, readable, size } from './format.js';
 const PAGE = 50;
 const SCANS_MAX = 200;
 const STRING_BYTES = 4096;
+const DOCUMENT_BYTES = 65536;
+const MEMBERS_MAX = 1000;
 
 // With all its bytes escaped, such a name still fits a message.
 const NAME_BYTES_MAX = 8192;
@@ -64,10 +66,28 @@ async function value(client, database, key) {
   if (type === 'string') {
     return [...head(size(await ask('STRLEN'))), element('pre', {}, readable(await ask('GETRANGE', 0, STRING_BYTES), STRING_BYTES))];
   }
+  if (type === 'ReJSON-RL') {
+    const bytes = await askAbout(client, database, ['MEMORY', 'USAGE'], key);
+    return [...head(size(bytes)), ...bytes > DOCUMENT_BYTES ? await outline(ask) : [
+      element('pre', {}, readable(await ask('JSON.GET', 'INDENT', '  ', 'NEWLINE', '\n', 'SPACE', ' ') ?? '', 4 * DOCUMENT_BYTES)),
+    ]];
+  }
   if (!COLLECTIONS.has(type)) {
     return type === 'none' ? [note('This key no longer exists.')] : head('the console cannot show this type');
   }
   const [length, first, headings, toRows] = COLLECTIONS.get(type);
   const rows = toRows(await ask(...first)).map(cells => cells.map(stored));
   return [...head(`${rows.length} of ${count(await ask(length))} shown`), table(headings, rows, 'Empty.')];
+}
+
+/** The first members or elements of a large document, with their types. */
+async function outline(ask) {
+  const type = await ask('JSON.TYPE');
+  const length = type === 'array' ? await ask('JSON.ARRLEN') : type === 'object' ? await ask('JSON.OBJLEN') : 0;
+  const remark = note(`This ${type} is too large to show.${length > 0 ? ` It has ${count(length)} ${type === 'array' ? 'elements' : 'members'}.` : ''}`);
+  if (length === 0 || (type === 'object' && length > MEMBERS_MAX)) {
+    return [remark];
+  }
+  const [types, names] = await Promise.all(type === 'array' ? [ask('JSON.TYPE', `$[:${PAGE}]`)] : [ask('JSON.TYPE', '$.*'), ask('JSON.OBJKEYS')]);
+  return [remark, table([names ? 'Member' : 'Index', 'Type'], types.slice(0, PAGE).map((one, i) => [stored(names?.[i] ?? i), one]), 'Empty.')];
 }

@@ -4,6 +4,7 @@ import { Client, ReplyError, toBytes } from './client.js';
 import { find } from './elements.js';
 import { setUpKeys } from './keys.js';
 import { showOverview } from './overview.js';
+import { listIndexes, setUpQuery } from './query.js';
 
 const REFRESH_MILLISECONDS = 2000;
 const PATIENCE_MILLISECONDS = 5000;
@@ -29,12 +30,13 @@ async function logIn() {
   }
   if (isLoggedIn) {
     await Promise.allSettled([client.ask('CLIENT', 'SETNAME', 'console'), client.ask('CLIENT', 'NO-TOUCH', 'ON')]);
+    find('query-link').hidden = !await listIndexes(client);
   }
   chooseView();
 }
 
 function chooseView() {
-  const view = location.hash === '#keys' ? '#keys' : '#overview';
+  const view = [...find('views').children].find(link => link.hash === location.hash && !link.hidden)?.hash ?? '#overview';
   for (const link of find('views').children) {
     link.ariaCurrent = link.hash === view;
     find(`${link.hash.slice(1)}-view`).hidden = !isLoggedIn || link.hash !== view;
@@ -46,6 +48,8 @@ function chooseView() {
     find('login').password.focus();
   } else if (view === '#keys' && !find('found').hasChildNodes()) {
     find('search').requestSubmit();
+  } else if (view === '#indexes') {
+    listIndexes(client);
   }
 }
 
@@ -81,6 +85,7 @@ find('logout').onclick = () => location.reload();
 addEventListener('hashchange', chooseView);
 setUpActivity(client);
 setUpKeys(client);
+setUpQuery(client);
 for (;;) {
   await refresh();
   await new Promise(resolve => setTimeout(resolve, REFRESH_MILLISECONDS));

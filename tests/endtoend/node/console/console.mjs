@@ -71,6 +71,7 @@ await press('link', 'Keys');
 for (const [key, text] of [
   ['<b>key</b>', '<img src=x onerror=alert(1)>'], ['\\xff\\x00', 'é'], ['long', '…'], ['hash', 'fieldvalue'], ['set', 'member'],
   ['zset', 'first1.5'], ['list', '0head1tail'], ['stream', '1-1what happened'], ['array', '7seventh'],
+  ['doc', /\{\n  "<b>a<\/b>": \[\n    1\n  ]\n}/], ['large', 'It has 2 members.MemberTypetextstringninteger'],
 ]) {
   await press('button', key);
   await sees('value', text);
