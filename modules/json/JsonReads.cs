@@ -1,6 +1,7 @@
 using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Modules.Json.Documents;
@@ -13,9 +14,53 @@ namespace Marekvs.Modules.Json;
 /// <summary>JSON.GET, JSON.MGET and JSON.RESP.</summary>
 internal static class JsonReads
 {
+    [ThreadStatic]
+    private static RecordWriter? _buffer;
+
     public static Reply Get(in CommandCall call)
     {
-        var text = new JsonText();
+        _buffer ??= new RecordWriter { Room = HeapRoom.OfProcess };
+        try
+        {
+            call.Writer.Write(Get(call, new JsonText(_buffer)));
+            return Reply.Written;
+        }
+        finally
+        {
+            _buffer.Clear();
+        }
+    }
+
+    public static Reply GetMany(in CommandCall call)
+    {
+        JsonPath path = PathAt(call, call.Args.Count - 1, mayCompute: true);
+        call.Writer.Array(call.Args.Count - 2);
+        for (int i = 1; i < call.Args.Count - 1; i++)
+        {
+            Key key = call.Open(call.Args[i]);
+            List<JsonNode>? matches = key.Type == JsonKey.Type && JsonNode.RootOf(key) is { } root ? path.Select(key, root) : null;
+            if (matches is null || (path.IsLegacy && matches.Count == 0))
+            {
+                call.Writer.Nil();
+            }
+            else
+            {
+                call.Writer.Bulk((path.IsLegacy ? new JsonText().Write(key, matches[0]) : new JsonText().WriteArray(key, matches)).Written);
+            }
+        }
+
+        return Reply.Written;
+    }
+
+    public static Reply AsResp(in CommandCall call)
+    {
+        AtMost(call, 3);
+        JsonPath path = PathAt(call, 2, mayCompute: true);
+        return JsonKey.Open(call, 1, out Key key) is { } root ? JsonQueries.Answer(call, key, root, path, type: null, WriteResp) : Reply.Nil;
+    }
+
+    private static Reply Get(in CommandCall call, JsonText text)
+    {
         ReplyFormat format = ReplyFormat.String;
         List<(int Argument, JsonPath Path)> paths = [];
         for (int i = 2; i < call.Args.Count; i++)
@@ -77,34 +122,6 @@ internal static class JsonReads
 
         text.End(JsonType.Object);
         return Reply.Bulk(text.Written);
-    }
-
-    public static Reply GetMany(in CommandCall call)
-    {
-        JsonPath path = PathAt(call, call.Args.Count - 1, mayCompute: true);
-        call.Writer.Array(call.Args.Count - 2);
-        for (int i = 1; i < call.Args.Count - 1; i++)
-        {
-            Key key = call.Open(call.Args[i]);
-            List<JsonNode>? matches = key.Type == JsonKey.Type && JsonNode.RootOf(key) is { } root ? path.Select(key, root) : null;
-            if (matches is null || (path.IsLegacy && matches.Count == 0))
-            {
-                call.Writer.Nil();
-            }
-            else
-            {
-                call.Writer.Bulk((path.IsLegacy ? new JsonText().Write(key, matches[0]) : new JsonText().WriteArray(key, matches)).Written);
-            }
-        }
-
-        return Reply.Written;
-    }
-
-    public static Reply AsResp(in CommandCall call)
-    {
-        AtMost(call, 3);
-        JsonPath path = PathAt(call, 2, mayCompute: true);
-        return JsonKey.Open(call, 1, out Key key) is { } root ? JsonQueries.Answer(call, key, root, path, type: null, WriteResp) : Reply.Nil;
     }
 
     private static Reply WriteExpanded(RespWriter writer, Key key, JsonNode root, List<JsonPath> paths, ReplyFormat format)

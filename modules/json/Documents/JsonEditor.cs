@@ -11,14 +11,23 @@ namespace Marekvs.Modules.Json.Documents;
 /// <param name="maySlice">Whether large writes move the command into slices. All operations of this run then do nothing.</param>
 internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
 {
+    private const int RemovedPartsMax = 16;
+
     private static readonly PutOptions Unused = new(isNew: true);
 
+    private readonly RecordWriter _name = new(capacity: 0);
+    private readonly RecordWriter _payload = new(capacity: 0) { Room = HeapRoom.OfProcess };
     private WriteMeter _meter = keyspace is null ? default : new WriteMeter(keyspace);
 
     public bool HasWritten { get; private set; }
 
     /// <summary>Creates or replaces the document. The key keeps its time to live.</summary>
-    public void SetRoot(Key key, ReadOnlyMemory<byte> value) => Set(key, JsonRecords.Root, name: [], slot: [], place: [], NewDot(key), value);
+    public void SetRoot(Key key, ReadOnlyMemory<byte> value)
+    {
+        // A delete is one record, however many it removes.
+        bool isDeleted = key.CountOf(JsonRecords.Part) > RemovedPartsMax && key.Deadline == Cell.NoDeadline && Charge(0) && key.Delete();
+        Set(key, JsonRecords.Root, name: [], slot: [], place: [], NewDot(key), value, isEmpty: isDeleted);
+    }
 
     public void Replace(Key key, JsonNode node, ReadOnlyMemory<byte> value)
     {
@@ -150,11 +159,15 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
 
     private static ReadOnlySpan<byte> OwnPart(ReadOnlySpan<byte> value) => IsSplit(value) ? Packed.Empty(Packed.TypeOf(value)) : value;
 
-    private void Set(Key key, RecordKind kind, byte[] name, byte[] slot, ReadOnlySpan<byte> place, Dot dot, ReadOnlyMemory<byte> value)
+    private void Set(Key key, RecordKind kind, byte[] name, byte[] slot, ReadOnlySpan<byte> place, Dot dot, ReadOnlyMemory<byte> value, bool isEmpty = false)
     {
         byte[] generation = Position.Encode(dot);
-        Put(key, kind, name, JsonRecords.Payload(generation, place, OwnPart(value.Span)));
-        RemoveBelow(key, slot, slot);
+        Put(key, kind, name, Payload(generation, place, OwnPart(value.Span)));
+        if (!isEmpty)
+        {
+            RemoveBelow(key, slot, slot);
+        }
+
         if (IsSplit(value.Span))
         {
             PutChildren(key, JsonRecords.Prefix(slot, generation), value);
@@ -174,16 +187,28 @@ internal sealed class JsonEditor(KeyspaceCall? keyspace, bool maySlice = true)
     /// <summary>Writes a child whose record name contains a dot of this command.</summary>
     private void PutChild(Key key, byte[] prefix, JsonType container, ReadOnlySpan<byte> id, byte[] place, ReadOnlyMemory<byte> value)
     {
-        Put(key, JsonRecords.Part, [.. prefix, JsonRecords.Children, .. id], JsonRecords.Payload(default, place, OwnPart(value.Span)), Unused);
+        _name.Clear();
+        _name.WriteBytes(prefix);
+        _name.WriteByte(JsonRecords.Children);
+        _name.WriteBytes(id);
+        Put(key, JsonRecords.Part, _name.Written, Payload(default, place, OwnPart(value.Span)), Unused);
         if (IsSplit(value.Span))
         {
             PutChildren(key, JsonRecords.Prefix(JsonRecords.Slot(prefix, container, id), default), value);
         }
     }
 
-    private void MarkRemoved(Key key, JsonNode packed) => Put(key, JsonRecords.Part, NameOf(packed), JsonRecords.Payload(default, default, default));
+    private void MarkRemoved(Key key, JsonNode packed) => Put(key, JsonRecords.Part, NameOf(packed), Payload(default, default, default));
 
-    private void Put(Key key, RecordKind kind, byte[] name, byte[] payload, PutOptions options = default)
+    /// <returns>Valid until the next call.</returns>
+    private ReadOnlySpan<byte> Payload(ReadOnlySpan<byte> generation, ReadOnlySpan<byte> place, ReadOnlySpan<byte> value)
+    {
+        _payload.Clear();
+        JsonRecords.WritePayload(_payload, generation, place, value);
+        return _payload.Written;
+    }
+
+    private void Put(Key key, RecordKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> payload, PutOptions options = default)
     {
         if (Charge(name.Length + payload.Length))
         {

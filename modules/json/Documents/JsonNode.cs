@@ -9,6 +9,7 @@ internal sealed class JsonNode
 {
     private byte[]? _prefix;
     private bool? _hasParts;
+    private bool? _hasDeepParts;
     private bool? _hasIncrements;
 
     private JsonNode(JsonNode? parent, ReadOnlyMemory<byte> name, int ordinal, ReadOnlyMemory<byte> value) =>
@@ -74,7 +75,7 @@ internal sealed class JsonNode
     public JsonNode Refreshed() => new(Parent?.Refreshed(), Name, Ordinal, Value) { Head = Head };
 
     /// <summary>Whether there are records of values below it.</summary>
-    public bool HasParts(Key key) => _hasParts ??= Parent?.HasParts(key) != false && HasRecords(key, JsonRecords.Part);
+    public bool HasParts(Key key) => _hasParts ??= Parent?.HasDeepParts(key) != false && HasRecords(key, JsonRecords.Part);
 
     /// <summary>Whether <see cref="Value"/> is all there is to it.</summary>
     public bool IsUnchanged(Key key) => Packed.IsContainer(Value.Span) ? !HasParts(key) && !HasIncrements(key) : !IsNumber || !HasIncrements(key);
@@ -113,6 +114,9 @@ internal sealed class JsonNode
         var initial = JsonNumber.Read(Value.Span);
         return shares.Count == 0 ? initial : shares.Values.Aggregate((sum, share) => sum + (share - initial)).Saturated();
     }
+
+    /// <summary>Whether any child has parts. One lookup here saves one for each child.</summary>
+    private bool HasDeepParts(Key key) => _hasDeepParts ??= HasParts(key) && key.Scan(JsonRecords.Part, [.. Prefix, JsonRecords.Descendants]).MoveWithin(Prefix);
 
     private bool HasIncrements(Key key) => _hasIncrements ??= Parent?.HasIncrements(key) != false && HasRecords(key, JsonRecords.Increment);
 

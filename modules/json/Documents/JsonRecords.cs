@@ -50,8 +50,14 @@ internal static class JsonRecords
         Test = static (name, payload) => !name.IsEmpty && Packed.IsValid(payload) && Packed.TypeOf(payload) is JsonType.Integer or JsonType.Float,
     };
 
-    public static byte[] Payload(ReadOnlySpan<byte> generation, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value) =>
-        [(byte)generation.Length, .. generation, (byte)position.Length, .. position, .. value];
+    public static void WritePayload(RecordWriter writer, ReadOnlySpan<byte> generation, ReadOnlySpan<byte> position, ReadOnlySpan<byte> value)
+    {
+        Span<byte> payload = writer.Reserve(2 + generation.Length + position.Length + value.Length);
+        (payload[0], payload[1 + generation.Length]) = ((byte)generation.Length, (byte)position.Length);
+        generation.CopyTo(payload[1..]);
+        position.CopyTo(payload[(2 + generation.Length)..]);
+        value.CopyTo(payload[^value.Length..]);
+    }
 
     public static ReadOnlySpan<byte> ValueIn(ReadOnlySpan<byte> payload)
     {

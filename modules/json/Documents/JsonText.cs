@@ -8,12 +8,13 @@ using Marekvs.Modules.Json.Values;
 namespace Marekvs.Modules.Json.Documents;
 
 /// <summary>Builds JSON text from values of a document.</summary>
-internal sealed class JsonText
+/// <param name="buffer">An empty one to reuse, or null.</param>
+internal sealed class JsonText(RecordWriter? buffer = null)
 {
     public static readonly SearchValues<byte> Escaped =
         SearchValues.Create([.. Enumerable.Range(0, ' ').Select(static control => (byte)control), (byte)'"', (byte)'\\']);
 
-    private readonly RecordWriter _text = new() { Room = HeapRoom.OfProcess };
+    private readonly RecordWriter _text = buffer ?? new() { Room = HeapRoom.OfProcess };
     private int _depth;
     private bool _isFirst;
 
@@ -32,10 +33,6 @@ internal sealed class JsonText
     {
         if (node.IsUnchanged(key))
         {
-            // One buffer for the usual text, which is a little longer than the packed value.
-            int length = _text.Length;
-            _text.Reserve(Math.Min(node.Value.Length, Limits.JsonPackedBytesMax) * 5 / 4);
-            _text.Truncate(length);
             WritePacked(node.Value.Span);
         }
         else if (node.IsNumber)
@@ -167,6 +164,19 @@ internal sealed class JsonText
     }
 
     private void WriteString(ReadOnlySpan<byte> text)
+    {
+        if (text.ContainsAny(Escaped))
+        {
+            WriteEscaped(text);
+            return;
+        }
+
+        Span<byte> quoted = Reserve(text.Length + 2);
+        quoted[0] = quoted[^1] = (byte)'"';
+        text.CopyTo(quoted[1..]);
+    }
+
+    private void WriteEscaped(ReadOnlySpan<byte> text)
     {
         Append('"');
         for (int at; (at = text.IndexOfAny(Escaped)) >= 0; text = text[(at + 1)..])

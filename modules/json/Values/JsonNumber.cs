@@ -83,18 +83,29 @@ internal readonly record struct JsonNumber(bool IsInteger, Int128 Integer, doubl
     /// <returns>Its length.</returns>
     public int Format(Span<byte> text)
     {
+        const long Million = 1_000_000;
         int length;
-        if (IsInteger)
-        {
-            Integer.TryFormat(text, out length, provider: CultureInfo.InvariantCulture);
-            return length;
-        }
-
-        if (Math.Abs(Float) is < 1e-4 or >= 1e15 || !Float.TryFormat(text, out length, provider: CultureInfo.InvariantCulture))
+        if (IsInteger ? Integer > long.MaxValue || Integer < long.MinValue : Math.Abs(Float) is < 1e-4 or >= 1e15)
         {
             return Encoding.ASCII.GetBytes(ToString(), text);
         }
 
+        if (IsInteger)
+        {
+            ((long)Integer).TryFormat(text, out length, provider: CultureInfo.InvariantCulture);
+            return length;
+        }
+
+        // No two decimals of up to 15 digits are the same double, so one that reads back is the shortest.
+        if (Float is >= 1 and < 1e9 && (long)Math.Round(Float * Million) is long millionths && millionths / (double)Million == Float)
+        {
+            (millionths / Million).TryFormat(text, out int point, provider: CultureInfo.InvariantCulture);
+            (Million + (millionths % Million)).TryFormat(text[point..], out length, provider: CultureInfo.InvariantCulture);
+            text[point] = (byte)'.';
+            return Math.Max(point + 2, text[..(point + length)].TrimEnd((byte)'0').Length);
+        }
+
+        Float.TryFormat(text, out length, provider: CultureInfo.InvariantCulture);
         ".0"u8.CopyTo(text[length..]);
         return text[..length].Contains((byte)'.') ? length : length + 2;
     }

@@ -44,7 +44,7 @@ internal sealed class SustainedTable(string peerName)
 
     private sealed record Metric(string Unit, string Format, Func<LoadResult, double> Value)
     {
-        public string Text(LoadResult result) => Value(result).ToString(Format, CultureInfo.InvariantCulture);
+        public string Text(LoadResult result) => Value(result).ToString(Value(result) < 1 ? "F2" : Format, CultureInfo.InvariantCulture);
 
         public double Ratio(Row row) => Value(row.Node) / Value(row.Peer);
     }

@@ -55,6 +55,23 @@ public sealed class JsonModelTests
     }
 
     [TestMethod]
+    [DataRow(100, false)]
+    [DataRow(100, true)]
+    [DataRow(20_000, false)]
+    public async Task LargeDocument_ThatReplacesAnother_IsWhole_AndKeepsTheExpiry(int elements, bool expires)
+    {
+        await using KeyspaceRunner runner = ModuleSet.Open(new RunnerSettings(MemoryMax: 1024 * 1024));
+        string document(char letter) => $"[{string.Join(',', Enumerable.Repeat($"\"{new string(letter, 20_000 / elements)}\"", elements))}]";
+        runner.Connection.RunArguments("JSON.SET", "k", "$", document('a'));
+        long bytes = StoredBytes(runner);
+        runner.Run(expires ? "EXPIRE k 100" : "PERSIST k");
+        Assert.AreEqual(Resp.Ok, runner.Connection.RunArguments("JSON.SET", "k", "$", document('b')));
+        await runner.CrashAsync();
+        Assert.AreEqual(Resp.Bulk(document('b')), runner.Run("JSON.GET k"));
+        Assert.AreEqual((bytes, Resp.Integer(expires ? 100 : -1)), (StoredBytes(runner), runner.Run("TTL k")));
+    }
+
+    [TestMethod]
     public async Task OneFieldOfAMegabyte_CostsThatFieldInTheJournal()
     {
         await using KeyspaceRunner runner = ModuleSet.Open(new RunnerSettings(SegmentBytes: 8 * 1024 * 1024));

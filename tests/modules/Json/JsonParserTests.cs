@@ -32,6 +32,19 @@ public sealed class JsonParserTests : CommandTests
     }
 
     [TestMethod]
+    public void Numbers_AreWrittenAsTheirShortestText()
+    {
+        var random = new Random(5);
+        byte[] text = new byte[JsonNumber.TextBytesMax];
+        for (int round = 0; round < 50_000; round++)
+        {
+            long digits = random.NextInt64(long.MinValue, long.MaxValue) >> random.Next(64);
+            JsonNumber number = round % 5 == 0 ? JsonNumber.Of(digits) : JsonNumber.Of(digits / Math.Pow(10, random.Next(12)));
+            Assert.AreEqual(number.ToString(), Encoding.ASCII.GetString(text, 0, number.Format(text)));
+        }
+    }
+
+    [TestMethod]
     public void MutatedPaths_GetAReply()
     {
         var random = new Random(2);

@@ -23,7 +23,7 @@ public sealed class JsonDocumentTests
         $"JSON.SET j $.a [[0],{string.Join(',', Enumerable.Repeat(Text, 90))}]", "JSON.SET j $..s 0", "JSON.SET j $..a[0] [5]", "JSON.NUMINCRBY j $..n 1",
         "JSON.ARRAPPEND j $..a 1 [2]", "JSON.ARRAPPEND j $..a[*] 7", "JSON.ARRINSERT j $.a 1 [3] 4", "JSON.ARRPOP j $..a 0", "JSON.ARRTRIM j $.a 1 4",
         """JSON.MERGE j $ {"x":null,"o":{"n":2,"z":[]}}""", "JSON.DEL j $.o", "JSON.DEL j $.*.n", $"JSON.DEL j $.{LongName}", "JSON.CLEAR j $.o",
-        "JSON.CLEAR j $.a", "DEL j",
+        "JSON.CLEAR j $.a", "DEL j", """JSON.SET j $ {"a":[],"o":{}}""",
     ];
 
     [TestMethod]

@@ -326,6 +326,11 @@ public sealed class ScenarioTests
         {
             Before = ["JSON.SET j $ [1]"], A = ["JSON.ARRAPPEND j $ 2"], B = ["JSON.CLEAR j"], After = [("JSON.GET j", "[2]")],
         },
+        new("replacing a document of many records wins over changes inside it")
+        {
+            Before = ["JSON.SET j $ []", "20*JSON.ARRAPPEND j $ 1"], A = ["JSON.SET j $ [7]"], B = ["JSON.ARRAPPEND j $ 2", "EXPIRE j 1000"],
+            After = [("JSON.GET j", "[7]"), ("PEXPIRETIME j", "*")],
+        },
         new("of two new documents the later stays whole")
         {
             A = ["JSON.SET j $ [1]", "JSON.ARRAPPEND j $ 2"], B = ["JSON.SET j $ [3]"], After = [("JSON.GET j", "[3]")],
