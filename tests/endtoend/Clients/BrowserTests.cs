@@ -12,7 +12,9 @@ public sealed class BrowserTests
         "AUTH \"s\\xc3\\xa9same\"", "SET <b>key</b> '<img src=x onerror=alert(1)>'", "SET \"\\xff\\x00\" \"\\xc3\\xa9\"",
         "SETRANGE long 100000 x", "HSET hash field value", "SADD set member", "ZADD zset 1.5 first", "RPUSH list head tail",
         "XADD stream 1-1 what happened", "ARSET array 7 seventh", """JSON.SET doc $ '{"<b>a</b>":[1]}'""",
-        $$"""JSON.SET large $ '{"text":"{{new string('x', 100_000)}}","n":1}'""", "SELECT 3", "SET elsewhere v",
+        $$"""JSON.SET large $ '{"text":"{{new string('x', 70_000)}}","n":1}'""",
+        "FT.CREATE <b>notes</b> PREFIX 1 note: SCHEMA text TEXT", .. Enumerable.Range(1, 11).Select(static i => $"HSET note:{i} text '<b>tea</b> n{i}'"),
+        "SELECT 3", "SET elsewhere v",
     ];
 
     [TestMethod]

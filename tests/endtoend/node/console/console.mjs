@@ -81,6 +81,21 @@ await page.getByLabel('Database').fill('3');
 await press('button', 'Search');
 await sees('found', 'elsewhere');
 
+await press('link', 'Search');
+await sees('query', '<b>notes</b>');
+const query = async (text, result) => {
+  await page.getByRole('textbox', { name: 'Query' }).fill(text);
+  await press('button', 'Run query');
+  await sees('results', result);
+};
+await query('tea', '1 to 10 of 11');
+await press('button', 'Next results');
+await sees('results', '11 to 11 of 11');
+await query('@text:n7', 'note:7text<b>tea</b> n7');
+assert.equal(await page.locator('main b').count(), 0);
+await query('coffee', 'No results.');
+await query('(tea', /Syntax error/i);
+
 const verdict = await page.evaluate(async () => {
   const status = await (await fetch('status')).json();
   status.cluster.members.push({ node: 2, state: 'down', compatible: true });
