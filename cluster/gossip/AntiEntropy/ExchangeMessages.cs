@@ -107,7 +107,8 @@ internal sealed record VerdictMessage(
     }
 }
 
-/// <summary><c>kind u8 | round u32 | partition u16 | has removals u8 | applied vector | 256 x sum u64</c></summary>
+/// <summary><c>kind u8 | round u32 | partition u16 | has removals u8 | applied vector | 256 x sum u64</c>. A trailing byte 1, which
+/// earlier versions ignore, is <see cref="HasUncoveredWrites"/>.</summary>
 /// <param name="Round">The round it belongs to.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="HasRemovals">Whether the first records will tell of removals that neither vector nor sums tell.</param>
@@ -116,6 +117,9 @@ internal sealed record VerdictMessage(
 internal sealed record BucketsMessage(
     uint Round, ushort Partition, bool HasRemovals, VersionVector Applied, ulong[] Sums)
 {
+    /// <summary>Whether the node knows of writes in the partition that <see cref="Applied"/> does not cover.</summary>
+    public bool HasUncoveredWrites { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.WriteByte((byte)MessageKind.Buckets);
@@ -126,6 +130,11 @@ internal sealed record BucketsMessage(
         foreach (ulong sum in Sums)
         {
             writer.WriteUInt64(sum);
+        }
+
+        if (HasUncoveredWrites)
+        {
+            writer.WriteByte(1);
         }
     }
 
@@ -141,7 +150,7 @@ internal sealed record BucketsMessage(
             sums[i] = reader.ReadUInt64();
         }
 
-        return new BucketsMessage(round, partition, hasRemovals, applied, sums);
+        return new BucketsMessage(round, partition, hasRemovals, applied, sums) { HasUncoveredWrites = reader.Remaining > 0 && reader.ReadByte() == 1 };
     }
 }
 

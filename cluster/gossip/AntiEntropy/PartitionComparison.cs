@@ -461,7 +461,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
 
         _progressAt = now;
-        if (!IsStill(buckets.Partition) || IsLeftToStreams(buckets))
+        if (!IsStill(buckets.Partition) || (!buckets.HasUncoveredWrites && TryLeaveToStreams(buckets.Partition, buckets.Applied)))
         {
             _closer--;
             CloseRound(now);
@@ -504,9 +504,9 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
 
     /// <summary>A partition that is written all the time differs by what is on its way. Where it has no hole, streams get
     /// one round to bring what the peer has applied: that costs less than to list its keys.</summary>
-    private bool IsLeftToStreams(BucketsMessage buckets) =>
-        !_wantedVectors && shared.IsUrgent(buckets.Partition) && shared.IsWholeThere(buckets.Partition) &&
-        _targets.TryAdd(buckets.Partition, buckets.Applied);
+    /// <remarks>Reaching the peer's vector says nothing about writes that it does not cover, so those must be joined first.</remarks>
+    private bool TryLeaveToStreams(ushort partition, VersionVector applied) =>
+        !_wantedVectors && shared.IsUrgent(partition) && shared.IsWholeThere(partition) && _targets.TryAdd(partition, applied);
 
     private void LookAtTargets(long now)
     {
@@ -537,6 +537,7 @@ internal sealed class PartitionComparison(IReplica replica, PeerPartitions share
         }
         else
         {
+            TryLeaveToStreams(partition, open.Applied);
             _candidates.Add(partition, _partitions.VersionOf(partition), now);
             _vectorsAt = now;
         }

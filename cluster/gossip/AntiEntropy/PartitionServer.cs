@@ -173,7 +173,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         // A peer that has nothing to ask for says nothing, and what is owed to it would never be confirmed.
         bool hasToAsk = read.Removals.Count > 0 || shared.Owes(partition, version);
         _message.Clear();
-        new BucketsMessage(_round, partition, hasToAsk, read.Applied, _sums).Write(_message);
+        new BucketsMessage(_round, partition, hasToAsk, read.Applied, _sums) { HasUncoveredWrites = !context.IsTidy }.Write(_message);
         return _message.ToArray();
     }
 

@@ -63,8 +63,8 @@ internal sealed class CatchUp(IReplica replica, PartitionKeeper keeper)
             return false;
         }
 
-        // An empty node compares too: a peer may have records of a crashed writer that its version vector does not cover.
-        keeper.IsCatchingUp = (keeper.TracksHoldings || IsBootstrapping) && !(keeper.HasAll && awaited.All(keeper.IsComparedWith));
+        // Vectors do not suffice even under full replication: a peer may have writes of a crashed node that its vector does not cover.
+        keeper.IsCatchingUp = !(keeper.HasAll && awaited.All(keeper.IsComparedWith));
         if (keeper.IsCatchingUp || LacksSource(view))
         {
             return false;

@@ -32,8 +32,11 @@ public sealed class ClusterRenameTests
         long[] journals = [.. cluster.Nodes.Select(static node => node.Replica.Journal.End.Position)];
         cluster.Network.Traffic.Clear();
 
+        // A node copies until its vector covers that of the previous rename, which can take one heartbeat.
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Agree();
         cluster.Run(cluster.B, "RENAME {t}b {t}a");
+        cluster.Agree();
         cluster.Run(cluster.C, "RENAME {t}a {t}b");
         cluster.Agree();
 
