@@ -223,6 +223,42 @@ public static class Limits
     /// <summary>Characters of the prefix that suggestions complete, as in Redis.</summary>
     public const int SuggestionPrefixCharactersMax = 100;
 
+    /// <summary>Dimensions of a vector in a vector set, as in Redis.</summary>
+    public const int VectorDimensionsMax = 65_536;
+
+    /// <summary>The product of the dimensions before and after REDUCE. RDB files hold a matrix of that size.</summary>
+    public const int VectorProjectionWeightsMax = 16 * 1024 * 1024;
+
+    /// <summary>The least M of a vector set, as in Redis.</summary>
+    public const int VectorLinksMin = 4;
+
+    /// <summary>The highest M of a vector set, as in Redis.</summary>
+    public const int VectorLinksMax = 4096;
+
+    /// <summary>The highest M that a graph uses. An insertion rewrites about M rows of 2 M links.</summary>
+    public const int VectorGraphLinksMax = 128;
+
+    /// <summary>The highest EF of VADD and VSIM, as in Redis.</summary>
+    public const int VectorEfMax = 1_000_000;
+
+    /// <summary>The highest EF that an insertion uses. Searches of the set wait for it.</summary>
+    public const int VectorBuildEfMax = 4096;
+
+    /// <summary>Elements up to which a vector set is scanned, and gets no graph.</summary>
+    public const int VectorScanElementsMax = 500;
+
+    /// <summary>Writes to large vector sets that are answered at once while the indexer is busy.</summary>
+    public const int VectorWritesAhead = 256;
+
+    /// <summary>Bytes of a FILTER expression.</summary>
+    public const int VectorFilterBytesMax = 64 * 1024;
+
+    /// <summary>Operands, operators and parentheses in a FILTER expression; a list counts once.</summary>
+    public const int VectorFilterTermsMax = 1024;
+
+    /// <summary>The time that one search of a vector set may take.</summary>
+    public const int VectorSearchSecondsMax = 10;
+
     /// <summary>Levels of objects and arrays in a JSON document, as in Redis.</summary>
     public const int JsonDepthMax = 128;
 

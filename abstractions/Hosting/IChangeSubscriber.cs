@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Records;
+
 namespace Marekvs.Abstractions.Hosting;
 
 /// <summary>
@@ -19,6 +21,10 @@ public interface IChangeSubscriber
 
     /// <summary>If false, it gets only the keys that it has chosen with <see cref="INodeIndex.Follow"/>, and other writes cost nothing.</summary>
     bool FollowsAllKeys => true;
+
+    /// <summary>If set, it gets only keys that have or had elements of this kind, with their <see cref="ChangeNotice.Elements"/>.
+    /// Other writes cost nothing.</summary>
+    RecordKind? FollowedKind => null;
 
     /// <summary>Processes one batch. Calls never overlap, and writers do not wait for them. After an exception, the batch's rows are
     /// discarded and its keys come again.</summary>
@@ -57,6 +63,10 @@ public readonly struct ChangeNotice(byte[] name, ChangeCauses causes)
 
     /// <summary>What has happened since its last batch.</summary>
     public ChangeCauses Causes => causes;
+
+    /// <summary>The names of its changed elements of the <see cref="IChangeSubscriber.FollowedKind"/>. Null if any may have changed,
+    /// as after a rename, a restart, or more changes than fit in memory.</summary>
+    public IReadOnlyCollection<byte[]>? Elements { get; init; }
 }
 
 /// <summary>Why a key is in a batch.</summary>

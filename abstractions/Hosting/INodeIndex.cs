@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Abstractions.Hosting;
 
@@ -11,6 +12,10 @@ public interface INodeIndex
 {
     /// <summary>The partitions that this node holds. The subscriber gets a reset for each that is gained or lost.</summary>
     PartitionSet Partitions { get; }
+
+    /// <summary>Whether a partition is one of <see cref="Partitions"/>.</summary>
+    /// <param name="partition">The partition.</param>
+    bool Holds(ushort partition) => Partitions.Contains(partition);
 
     /// <summary>The <see cref="IPartitionView.Space"/> that a database number stands for now.</summary>
     /// <param name="database">The number.</param>
@@ -26,6 +31,12 @@ public interface INodeIndex
     /// <param name="cancellation">Ends the wait.</param>
     /// <exception cref="QueryException">The subscriber has failed.</exception>
     ValueTask CatchUpAsync(CancellationToken cancellation);
+
+    /// <summary>For a handler that cannot wait: the elements of the <see cref="IChangeSubscriber.FollowedKind"/> that the subscriber has
+    /// not finished with, including those that the running transaction or script has changed.</summary>
+    /// <param name="key">A key that the handler has opened.</param>
+    /// <returns>Their names; null if that may be any element, or this node does not hold the key.</returns>
+    HashSet<byte[]>? PendingElements(Key key);
 
     /// <summary>Lists the keys of a held partition. One that exists throughout is listed.</summary>
     /// <param name="space">The space.</param>

@@ -9,6 +9,9 @@ public sealed class RdbModuleWriter
 
     internal RdbModuleWriter(RdbWriter writer) => _writer = writer;
 
+    /// <inheritdoc cref="RdbWriter.OmitsDerivedData"/>
+    public bool OmitsDerivedData => _writer.OmitsDerivedData;
+
     /// <summary>Writes an unsigned integer.</summary>
     /// <param name="value">The number.</param>
     public void WriteUInt64(ulong value)

@@ -33,6 +33,9 @@ public sealed class RdbWriter
     /// <summary>Whether Valkey from 9.0 on reads it, which has its own encodings for what came after Redis 7.2.</summary>
     public bool IsForValkey { get; internal init; }
 
+    /// <summary>Whether the output is only hashed or measured, so that a value leaves out what each node derives in its own way.</summary>
+    public bool OmitsDerivedData { get; init; }
+
     /// <summary>Takes the output part by part; <see cref="Written"/> is only the rest then.</summary>
     public Action<ReadOnlySpan<byte>>? Sink { get; init; }
 

@@ -35,7 +35,8 @@ public readonly ref struct Key
     /// <summary>The keyspace's own reference to the key.</summary>
     public KeyHandle Handle { get; }
 
-    internal KeyspaceCall Call => _call;
+    /// <summary>The call that has opened it.</summary>
+    public KeyspaceCall Call => _call;
 
     /// <summary>Whether the key exists: visible and not expired.</summary>
     public bool Exists => _call.TypeOf(this) is not null;

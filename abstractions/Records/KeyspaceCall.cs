@@ -130,6 +130,9 @@ public abstract class KeyspaceCall
     {
     }
 
+    /// <summary>Whether the handler may take long or wait for the disk, as it may after <see cref="RunElsewhere"/>.</summary>
+    public virtual bool MayBlock => true;
+
     /// <summary>Whether the handler runs as a result of <see cref="TryRunInSlices"/>.</summary>
     public virtual bool IsSliced => false;
 

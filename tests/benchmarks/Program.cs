@@ -12,6 +12,7 @@ using Marekvs.Benchmarks.Pauses;
 using Marekvs.Benchmarks.Regions;
 using Marekvs.Benchmarks.Size;
 using Marekvs.Benchmarks.Sustained;
+using Marekvs.Benchmarks.Vectors;
 
 const string Usage = """
     Usage: ./dev.sh bench <benchmark> [options]
@@ -85,6 +86,14 @@ const string Usage = """
                   --nodes 3              nodes per site; above 3, each region is sharded
                   --rtt 60               round-trip time between the sites in ms
                   --seconds 2            approximate time limit of each step
+      vectors   recall and throughput of VSIM on Fashion-MNIST, also after half of the vectors were replaced, compared with Redis 8
+                  --count 30000          vectors in the set, up to 40000
+                  --quantization Q8      or NOQUANT
+                  --clients 4            connections, each with one request at a time
+                  --rounds 3             interleaved rounds; the table shows medians
+                  --seconds 2            duration of each round
+                  --data DIRECTORY       the data set, if Debian's dataset-fashion-mnist is not installed
+                  --redis PROGRAM        path of redis-server 8, if it is not on PATH
       micro     microbenchmarks, with BenchmarkDotNet
                   --filter keyspace      run only classes whose name contains this text
 
@@ -144,6 +153,9 @@ try
             return 0;
         case "regions":
             await RegionsRun.RunAsync(options);
+            return 0;
+        case "vectors":
+            await VectorRun.RunAsync(options);
             return 0;
         case "micro":
             MicroBenchmarks.Run(options);

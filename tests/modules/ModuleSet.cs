@@ -13,7 +13,10 @@ using Marekvs.Modules.Search.Suggestions;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.VectorSets;
+using Marekvs.Modules.VectorSets.Graphs;
 using Marekvs.Modules.Zsets;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -40,6 +43,7 @@ internal static class ModuleSet
             new StreamsModule(),
             new ArraysModule(),
             new JsonModule(),
+            new VectorSetsModule(new VectorIndexer(new ModuleServices(), new ModuleServices()), TimeProvider.System),
             new PubSubModule(new MessageHub()),
             new SuggestionsModule(),
             nested,

@@ -50,6 +50,8 @@ internal static class NodeChecks
             "array" => node.Run("DUMP", key),
             "ReJSON-RL" => node.Run("JSON.GET", key),
             "trietype0" => node.Run("DUMP", key),
+            "vectorset" => node.Run("VINFO", key) + string.Concat(
+                Read(node, "VRANGE", key, "-", "+").Texts.Select(name => name + node.Run("VEMB", key, name) + node.Run("VGETATTR", key, name))),
             "stream" => node.Run("XRANGE", key, "-", "+") + ShowGroups(node, key),
             _ => "",
         };

@@ -14,8 +14,11 @@ using Marekvs.Modules.Search.Suggestions;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.VectorSets;
+using Marekvs.Modules.VectorSets.Graphs;
 using Marekvs.Modules.Zsets;
 using Marekvs.Simulation.Tests.Workloads;
+using Marekvs.Storage.Engine;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -42,7 +45,8 @@ internal static class SimulatedModules
             NullLogger<ScriptingModule>.Instance);
         var table = new ModuleTable(
             new StringsModule(), new KeysModule(), new SetsModule(), new SuggestionsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
-            new StreamsModule(), new ArraysModule(), new JsonModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting);
+            new StreamsModule(), new ArraysModule(), new JsonModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting,
+            new VectorSetsModule(new VectorIndexer(new ModuleServices(), new ModuleServices()), new JumpingTimeProvider(DateTimeOffset.UnixEpoch)));
         ((MemorySharedMap)maps.Open("functions")).ReplaceElsewhere(new Dictionary<byte[], byte[]>(BytesComparer.Instance)
         {
             [Encoding.ASCII.GetBytes(Library)] = Encoding.ASCII.GetBytes(

@@ -36,6 +36,7 @@ public sealed class SimulationTests
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["json"] = static seed =>
             SimulationOptions.From(seed) with { Families = Workload.Json, LargeKeyRecords = seed % 3 == 0 ? 1 : null, HasFlushes = seed % 4 == 0 },
+        ["vectors"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Vectors },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
@@ -64,6 +65,9 @@ public sealed class SimulationTests
     [TestMethod]
     public void Json_ManySeeds_Converges() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "json");
+
+    [TestMethod]
+    public void VectorSets_ManySeeds_Converge() => RunMany((1, FamilySeeds), "vectors");
 
     [TestMethod]
     public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");

@@ -13,6 +13,8 @@ using Marekvs.Modules.Search;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.VectorSets;
+using Marekvs.Modules.VectorSets.Graphs;
 using Marekvs.Modules.Zsets;
 using Marekvs.Storage.Memory;
 using Marekvs.Storage.RocksDb;
@@ -29,6 +31,8 @@ using Marekvs.Storage.RocksDb;
 [assembly: CompiledIn("modules", "sets", typeof(SetsModule))]
 [assembly: CompiledIn("modules", "streams", typeof(StreamsModule))]
 [assembly: CompiledIn("modules", "strings", typeof(StringsModule))]
+[assembly: CompiledIn("modules", "vectorsets", typeof(VectorSetsModule))]
+[assembly: CompiledIn("modules", "vectorsets", typeof(VectorIndexer))]
 [assembly: CompiledIn("modules", "zsets", typeof(ZsetsModule))]
 [assembly: CompiledIn("storage", "memory", typeof(MemoryProvider))]
 [assembly: CompiledIn("storage", "rocksdb", typeof(RocksDbProvider))]

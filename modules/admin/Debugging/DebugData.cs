@@ -22,7 +22,7 @@ internal sealed class DebugData(IKeyspaceCalls keyspace, ICommandCatalog catalog
         }
 
         long length = 0;
-        var writer = new RdbWriter { Sink = part => length += part.Length };
+        var writer = new RdbWriter { Sink = part => length += part.Length, OmitsDerivedData = true };
         type.Rdb?.Write(key, writer);
         long idle = call.Keyspace.IdleMilliseconds(key) / 1000;
         string line = string.Create(

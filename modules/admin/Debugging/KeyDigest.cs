@@ -34,7 +34,7 @@ internal static class KeyDigest
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData(Encoding.UTF8.GetBytes(type.Name));
         hash.AppendData([key.Deadline == Abstractions.Crdt.Cell.NoDeadline ? (byte)0 : (byte)1]);
-        var writer = new RdbWriter { Sink = hash.AppendData };
+        var writer = new RdbWriter { Sink = hash.AppendData, OmitsDerivedData = true };
         type.Rdb.Write(key, writer);
         hash.AppendData(writer.Written);
         if (withName)

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Marekvs.Hnsw;
 
 /// <summary>A decoded node, and its place in the <see cref="NodeCache"/>.</summary>
-internal sealed class CachedNode(ConcurrentDictionary<ulong, CachedNode> table, ulong id, Point point, int bytes)
+internal sealed class CachedNode(ConcurrentDictionary<ulong, CachedNode> table, ulong id, Point point, byte[] label, int bytes)
 {
     /// <summary>The cached nodes of its graph.</summary>
     public ConcurrentDictionary<ulong, CachedNode> Table => table;
@@ -11,6 +11,8 @@ internal sealed class CachedNode(ConcurrentDictionary<ulong, CachedNode> table, 
     public ulong Id => id;
 
     public Point Point => point;
+
+    public byte[] Label => label;
 
     public int Bytes => bytes;
 

@@ -12,9 +12,9 @@ internal sealed class GraphEdit(NodeStore nodes, IGraphRows rows)
     /// <summary>A node with fewer links also takes redundant ones, and loses none to make room for others.</summary>
     private int MinLinks => Math.Max(2, nodes.M / 2);
 
-    public void Insert(ulong id, ReadOnlySpan<byte> vector, int ef)
+    public void Insert(ulong id, ReadOnlySpan<byte> vector, ReadOnlySpan<byte> label, int ef)
     {
-        Point point = _points[id] = nodes.Space.Prepare(vector.ToArray());
+        Point point = _points[id] = nodes.Space.Prepare(vector);
         (ulong entry, int level) = (nodes.Entry(rows), nodes.LevelOf(id));
         _changed[id] = new NodeLinks(id, level);
         if (entry != 0)
@@ -33,7 +33,7 @@ internal sealed class GraphEdit(NodeStore nodes, IGraphRows rows)
             JoinInRing(id, next);
         }
 
-        nodes.PutVector(rows, id, vector, point);
+        nodes.PutVector(rows, id, vector, point, label);
         WriteLinks();
         if (entry == 0 || level > nodes.LevelOf(entry))
         {

@@ -16,6 +16,9 @@ internal sealed class GraphSearch(NodeStore nodes, IGraphRows rows, Point query)
 
     public Func<ulong, bool>? Filter { get; init; }
 
+    /// <summary>The search ends when the filter has rejected so many nodes.</summary>
+    public long RejectionsMax { get; init; } = long.MaxValue;
+
     public Action? CheckDeadline { get; init; }
 
     /// <summary>Walks greedily through the layers above <paramref name="layer"/>, and returns where to start in it.</summary>
@@ -49,6 +52,7 @@ internal sealed class GraphSearch(NodeStore nodes, IGraphRows rows, Point query)
         NearestNodes beam = new(ef), results = new(count);
         bool isWorthExpanding(double distance) => distance < beam.Bound || (results.IsFull ? distance < results.Bound : distance <= Reach);
 
+        long rejections = 0;
         visited.Add(start.Id);
         frontier.Enqueue(start.Id, start.Distance);
         beam.Add(start.Id, start.Distance);
@@ -59,9 +63,16 @@ internal sealed class GraphSearch(NodeStore nodes, IGraphRows rows, Point query)
                 CheckDeadline?.Invoke();
             }
 
-            if (distance <= Radius && distance < results.Bound && Filter?.Invoke(id) != false)
+            if (distance <= Radius && distance < results.Bound)
             {
-                results.Add(id, distance);
+                if (Filter?.Invoke(id) != false)
+                {
+                    results.Add(id, distance);
+                }
+                else if (++rejections >= RejectionsMax)
+                {
+                    break;
+                }
             }
 
             for (int i = 0, found = CollectUnvisited(id, layer, visited); i < found; i++)

@@ -14,12 +14,15 @@ public sealed class HnswGraph(VectorSpace space, int m, int efConstruction, Node
     private readonly NodeStore _nodes = new(space, Math.Max(2, m), cache);
 
     /// <summary>Adds a node, or replaces its vector.</summary>
-    public void Add(IGraphRows rows, ulong id, ReadOnlySpan<byte> vector)
+    public void Add(IGraphRows rows, ulong id, ReadOnlySpan<byte> vector) => Add(rows, id, vector, label: [], efConstruction);
+
+    /// <summary>The same with a label that is stored and cached with the node, and with a beam width of its own.</summary>
+    public void Add(IGraphRows rows, ulong id, ReadOnlySpan<byte> vector, ReadOnlySpan<byte> label, int ef)
     {
         ArgumentOutOfRangeException.ThrowIfZero(id);
         ArgumentOutOfRangeException.ThrowIfNotEqual(vector.Length, space.Bytes);
         Remove(rows, id);
-        new GraphEdit(_nodes, rows).Insert(id, vector, Math.Max(efConstruction, _nodes.M));
+        new GraphEdit(_nodes, rows).Insert(id, vector, label, Math.Max(ef, _nodes.M));
     }
 
     /// <summary>Removes a node if it exists, and links its neighbours to each other.</summary>
@@ -33,12 +36,16 @@ public sealed class HnswGraph(VectorSpace space, int m, int efConstruction, Node
 
     /// <summary>The nearest nodes that pass the filter, nearest first. There are fewer than asked for only if no more pass.</summary>
     public List<Neighbor> Search(IGraphRows rows, ReadOnlySpan<byte> query, int count, int ef, Func<ulong, bool>? filter, Action checkDeadline) =>
-        Run(rows, new GraphSearch(_nodes, rows, space.Prepare(query.ToArray())) { Filter = filter, CheckDeadline = checkDeadline }, count, ef);
+        Search(rows, query, count, ef, filter, rejectionsMax: long.MaxValue, checkDeadline);
+
+    /// <summary>The same, but it gives up when the filter has rejected too many nodes.</summary>
+    public List<Neighbor> Search(IGraphRows rows, ReadOnlySpan<byte> query, int count, int ef, Func<ulong, bool>? filter, long rejectionsMax, Action checkDeadline) =>
+        Run(rows, new GraphSearch(_nodes, rows, space.Prepare(query)) { Filter = filter, RejectionsMax = rejectionsMax, CheckDeadline = checkDeadline }, count, ef);
 
     /// <summary>The nodes within the radius, nearest first. The search also passes through nodes up to a factor of 1 + epsilon away.</summary>
     public List<Neighbor> SearchRange(IGraphRows rows, ReadOnlySpan<byte> query, double radius, double epsilon, Func<ulong, bool>? filter, Action checkDeadline)
     {
-        var search = new GraphSearch(_nodes, rows, space.Prepare(query.ToArray()))
+        var search = new GraphSearch(_nodes, rows, space.Prepare(query))
         {
             Radius = radius,
             Reach = double.IsFinite(radius) ? radius + (Math.Abs(radius) * epsilon) : radius,
@@ -47,6 +54,26 @@ public sealed class HnswGraph(VectorSpace space, int m, int efConstruction, Node
         };
         return Run(rows, search, int.MaxValue, RangeEf);
     }
+
+    public bool Contains(IGraphRows rows, ulong id) => _nodes.Contains(rows, id);
+
+    /// <summary>Whether a node exists and has this vector.</summary>
+    public bool Contains(IGraphRows rows, ulong id, ReadOnlySpan<byte> vector) => _nodes.HasVector(rows, id, vector);
+
+    /// <summary>The label of an existing node, which must not be modified.</summary>
+    public byte[] LabelOf(IGraphRows rows, ulong id) => _nodes.LabelOf(rows, id);
+
+    /// <summary>The neighbours of an existing node in each of its layers, from layer 0.</summary>
+    public List<List<ulong>> LinksOf(IGraphRows rows, ulong id) => new NodeLinks(_nodes.LinksOf(rows, id)).Layers;
+
+    /// <summary>The distance between two existing nodes.</summary>
+    public double Distance(IGraphRows rows, ulong a, ulong b) => space.Distance(_nodes.PointOf(rows, a), _nodes.PointOf(rows, b));
+
+    /// <summary>The node where searches begin, or zero if there is none.</summary>
+    public ulong Entry(IGraphRows rows) => _nodes.Entry(rows);
+
+    /// <summary>The successor of an existing node in the ring of all nodes. Removing other nodes does not change their order.</summary>
+    public ulong Next(IGraphRows rows, ulong id) => NodeLinks.NextIn(_nodes.LinksOf(rows, id));
 
     /// <summary>Empties this graph's part of the cache, after its rows were dropped or writes to them were discarded.</summary>
     public void ForgetCached() => _nodes.ForgetCached();

@@ -7,7 +7,7 @@ namespace Marekvs.Hnsw;
 /// Reads and writes one graph's rows through the cache. IDs are big-endian.
 /// <code>
 /// 'e'     the ID of the entry point; absent if the graph is empty
-/// 'v' ID  the encoded vector
+/// 'v' ID  the encoded vector, and the label
 /// 'l' ID  the links (NodeLinks), apart from the vector because they change far more often
 /// </code>
 /// </summary>
@@ -17,7 +17,7 @@ internal sealed class NodeStore(VectorSpace space, int m, NodeCache cache)
     private const int KeyBytes = 1 + sizeof(ulong);
 
     /// <summary>The objects of a cached node, without the contents of its arrays.</summary>
-    private const int NodeOverhead = 256;
+    private const int NodeOverhead = 288;
 
     private readonly ConcurrentDictionary<ulong, CachedNode> _table = new(concurrencyLevel: 1, capacity: 1);
     private byte[]? _entryRow;
@@ -78,13 +78,18 @@ internal sealed class NodeStore(VectorSpace space, int m, NodeCache cache)
         return node.Point;
     }
 
+    public byte[] LabelOf(IGraphRows rows, ulong id) => _table.TryGetValue(id, out CachedNode? node) ? node.Label : Read(rows, 'v', id)[space.Bytes..];
+
+    public bool HasVector(IGraphRows rows, ulong id, ReadOnlySpan<byte> vector) =>
+        rows.Find(KeyOf('v', id, stackalloc byte[KeyBytes])) is { } row && row.AsSpan(0, space.Bytes).SequenceEqual(vector);
+
     public byte[] LinksOf(IGraphRows rows, ulong id) =>
         _table.TryGetValue(id, out CachedNode? node) ? node.LinksRow ??= Read(rows, 'l', id) : Read(rows, 'l', id);
 
-    public void PutVector(IGraphRows rows, ulong id, ReadOnlySpan<byte> vector, Point point)
+    public void PutVector(IGraphRows rows, ulong id, ReadOnlySpan<byte> vector, Point point, ReadOnlySpan<byte> label)
     {
-        rows.Put(KeyOf('v', id, stackalloc byte[KeyBytes]), vector);
-        Remember(id, point);
+        rows.Put(KeyOf('v', id, stackalloc byte[KeyBytes]), [.. vector, .. label]);
+        Remember(id, point, label);
     }
 
     public void PutLinks(IGraphRows rows, ulong id, byte[] row)
@@ -127,11 +132,12 @@ internal sealed class NodeStore(VectorSpace space, int m, NodeCache cache)
 
     private Point Load(IGraphRows rows, ulong id)
     {
-        Point point = space.Prepare(Read(rows, 'v', id));
-        Remember(id, point);
+        byte[] row = Read(rows, 'v', id);
+        Point point = space.Prepare(row.AsSpan(0, space.Bytes));
+        Remember(id, point, row.AsSpan(space.Bytes));
         return point;
     }
 
-    private void Remember(ulong id, Point point) =>
-        cache.TryAdd(new CachedNode(_table, id, point, NodeOverhead + point.Data.Length + ((2 + LevelOf(id)) * (m + 1) * sizeof(ulong))));
+    private void Remember(ulong id, Point point, ReadOnlySpan<byte> label) => cache.TryAdd(new CachedNode(
+        _table, id, point, label.ToArray(), NodeOverhead + point.Data.Length + label.Length + ((2 + LevelOf(id)) * (m + 1) * sizeof(ulong))));
 }

@@ -27,6 +27,8 @@ public sealed class VectorSpace(VectorType type, int dimensions, VectorMetric me
         _ => dimensions,
     };
 
+    private bool IsWidened => type is VectorType.Float16 or VectorType.BFloat16;
+
     /// <summary>Whether the vector has the right length, and only finite components.</summary>
     public bool IsValid(ReadOnlySpan<byte> vector) => vector.Length == Bytes && type switch
     {
@@ -84,27 +86,34 @@ public sealed class VectorSpace(VectorType type, int dimensions, VectorMetric me
     }
 
     /// <summary>The distance between two encoded vectors: the same number that a search reports.</summary>
-    public double Distance(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => Distance(Prepare(a.ToArray()), Prepare(b.ToArray()));
-
-    internal Point Prepare(byte[] vector)
+    public double Distance(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b)
     {
-        ArgumentOutOfRangeException.ThrowIfNotEqual(vector.Length, Bytes);
-        byte[] data = type is VectorType.Float16 or VectorType.BFloat16 ? Widen(vector) : vector;
-        return new Point(data, Dot(data, data));
+        ArgumentOutOfRangeException.ThrowIfNotEqual(a.Length, Bytes);
+        ArgumentOutOfRangeException.ThrowIfNotEqual(b.Length, Bytes);
+        return IsWidened ? Distance(Prepare(a), Prepare(b)) : Distance(a, SquaredNorm(a), b, SquaredNorm(b));
     }
 
+    internal Point Prepare(ReadOnlySpan<byte> vector)
+    {
+        ArgumentOutOfRangeException.ThrowIfNotEqual(vector.Length, Bytes);
+        byte[] data = IsWidened ? Widen(vector) : vector.ToArray();
+        return new Point(data, SquaredNorm(data));
+    }
+
+    internal double Distance(in Point a, in Point b) => Distance(a.Data, a.SquaredNorm, b.Data, b.SquaredNorm);
+
     /// <summary>Always finite, so that distances have a total order.</summary>
-    internal double Distance(in Point a, in Point b)
+    private double Distance(ReadOnlySpan<byte> a, double aSquared, ReadOnlySpan<byte> b, double bSquared)
     {
         double distance = metric switch
         {
-            VectorMetric.InnerProduct => 1 - Dot(a.Data, b.Data),
-            VectorMetric.Cosine => a.SquaredNorm == 0 || b.SquaredNorm == 0 ? 1 : 1 - Cosine(a, b),
+            VectorMetric.InnerProduct => 1 - Dot(a, b),
+            VectorMetric.Cosine => aSquared == 0 || bSquared == 0 ? 1 : 1 - Math.Clamp(Dot(a, b) / Math.Sqrt(aSquared * bSquared), -1, 1),
             _ => type switch
             {
-                VectorType.Float64 => Kernels.SquaredDistance<double>(a.Data, b.Data),
-                VectorType.Float32 or VectorType.Float16 or VectorType.BFloat16 => Kernels.SquaredDistance<float>(a.Data, b.Data),
-                _ => a.SquaredNorm + b.SquaredNorm - (2 * Dot(a.Data, b.Data)),
+                VectorType.Float64 => Kernels.SquaredDistance<double>(a, b),
+                VectorType.Float32 or VectorType.Float16 or VectorType.BFloat16 => Kernels.SquaredDistance<float>(a, b),
+                _ => aSquared + bSquared - (2 * Dot(a, b)),
             },
         };
         return double.IsFinite(distance) ? distance : distance < 0 ? double.MinValue : double.MaxValue;
@@ -116,11 +125,11 @@ public sealed class VectorSpace(VectorType type, int dimensions, VectorMetric me
         return (ushort)(float.IsNaN(value) ? 0x7FC0 : (bits + 0x7FFF + ((bits >> 16) & 1)) >> 16);
     }
 
-    private double Cosine(in Point a, in Point b) => Math.Clamp(Dot(a.Data, b.Data) / Math.Sqrt(a.SquaredNorm * b.SquaredNorm), -1, 1);
+    private double SquaredNorm(ReadOnlySpan<byte> data) => metric == VectorMetric.InnerProduct ? 0 : Dot(data, data);
 
-    private double Dot(byte[] a, byte[] b) => type switch
+    private double Dot(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => type switch
     {
-        VectorType.ScaledInt8 => Kernels.DotOfBytes<sbyte>(a.AsSpan(0, dimensions), b.AsSpan(0, dimensions)) * ScaleOf(a) * ScaleOf(b),
+        VectorType.ScaledInt8 => Kernels.DotOfBytes<sbyte>(a[..dimensions], b[..dimensions]) * ScaleOf(a) * ScaleOf(b),
         VectorType.Int8 => Kernels.DotOfBytes<sbyte>(a, b),
         VectorType.UInt8 => Kernels.DotOfBytes<byte>(a, b),
         VectorType.Binary => dimensions - (2 * TensorPrimitives.HammingBitDistance<ulong>(MemoryMarshal.Cast<byte, ulong>(a), MemoryMarshal.Cast<byte, ulong>(b))),

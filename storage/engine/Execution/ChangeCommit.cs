@@ -39,7 +39,9 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
         Propagate?.Invoke(effects, cause, call);
         if (data.Subscriptions is { } subscriptions && cause != ChangeCause.Upkeep)
         {
-            subscriptions.Note(effects.Touched, CauseForModules(cause, call));
+            ChangeCauses causes = CauseForModules(cause, call);
+            subscriptions.Note(effects.Touched, causes, skipsElementFollowers: true);
+            ElementNotices.Note(subscriptions, effects, causes);
         }
 
         effects.Changed.Clear();

@@ -468,6 +468,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override void RunElsewhere() => Needs.IsOfThread = true;
 
+    public override bool MayBlock => _ticket is not { TakesLong: false };
+
     public override bool TryRunInSlices()
     {
         Slicing = Slicing.None;

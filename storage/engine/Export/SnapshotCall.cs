@@ -28,6 +28,8 @@ internal sealed class SnapshotCall(KeyTypeCatalog types, SnapshotRecords records
 
     public override Stream CreateScratchFile() => openScratch();
 
+    public override byte[] StoredNameOf(Key key) => _name;
+
     /// <summary>The rows of another key follow.</summary>
     /// <param name="name">Its stored name.</param>
     /// <param name="doubt">See <see cref="KeyEntry.Doubt"/>, which the store does not know.</param>

@@ -179,9 +179,9 @@ internal sealed class ChangePump(
     /// <returns>Whether the slice has no keys.</returns>
     private async ValueTask<bool> DeliverAsync(SliceFeed slice, Delivery delivery)
     {
-        IEnumerable<ChangeNotice> changed = !delivery.IsScan ? delivery.Keys.Select(static key => Describe(key.Key, key.Value))
+        IEnumerable<ChangeNotice> changed = !delivery.IsScan ? delivery.Keys.Select(key => Describe(key.Key, key.Value) with { Elements = delivery.Elements?.GetValueOrDefault(key.Key)?.Names })
             : subscriptions.IsFollowed(slice.Partition) && subscription.Follows(slice.Space)
-            ? reads.ListKeys(slice.Space, slice.Partition).Where(subscription.Follows).Select(static name => Describe(name, ChangeCauses.Scan))
+            ? reads.ListKeys(slice.Space, slice.Partition, subscription.Kind).Where(subscription.Follows).Select(static name => Describe(name, ChangeCauses.Scan))
             : [];
         bool isFirst = true;
         foreach (ChangeNotice[] part in changed.Chunk(Limits.ChangeBatchKeys).DefaultIfEmpty([]))

@@ -1,5 +1,6 @@
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Execution;
@@ -22,8 +23,8 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
 
     public int SpaceOf(int database) => data.Databases.SpaceOf(database);
 
-    /// <summary>The stored names of a slice's keys.</summary>
-    public IEnumerable<byte[]> ListKeys(int space, ushort partition)
+    /// <summary>The stored names of a slice's keys. With a kind, it leaves out those whose head row shows another type.</summary>
+    public IEnumerable<byte[]> ListKeys(int space, ushort partition, RecordKind? kind = null)
     {
         if (data.Partitions.Find(space, partition) is null)
         {
@@ -33,7 +34,10 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
         using IEnumerator<PassedKey> pass = keys.Pass(space, partition).GetEnumerator();
         for (Func<bool> next = pass.MoveNext; Guarded(next);)
         {
-            yield return pass.Current.Name;
+            if (kind is null || pass.Current.Head.IsEmpty || HeadRow.Read(pass.Current.Head.Span).TypeOrder == data.Types.TypeOf(kind.Tag)?.Order)
+            {
+                yield return pass.Current.Name;
+            }
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class ModuleRuntime : IAsyncDisposable
     public void Load(IStore store)
     {
         LimitBuffers();
-        _subscriptions.Load(store);
+        _subscriptions.Load(store, _data.Kinds);
         _data.Subscriptions = _pumps.Count > 0 ? _subscriptions : null;
     }
 

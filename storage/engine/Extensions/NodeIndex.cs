@@ -1,6 +1,8 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Subscribers;
 
 namespace Marekvs.Storage.Engine.Extensions;
@@ -22,6 +24,21 @@ internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscri
     public void Follow(int space, IReadOnlyList<byte[]> prefixes) => subscription.Follow(new KeyFilter(space, [.. prefixes]));
 
     public ValueTask CatchUpAsync(CancellationToken cancellation) => pump.CatchUpAsync(cancellation);
+
+    public HashSet<byte[]>? PendingElements(Key key)
+    {
+        // A read from a snapshot sees an older state than the subscriber.
+        if (subscription.Kind is not { } kind || key.Call is not EngineCall { Footprint.Snapshot: null } call ||
+            EngineCall.Find(key) is not { } entry || !subscriptions.IsReadable(entry.Partition))
+        {
+            return null;
+        }
+
+        HashSet<byte[]>? names = subscription.Find(StoredName.SpaceOf(entry.Name), entry.Partition) is { } slice
+            ? slice.PendingElementsOf(entry.Name)
+            : new(BytesComparer.Instance);
+        return names is not null && ElementNotices.TryAddUncommitted(call, entry, kind, names) ? names : null;
+    }
 
     public IEnumerable<byte[]> ListKeys(int space, ushort partition) =>
         reads.ListKeys(space, partition).Select(static name => StoredName.ForClients(name).ToArray());

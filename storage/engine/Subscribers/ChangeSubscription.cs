@@ -1,6 +1,8 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Subscribers;
 
@@ -18,6 +20,8 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, FeedBackl
 
     public string Name { get; } = subscriber.Name;
 
+    public RecordKind? Kind { get; } = subscriber.FollowedKind;
+
     public DerivedKeys Keys { get; } = new(subscriber.Name);
 
     public FeedBacklog Backlog => backlog;
@@ -27,8 +31,11 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, FeedBackl
     /// <summary>The keys that it follows; null for all.</summary>
     public KeyFilter? Filter => _filter;
 
-    /// <summary>Whether it follows no key and has no slice, so that flushes and checkpoints need not visit the partitions.</summary>
+    /// <summary>Whether it follows no key and has no slice, so that resets need not visit the partitions.</summary>
     public bool IsUnused => !_hasSlices && _filter is { Space: null };
+
+    /// <summary>Whether it cannot know any key, so that a flush is nothing to it and it has no slice to save.</summary>
+    public bool KnowsNothing => !_hasSlices && _filter?.Space is null;
 
     /// <summary>The subscriber's version for which all slices were last reset.</summary>
     public long Version
@@ -60,6 +67,10 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, FeedBackl
 
     public bool Follows(int space) => _filter is not { } filter || filter.Space == space;
 
+    /// <summary>Whether a key has elements of its <see cref="Kind"/>, or may have had some.</summary>
+    public bool Concerns(KeyEntry entry) =>
+        Kind is null || entry.Elements?.CountOf(Kind.Tag) > 0 || (_hasSlices && Find(StoredName.SpaceOf(entry.Name), entry.Partition) is { IsBlank: false });
+
     public SliceFeed[] In(ushort partition) => Volatile.Read(ref _slices[partition]);
 
     public SliceFeed SliceOf(int space, ushort partition)
@@ -81,7 +92,7 @@ internal sealed class ChangeSubscription(IChangeSubscriber subscriber, FeedBackl
         }
     }
 
-    private SliceFeed? Find(int space, ushort partition)
+    public SliceFeed? Find(int space, ushort partition)
     {
         foreach (SliceFeed slice in In(partition))
         {

@@ -28,6 +28,9 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
 
     public IReadOnlyList<ChangeSubscription> All => all;
 
+    /// <summary>Those with a <see cref="ChangeSubscription.Kind"/>.</summary>
+    public ChangeSubscription[] ElementFollowers { get; } = Array.FindAll(all, static one => one.Kind is not null);
+
     public bool HasUnsaved => Array.Exists(all, static one => one.Backlog.HasUnsaved);
 
     /// <summary>The held partitions, whose resets are all queued.</summary>
@@ -47,8 +50,10 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     public bool IsReadable(ushort partition) => _readable.Contains(partition);
 
     /// <summary>Restores the subscriptions whose stored state is valid, and deletes the rest. The slices of the store are loaded.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="kinds">The store has no record of a kind that is not in use yet, so its followers need no scan.</param>
     /// <exception cref="StorageException">The store failed.</exception>
-    public void Load(IStore store)
+    public void Load(IStore store, KindsInUse kinds)
     {
         List<ChangeSubscription> valid = [];
         var obsolete = new WriteBatch();
@@ -76,7 +81,10 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
         {
             // Never valid; it lets a later start find what an unfinished checkpoint has written.
             obsolete.Put(rebuilt.Keys.Header, []);
-            Reset(rebuilt, PartitionSet.All);
+            if (rebuilt.Kind is null || kinds.RefusalOf(rebuilt.Kind.Tag) is null)
+            {
+                Reset(rebuilt, PartitionSet.All);
+            }
         }
 
         if (obsolete.Count > 0)
@@ -88,13 +96,14 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     }
 
     /// <summary>Records changed keys; their shards are locked.</summary>
-    public void Note(List<KeyEntry> changed, ChangeCauses causes)
+    public void Note(List<KeyEntry> changed, ChangeCauses causes, bool skipsElementFollowers = false)
     {
         foreach (KeyEntry entry in changed)
         {
             foreach (ChangeSubscription subscription in all)
             {
-                if (subscription.Follows(entry.Name) && IsFollowed(entry.Partition))
+                if ((subscription.Kind is null || (!skipsElementFollowers && subscription.Concerns(entry))) &&
+                    subscription.Follows(entry.Name) && IsFollowed(entry.Partition))
                 {
                     subscription.SliceOf(StoredName.SpaceOf(entry.Name), entry.Partition).Note(entry.Name, causes);
                 }
@@ -107,7 +116,7 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     {
         foreach (ChangeSubscription subscription in all)
         {
-            for (ushort partition = 0; partition < Limits.Partitions && !subscription.IsUnused; partition++)
+            for (ushort partition = 0; partition < Limits.Partitions && !subscription.KnowsNothing; partition++)
             {
                 foreach (SliceFeed slice in KnownSlices(subscription, partition))
                 {
@@ -173,7 +182,7 @@ internal sealed class ChangeSubscriptions(ChangeSubscription[] all, PartitionTab
     {
         Array.ForEach(all, static one => (one.SavedVersion, one.Backlog.HasUnsaved) = (one.Version, false));
         Interlocked.MemoryBarrier();
-        foreach (SliceFeed slice in all.Where(static one => !one.IsUnused).SelectMany(static one => PartitionSet.All.Members.SelectMany(one.In)).Where(static slice => slice.IsUnsaved))
+        foreach (SliceFeed slice in all.Where(static one => !one.KnowsNothing).SelectMany(static one => PartitionSet.All.Members.SelectMany(one.In)).Where(static slice => slice.IsUnsaved))
         {
             partitions.IsQueued[slice.Partition] = true;
         }

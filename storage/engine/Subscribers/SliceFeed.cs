@@ -15,6 +15,9 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
 
     private readonly Lock _lock = new();
     private Dictionary<byte[], ChangeCauses>? _pending;
+
+    /// <summary>For the pending keys of which only some elements have changed.</summary>
+    private Dictionary<byte[], PendingElements>? _elements;
     private Delivery? _delivery;
     private TaskCompletionSource? _progress;
     private DerivedRows _rows = DerivedRows.None;
@@ -57,6 +60,38 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
         }
     }
 
+    /// <summary>Notes a key without changes of other elements than the given one, if any. With half of the buffer in use, it notes the whole key.</summary>
+    public void NoteElement(byte[] storedName, ChangeCauses causes, bool hasElement, ReadOnlySpan<byte> element)
+    {
+        lock (_lock)
+        {
+            PendingElements? changed = _pending?.ContainsKey(storedName) == true ? _elements?.GetValueOrDefault(storedName) : new PendingElements();
+            Note(storedName, causes);
+            if (changed is not null && !_needsScan && backlog.PendingBytes <= backlog.BytesMax / 2)
+            {
+                (_elements ??= new Dictionary<byte[], PendingElements>(BytesComparer.Instance))[storedName] = changed;
+                CountPending(changed.Bytes + (hasElement ? changed.Add(element) : 0));
+            }
+        }
+    }
+
+    /// <summary>The elements of a key that are pending or being delivered; null if that may be any.</summary>
+    public HashSet<byte[]>? PendingElementsOf(byte[] storedName)
+    {
+        HashSet<byte[]> names = new(BytesComparer.Instance);
+        bool tryAdd(Dictionary<byte[], ChangeCauses>? keys, Dictionary<byte[], PendingElements>? elements)
+        {
+            PendingElements? changed = elements?.GetValueOrDefault(storedName);
+            names.UnionWith(changed?.Names ?? Enumerable.Empty<byte[]>());
+            return changed is not null || keys?.ContainsKey(storedName) != true;
+        }
+
+        lock (_lock)
+        {
+            return !IsRebuilding && tryAdd(_pending, _elements) && tryAdd(_delivery?.Keys, _delivery?.Elements) ? names : null;
+        }
+    }
+
     /// <summary>Drops the rows, and has the slice scanned.</summary>
     public void Reset()
     {
@@ -72,8 +107,8 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
     {
         lock (_lock)
         {
-            _delivery = new Delivery(_generation, _noted, _needsScan, _pending ?? [], _pendingBytes);
-            (_pending, _pendingBytes, _needsScan, _isQueued) = (null, 0, false, false);
+            _delivery = new Delivery(_generation, _noted, _needsScan, _pending ?? [], _elements, _pendingBytes);
+            (_pending, _elements, _pendingBytes, _needsScan, _isQueued) = (null, null, 0, false, false);
             return _delivery;
         }
     }
@@ -252,15 +287,24 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
         _pending[storedName] = earlier | causes;
         if (isNew)
         {
-            _pendingBytes += KeyOverheadBytes + storedName.Length;
-            backlog.CountPending(KeyOverheadBytes + storedName.Length);
+            CountPending(KeyOverheadBytes + storedName.Length);
         }
+        else if (_elements is not null && _elements.Remove(storedName, out PendingElements? changed))
+        {
+            CountPending(-changed.Bytes);
+        }
+    }
+
+    private void CountPending(long bytes)
+    {
+        _pendingBytes += bytes;
+        backlog.CountPending(bytes);
     }
 
     private void Restart()
     {
         backlog.CountPending(-_pendingBytes);
-        (_pending, _pendingBytes, _needsScan) = (null, 0, true);
+        (_pending, _elements, _pendingBytes, _needsScan) = (null, null, 0, true);
         _generation++;
         SetRows(DerivedRows.None with { Stored = _rows.Stored == StoredRows.None ? StoredRows.None : StoredRows.Obsolete });
     }
@@ -313,8 +357,10 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
 /// <param name="Noted">It covers so many changes.</param>
 /// <param name="IsScan">Whether it lists all keys.</param>
 /// <param name="Keys">Otherwise, the stored names of the changed keys.</param>
+/// <param name="Elements">For those of which only some elements have changed.</param>
 /// <param name="Bytes">Their memory.</param>
-internal sealed record Delivery(int Generation, long Noted, bool IsScan, Dictionary<byte[], ChangeCauses> Keys, long Bytes);
+internal sealed record Delivery(
+    int Generation, long Noted, bool IsScan, Dictionary<byte[], ChangeCauses> Keys, Dictionary<byte[], PendingElements>? Elements, long Bytes);
 
 /// <summary>What the slices of one subscriber share.</summary>
 /// <param name="runsInline">Whether waiting queries continue on the thread that ends a delivery, as in a simulation.</param>

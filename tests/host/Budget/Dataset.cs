@@ -20,6 +20,7 @@ internal sealed partial class Dataset(string name, int count, int width)
         new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7), new("many", Repeats, 21_000),
         new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
         new("suggestions", 8000, 800), new("indexed", 3000, 2100),
+        new("vectors", 8000, 800),
     ];
 
     public string Name => name;
@@ -45,6 +46,7 @@ internal sealed partial class Dataset(string name, int count, int width)
             number => Arguments($"FT.SUGADD words w{number:D6}{new string('x', 200)} {number} PAYLOAD #{number}")),
         "indexed" => Enumerable.Range(0, count).Select(number => Arguments($"HSET doc:{number} text #{number} tag t{number % 2} n {number} v aaaa"))
             .Prepend(Arguments("FT.CREATE docs SCHEMA text TEXT tag TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2")).Append(Arguments("FT.INFO docs")),
+        "vectors" => Enumerable.Range(0, count).Select(number => Arguments($"VADD vectors VALUES 2 {number} 4000 e{number:D6} NOQUANT M 4 EF 8 SETATTR #{number}")),
         _ => AllCommands(),
     };
 

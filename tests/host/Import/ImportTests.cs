@@ -60,6 +60,18 @@ public sealed class ImportTests : IDisposable
     }
 
     [TestMethod]
+    [TestCategory(RedisServer.Category)]
+    public async Task Import_AVectorSet_KeepsItsElements()
+    {
+        using var redis = new RealMaster(isNewest: true);
+        await using TestNode node = await TestNode.StartAsync(VectorSetExchangeTests.Modules);
+        using RedisConnection client = node.Connect();
+        redis.Client.Do("VADD v VALUES 2 1 2 a SETATTR {}", "VADD v VALUES 2 2 1 b");
+        Run(0, [], [.. ImportTo(node), $"redis://127.0.0.1:{redis.Port}"]);
+        Assert.AreEqual(redis.Client.Run("VSIM v ELE b WITHATTRIBS"), client.Run("VSIM v ELE b WITHATTRIBS"));
+    }
+
+    [TestMethod]
     public async Task Import_NewerVersions_TakesAllThatHasAPlaceAndNamesTheRest()
     {
         await using TestNode node = await AclNode.StartAsync();

@@ -337,7 +337,31 @@ public sealed class ScenarioTests
         },
     ];
 
-    private static readonly Scenario[] All = [.. Strings, .. Collections, .. Lists, .. Arrays, .. Json, .. Streams];
+    private static readonly Scenario[] Vectors =
+    [
+        new("added vectors all stay, and of one element the later vector and the later attributes")
+        {
+            Before = ["VADD v VALUES 1 1 x NOQUANT"], A = ["VADD v VALUES 1 2 x NOQUANT SETATTR a", "VADD v VALUES 1 2 y NOQUANT"],
+            B = ["VADD v VALUES 1 3 x NOQUANT"], C = ["VSETATTR v x c"], After = [("VRANGE v - +", "x y"), ("VEMB v x", "3"), ("VGETATTR v x", "c")],
+        },
+        new("a vector that is added wins over a removal, and keeps the shape of a deleted set")
+        {
+            Before = ["VADD v VALUES 2 1 0 x", "VADD v VALUES 2 1 0 y"], A = ["VADD v VALUES 2 0 1 x"], B = ["DEL v"],
+            After = [("VRANGE v - +", "x"), ("VDIM v", "2")],
+        },
+        new("removing a vector wins over new attributes")
+        {
+            Before = ["VADD v VALUES 1 1 x", "VADD v VALUES 1 1 y"], A = ["VREM v x"], B = ["VSETATTR v x b"], Then = ["VADD v VALUES 1 1 x"],
+            After = [("VSIM v ELE y FILTER 1", ""), ("VCARD v", "2")],
+        },
+        new("of two shapes the later holds, and the other vectors are converted")
+        {
+            A = ["VADD v VALUES 2 0 4 x"], B = ["VADD v VALUES 3 1 0 0 y NOQUANT"],
+            After = [("VDIM v", "3"), ("VEMB v x", "0 4 0"), ("VSIM v ELE y WITHSCORES", "y 1 x 0.5")],
+        },
+    ];
+
+    private static readonly Scenario[] All = [.. Vectors, .. Strings, .. Collections, .. Lists, .. Arrays, .. Json, .. Streams];
 
     public static IEnumerable<object[]> Plays =>
         from scenario in All

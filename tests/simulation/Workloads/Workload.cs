@@ -106,6 +106,15 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "JSON.CLEAR K $.o", "JSON.DEL K", "COPY K L REPLACE", "RENAME K L", "PEXPIRE K T"),
     ];
 
+    /// <summary>Vector sets that are created with different shapes, while elements and attributes come and go.</summary>
+    public static IReadOnlyList<Family> Vectors() =>
+    [
+        new MixedFamily(
+            "vset", "VADD K VALUES 2 1 T a", "VADD K VALUES 2 T 1 b SETATTR U", "VADD K VALUES 2 1 1 U", "VADD K VALUES 3 1 T 3 a BIN",
+            "VADD K REDUCE 2 VALUES 3 T 2 3 b NOQUANT", "VSETATTR K a U", "VSETATTR K b U", "VREM K a", "VREM K b", "VSIM K ELE a", "DEL K",
+            "COPY K L REPLACE", "RENAME K L", "PEXPIRE K T"),
+    ];
+
     /// <summary>Collections that are trimmed often. A member's score is unique, so the oracle knows what a range removes.</summary>
     public static IReadOnlyList<Family> Trims() =>
     [
