@@ -96,7 +96,9 @@ public sealed class NodeIndexTests : IAsyncDisposable, IChangeSubscriber
             List<string> expected = [];
             foreach (string name in Enumerable.Range(0, 100).Select(static i => $"k{i}").Order(StringComparer.Ordinal))
             {
-                expected.AddRange(await ValueOfAsync(Bytes(name)) is { } value ? [$"{name}={Text(value)}"] : []);
+                byte[]? value = await ValueOfAsync(Bytes(name));
+                CollectionAssert.AreEqual(value, Index.Find(Bytes(name)));
+                expected.AddRange(value is null ? [] : [$"{name}={Text(value)}"]);
             }
 
             Assert.AreEqual(string.Join(' ', expected), string.Join(' ', Index.Scan([], []).Select(static row => $"{Text(row.Key)}={Text(row.Value)}")));

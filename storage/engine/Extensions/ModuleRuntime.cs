@@ -60,7 +60,7 @@ internal sealed class ModuleRuntime : IAsyncDisposable
     public void Tick()
     {
         LimitBuffers();
-        Memory.Review(_subscriptions.All.Sum(static one => one.Backlog.PendingBytes + one.Backlog.RowBytes));
+        Memory.Review(_subscriptions.All.Sum(static one => one.Backlog.PendingBytes + one.Backlog.RowBytes + one.NodeRows.CachedBytes));
         foreach (ChangePump pump in _pumps.Values.Where(_ => _isRunning))
         {
             pump.Wake();

@@ -16,6 +16,7 @@ internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscri
     private const int PageRowsMax = 1024;
 
     private readonly byte[] _prefix = subscription.Keys.AllNodeRows.From;
+    private Func<byte[], byte[]?>? _readStored;
 
     public PartitionSet Partitions => subscriptions.Held;
 
@@ -46,7 +47,7 @@ internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscri
     public ValueTask<T> ReadKeyAsync<T>(int space, byte[] name, KeyFunction<T> read, CancellationToken cancellation) =>
         reads.ReadKeyAsync(space, name, read, cancellation);
 
-    public byte[]? Find(ReadOnlySpan<byte> key) => subscription.NodeRows.TryFind(key, out byte[]? value) ? value : reads.Get([.. _prefix, .. key]);
+    public byte[]? Find(ReadOnlySpan<byte> key) => subscription.NodeRows.Find(key, _readStored ??= stored => reads.Get([.. _prefix, .. stored]));
 
     public IEnumerable<(byte[] Key, byte[] Value)> Scan(byte[] start, byte[] limit)
     {

@@ -3,24 +3,48 @@ using Marekvs.Abstractions.Storage;
 
 namespace Marekvs.Storage.Engine.Subscribers;
 
-/// <summary>The node-wide rows of a subscriber that no checkpoint has stored yet.</summary>
+/// <summary>The node-wide rows of a subscriber in memory: those that no checkpoint has stored yet, and a cache of the others.</summary>
 /// <remarks>Every batch of a checkpoint takes them after the states of its slices. So the stored rows reflect each key that the stored
 /// states do not list as pending. The lock is a leaf lock.</remarks>
 internal sealed class NodeRows(FeedBacklog backlog)
 {
     private readonly Lock _lock = new();
+    private readonly RowCache _cache = new();
     private Layer _written = new();
+    private long _saves;
 
     /// <summary>What the running batch has taken. <see cref="_written"/> takes precedence.</summary>
     private Layer? _saving;
 
-    /// <summary>Whether memory knows the row; otherwise the store is current for it.</summary>
-    public bool TryFind(ReadOnlySpan<byte> key, out byte[]? value)
+    public long CachedBytes => _cache.Bytes;
+
+    /// <param name="key">The row.</param>
+    /// <param name="readStored">Reads it from the store, outside the lock.</param>
+    public byte[]? Find(ReadOnlySpan<byte> key, Func<byte[], byte[]?> readStored)
     {
+        long saves;
         lock (_lock)
         {
-            return _written.TryFind(key, out value) || (_saving?.TryFind(key, out value) ?? false);
+            if (_written.TryFind(key, out byte[]? known) || (_saving?.TryFind(key, out known) ?? false) || _cache.TryFind(key, backlog.BytesMax, out known))
+            {
+                return known;
+            }
+
+            saves = _saves;
         }
+
+        byte[] copy = key.ToArray();
+        byte[]? value = readStored(copy);
+        lock (_lock)
+        {
+            // A write since then hides it until its save corrects it.
+            if (saves == _saves)
+            {
+                _cache.Set(copy, value, backlog.BytesMax);
+            }
+        }
+
+        return value;
     }
 
     /// <summary>The first rows of a range in each layer, the newest layer first.</summary>
@@ -113,7 +137,12 @@ internal sealed class NodeRows(FeedBacklog backlog)
                 _written = saved;
             }
 
-            _saving = null;
+            foreach ((byte[] key, byte[]? value) in isStored ? saved.Rows : [])
+            {
+                _cache.Update(key, value, backlog.BytesMax);
+            }
+
+            (_saving, _saves) = (null, _saves + 1);
             backlog.CountRows(_written.Bytes - before);
         }
     }
