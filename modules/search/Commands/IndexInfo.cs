@@ -6,8 +6,18 @@ using Marekvs.Modules.Search.Text;
 namespace Marekvs.Modules.Search.Commands;
 
 /// <summary>The reply of FT.INFO. Libraries rebuild their schema from it, so names and nesting are Redis's.</summary>
+/// <remarks>node-redis 4, which LangChain.js uses, reads it by position, and fails on a shorter reply. The order is that of Redis Stack 6.2.</remarks>
 internal static class IndexInfo
 {
+    /// <summary>These and the averages measure Redis's structures in memory, which an index on disk does not have.</summary>
+    private static readonly string[] MemorySizes =
+    [
+        "inverted_sz_mb", "vector_index_sz_mb", "total_inverted_index_blocks", "offset_vectors_sz_mb", "doc_table_size_mb", "sortable_values_size_mb",
+        "key_table_size_mb",
+    ];
+
+    private static readonly string[] MemoryAverages = ["bytes_per_record_avg", "offsets_per_term_avg", "offset_bits_per_record_avg"];
+
     public static (string, object?)[] Describe(IndexDefinition index, IndexStatistics statistics, int cursors, bool isResp3) =>
     [
         ("index_name", index.Name),
@@ -18,9 +28,13 @@ internal static class IndexInfo
         ("max_doc_id", statistics.LastDocument),
         ("num_terms", statistics.Words),
         ("num_records", statistics.Postings),
+        .. Array.ConvertAll(MemorySizes, static name => (name, (object?)0.0)),
+        ("records_per_doc_avg", statistics.Postings / (double)Math.Max(1, statistics.Documents)),
+        .. Array.ConvertAll(MemoryAverages, static name => (name, (object?)0.0)),
         ("hash_indexing_failures", statistics.Failures),
         ("indexing", statistics.Scanned < 1 ? 1 : 0),
         ("percent_indexed", statistics.Scanned),
+        ("gc_stats", ReplyWriter.Map()),
         ("cursor_stats", ReplyWriter.Map(("global_total", cursors), ("index_capacity", Limits.SearchCursorsMax))),
         .. index.Stopwords == Tokenizer.DefaultStopwords ? [] : ReplyWriter.Map(("stopwords_list", index.Stopwords.ToArray())),
         ("Index Errors", ReplyWriter.Map(
