@@ -14,7 +14,7 @@ using Marekvs.Modules.Search.Schema;
 using Marekvs.Modules.Search.Suggestions;
 using Microsoft.Extensions.Logging;
 
-[assembly: MarekvsPlugin(typeof(SearchModule))]
+[assembly: MarekvsPlugin(typeof(SearchModule), typeof(IndexImport), typeof(DictionaryImport))]
 
 namespace Marekvs.Modules.Search;
 

@@ -28,6 +28,8 @@ using Marekvs.Storage.RocksDb;
 [assembly: CompiledIn("modules", "pubsub", typeof(PubSubModule))]
 [assembly: CompiledIn("modules", "scripting", typeof(ScriptingModule))]
 [assembly: CompiledIn("modules", "search", typeof(SearchModule))]
+[assembly: CompiledIn("modules", "search", typeof(IndexImport))]
+[assembly: CompiledIn("modules", "search", typeof(DictionaryImport))]
 [assembly: CompiledIn("modules", "sets", typeof(SetsModule))]
 [assembly: CompiledIn("modules", "streams", typeof(StreamsModule))]
 [assembly: CompiledIn("modules", "strings", typeof(StringsModule))]

@@ -14,6 +14,13 @@ internal static class CommandTable
     private const string ByWords = "O(N) where N is the number of terms.";
     private const string FromMaster = "The form that a Redis master sends, which is no error if it is done already.";
 
+    /// <summary>What a Redis master sends to its replicas. Since Redis 8 the names begin with an underscore.</summary>
+    private static readonly string[] Streamed =
+    [
+        "FT._ALIASADDIFNX", "FT._ALIASDELIFX", "FT._ALTERIFNX", "FT._CREATEIFNX", "FT._DROPIFX", "FT._DROPINDEXIFX", "FT.ALIASUPDATE", "FT.DICTADD",
+        "FT.DICTDEL", "FT.SYNUPDATE",
+    ];
+
     public static IEnumerable<CommandSpec> Create(IndexCatalog catalog, IndexCommands indexes, QueryCommands queries, WordCommands words, Cursors cursors)
     {
         CommandHandler drop = (in call) => indexes.Drop(call, deletesByDefault: false);
@@ -23,7 +30,7 @@ internal static class CommandTable
         bool HasAlias(string[] args) => catalog.Current.Aliases.ContainsKey(args[0]);
         bool HasField(string[] args) => args.SkipWhile(static word => !word.Is("ADD")).ToArray() is [_, _, var next, ..] field &&
             catalog.Current.Find(args[0])?.Find(next.Is("AS") ? field.ElementAtOrDefault(3) ?? "" : field[1]) is not null;
-        return
+        CommandSpec[] commands =
         [
             Command("FT.AGGREGATE", -3, ReadOnly, queries.Aggregate, "1.1.0", ByMatches, "Groups, transforms and sorts the documents that match a query."),
             Command("FT.ALIASADD", 3, Write, addAlias, "1.0.0", Constant, "Adds an alias of an index."),
@@ -60,6 +67,8 @@ internal static class CommandTable
             Command("FT._DROPINDEXIFX", -2, Write | Dangerous, IndexCommands.Unless(args => !HasIndex(args), drop), "2.0.0", Constant, FromMaster),
             Command("FT._LIST", 1, ReadOnly, indexes.List, "2.0.0", "O(N) where N is the number of indexes.", "Lists the indexes."),
         ];
+        return commands.Concat(commands.Where(static command => Streamed.Contains(command.Name)).Select(static command =>
+            Command("_" + command.Name, command.Arity, command.Flags, command.Handler, "8.0.0", command.Complexity, $"{command.Name} as Redis 8 sends it to replicas.")));
     }
 
     private static CommandSpec Command(string name, int arity, CommandFlags flags, CommandHandler handler, string since, string complexity, string summary) =>

@@ -108,6 +108,10 @@ internal sealed class DefinitionParser(Func<DocumentForm?> findDocuments)
                 case "TEMPORARY":
                     index.TemporarySeconds = args.Integer(option, min: 1);
                     break;
+                case "INDEXALL":
+                    // It asks for a list of all documents, which every index has.
+                    _ = args.Accept("ENABLE") || args.Accept("DISABLE") ? 0 : throw Errors.Of("INDEXALL needs ENABLE or DISABLE");
+                    break;
                 case "SKIPINITIALSCAN":
                     index.SkipsScan = true;
                     break;

@@ -67,8 +67,8 @@ public sealed class CommandMemoryTests
         [
             .. from row in node.Blueprint.Registry.Rows.Select(row => row.Spec)
                where row.Has(CommandFlags.WholeKeyspace) || (row.Keys != KeySpec.None && !row.Keys.IsSlotOnly) ||
-                   !WithoutData.Contains(row.Name.Split('|')[0]) || WithData.Contains(row.Name)
-               where !commands.Any(command => $"{command} ".StartsWith($"{row.Name.Replace('|', ' ')} ", StringComparison.Ordinal))
+                   !WithoutData.Contains(row.Name.TrimStart('_').Split('|')[0]) || WithData.Contains(row.Name)
+               where !commands.Any(command => $"{command} ".StartsWith($"{row.Name.TrimStart('_').Replace('|', ' ')} ", StringComparison.Ordinal))
                select row.Name,
             .. KnownOffenders.Keys.Except(commands),
         ];
