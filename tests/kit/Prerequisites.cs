@@ -29,6 +29,9 @@ public static class Prerequisites
     /// <summary>The path of valkey-server 9.</summary>
     public static string Valkey9 => FromVariable("MAREKVS_TEST_VALKEY9", "valkey-server=9");
 
+    /// <summary>The path of a Python that has RedisVL.</summary>
+    public static string PythonWithRedisVL => FromVariable("MAREKVS_TEST_REDISVL", "redisvl");
+
     /// <summary>The path of helm.</summary>
     public static string Helm => FromVariable("MAREKVS_TEST_HELM", "kubernetes-helm");
 
