@@ -1,6 +1,5 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Hosting;
-using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Search.Schema;
 using Marekvs.Modules.Search.Values;
 using Microsoft.Extensions.Logging;
@@ -45,8 +44,9 @@ internal sealed class InitialScan(LocalIndexes indexes, Indexer indexer, ILogger
             {
                 // The node starts or stops. The next wake-up continues.
             }
-            catch (Exception e) when (e is StorageException or IOException or OutOfMemoryException)
+            catch (Exception e)
             {
+                // Such as a failure of the store. If it ended this loop, no wake-up would start another.
                 logger.LogWarning("Indexing existing keys is delayed: {Reason}", e.Message);
             }
         }
