@@ -14,6 +14,7 @@ internal sealed class HybridRequest
     private const int DefaultNeighbors = 10;
 
     private readonly IndexDefinition _index;
+    private readonly string[] _fusedNames;
     private string? _textScoreName;
     private string? _vectorScoreName;
     private string? _scoreName;
@@ -60,6 +61,10 @@ internal sealed class HybridRequest
         pipeline.Projection.KeyNames.AddRange(pipeline.HasLoads ? [] : [IndexDefinition.KeyProperty]);
         Steps = [.. pipeline.Finish(scoreNames), .. pipeline.IsBounded ? Array.Empty<Step>() : [new ArrangeStep()]];
         IsSorted = isSorted;
+
+        // As in Redis, LOAD and a name for the fused score both replace the default property.
+        bool hasDefaultScore = (!pipeline.HasLoads && _scoreName is null) || pipeline.Mentions(AggregateRequest.ScoreProperty);
+        _fusedNames = [.. new[] { hasDefaultScore ? AggregateRequest.ScoreProperty : null, _scoreName }.OfType<string>()];
         Parts = [TextPlan(options, text, pipeline.Projection), VectorPlan(options, vector, pipeline.Projection)];
     }
 
@@ -98,7 +103,8 @@ internal sealed class HybridRequest
 
         foreach ((Row row, double score) in IsSorted ? fused.Values.OrderByDescending(static one => one.Score) : fused.Values.AsEnumerable())
         {
-            row[AggregateRequest.ScoreProperty] = row[_scoreName ?? AggregateRequest.ScoreProperty] = row.Score = score;
+            row.Score = score;
+            Array.ForEach(_fusedNames, name => row[name] = score);
             yield return row;
         }
     }

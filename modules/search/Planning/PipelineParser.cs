@@ -19,6 +19,7 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
 
     private readonly List<Func<Step>> _steps = [];
     private readonly List<(string Property, string Name)> _loads = [];
+    private readonly HashSet<string> _used = [];
     private HashSet<string> _available = [];
     private bool _loadsAll;
     private bool _isGrouped;
@@ -35,6 +36,9 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
 
     /// <summary>Whether a LIMIT or SORTBY bounds the result.</summary>
     public bool IsBounded => _arrange is not null;
+
+    /// <summary>Whether a LOAD or, after <see cref="Finish"/>, any step names a property.</summary>
+    public bool Mentions(string property) => _used.Contains(property) || _loads.Exists(load => load.Property == property);
 
     /// <returns>Whether the next argument began a step.</returns>
     public bool TryParse(Arguments args)
@@ -92,6 +96,7 @@ internal sealed class PipelineParser(IndexDefinition index, QueryOptions options
     private string Use(string argument)
     {
         string property = PropertyIn(argument);
+        _used.Add(property);
         if (_available.Add(property))
         {
             if (!_isGrouped && index.Find(property) is { Vector: null } field)

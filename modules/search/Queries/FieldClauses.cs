@@ -162,7 +162,7 @@ internal sealed class FieldClauses(QueryText text, IndexDefinition index, QueryS
         bool isQuoted = text.Current is '"' or '\'';
         string raw = isQuoted ? text.ReadQuoted() : text.ReadUntil("|}*");
         bool hasStarAfter = text.Take("*");
-        string tag = ByteText.TrimSpace(!isQuoted && raw.StartsWith('$') ? syntax.Resolve(ByteText.TrimSpace(raw)) : Tokenizer.Unescape(raw));
+        string tag = ByteText.TrimSpace(!isQuoted && raw.StartsWith('$') ? syntax.Resolve(ByteText.TrimSpace(raw)) : Tokenizer.Unescape(raw, isTag: true));
         return raw.Length == 0 && !isQuoted ? throw text.SyntaxError()
             : field is null ? new NoneNode()
             : hasStarBefore || hasStarAfter ? Affix(field.NormalizeTag(tag), hasStarBefore, hasStarAfter) is { } pattern ? new TagPatternNode(field, pattern) : new NoneNode()

@@ -42,7 +42,9 @@ internal static class Tokenizer
         return Unescape(text[start..at]);
     }
 
-    public static string Unescape(string text)
+    /// <param name="text">With backslashes.</param>
+    /// <param name="isTag">In a tag, a backslash before a letter or digit stands for itself.</param>
+    public static string Unescape(string text, bool isTag = false)
     {
         if (!text.Contains('\\', StringComparison.Ordinal))
         {
@@ -52,7 +54,7 @@ internal static class Tokenizer
         var plain = new StringBuilder(text.Length);
         for (int i = 0; i < text.Length; i++)
         {
-            plain.Append(text[i] == '\\' && i + 1 < text.Length ? text[++i] : text[i]);
+            plain.Append(text[i] == '\\' && i + 1 < text.Length && !(isTag && char.IsAsciiLetterOrDigit(text[i + 1])) ? text[++i] : text[i]);
         }
 
         return plain.ToString();

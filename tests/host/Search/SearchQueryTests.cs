@@ -58,6 +58,7 @@ public sealed class SearchQueryTests
     [DataRow("@tags:{\"\"}", "c")]
     [DataRow("@code:{A\\-1}", "a")]
     [DataRow("@code:{\"a-1\"}", "b")]
+    [DataRow("@code:{\\b}", "")]
     [DataRow("@n:[(1 +inf]", "b")]
     [DataRow("@n:[2.5]", "b")]
     [DataRow("@n!=1", "b c")]
@@ -139,7 +140,9 @@ public sealed class SearchQueryTests
     [DataRow("FT.SEARCH i \"@v:[VECTOR_RANGE 1 $v]=>{$YIELD_DISTANCE_AS: d} -fox\" RETURN 1 d", "[1, c, [d, 1]]")]
     [DataRow("FT.AGGREGATE i \"*=>[KNN 2 @v $v]=>{$YIELD_DISTANCE_AS: d}\" GROUPBY 0 REDUCE SUM 1 @d AS sum", "[1, [sum, 1]]")]
     [DataRow("FT.HYBRID i SEARCH bears VSIM @v $v KNN 2 K 3 COMBINE RRF 2 CONSTANT 1 LIMIT 0 2", "[total_results, 3, results, [[__key, b, __score, 0.75], [__key, a, __score, 0.5]]")]
-    [DataRow("FT.HYBRID i SEARCH none VSIM @v $v RANGE 2 RADIUS 2 FILTER -fox COMBINE LINEAR 4 ALPHA 1 BETA 4 LOAD 1 @name", "[total_results, 1, results, [[name, running, __score, 2]]")]
+    [DataRow("FT.HYBRID i SEARCH none VSIM @v $v RANGE 2 RADIUS 2 FILTER -fox COMBINE LINEAR 4 ALPHA 1 BETA 4 LOAD 2 @name @__score", "[total_results, 1, results, [[name, running, __score, 2]]")]
+    [DataRow("FT.HYBRID i SEARCH bears VSIM @v $v LOAD 1 @name LIMIT 0 1", "[total_results, 3, results, [[name, Jon]]")]
+    [DataRow("FT.HYBRID i SEARCH bears VSIM @v $v COMBINE RRF 4 CONSTANT 1 YIELD_SCORE_AS s LIMIT 0 1", "[total_results, 3, results, [[__key, b, s, 0.75]]")]
     public void VectorQuery_HasItsReply(string command, string expected)
     {
         using RedisConnection client = s_node.Connect();
