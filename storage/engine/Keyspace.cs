@@ -154,8 +154,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var watches = new PartitionWatches();
         StreamCursors cursors = _remembered.Cursors;
         _sweeper = new TombstoneSweeper(_data, _context, _reader, _tombstones, _changes);
-        _journalReader = new JournalReader(
-            _context, journal, _remembered.Starts, _waits.Backlog, hasPeers: cursors.Nodes.Length > 0, prefetches: !options.RunsInline);
+        bool hasPeers = cursors.Nodes.Length > 0;
+        _data.Resets.MayStore = partition => (options.Cluster.HasAnswered ? !options.Cluster.IsAlone : hasPeers) && presence.IsHeldOrMoving(partition);
+        _data.Resets.ObsoleteThrough = _context.ResetsObsoleteThrough;
+        _journalReader = new JournalReader(_context, journal, _remembered.Starts, _waits.Backlog, hasPeers, prefetches: !options.RunsInline);
         var overtaken = new OvertakenStreams(_context.Applied);
         var renames = new RenameGate(_data, _context);
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
@@ -164,7 +166,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             _context, applyLock, cursors, overtaken, appliers, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together));
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock);
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock,
+            () => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult());
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, applyLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));
@@ -875,6 +878,8 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _journalReader.Floor = _data.Moves.FirstForPeers;
         recovery.LoadPartitions(_store);
         _modules.Load(_store);
+        _data.Resets.AreInUse = state is { HasStoredResets: true };
+        _data.Resets.Load(_store);
         _sweeper.Resume(_store);
         if (state is null)
         {
@@ -919,7 +924,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
             recovery.Apply(entry, end - JournalEntry.Padded(entry.Length));
             replayed = end;
             _options.Opening?.Advance(end - from, _journal.End - from);
-            if (end - lastCheckpoint > _options.CheckpointBytes)
+            if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint)
             {
                 _rounds.Run(end);
                 lastCheckpoint = end;

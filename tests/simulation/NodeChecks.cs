@@ -5,6 +5,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine;
+using Marekvs.Storage.Engine.Checkpoints;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Simulation.Tests;
@@ -91,7 +92,7 @@ internal static class NodeChecks
             }
         }
 
-        return null;
+        return ResetSweeper.IsDue(node.Keyspace.Data.Resets) ? "stored counter resets are kept beyond their time" : null;
     }
 
     /// <summary>The records of a key that are in memory, for the trace of a run that failed.</summary>

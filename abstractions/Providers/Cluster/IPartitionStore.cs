@@ -135,6 +135,11 @@ public interface IPartitionStore
     /// <param name="partitions">The partitions.</param>
     IDisposable? LoadRemovals(IEnumerable<ushort> partitions) => null;
 
+    /// <summary>The removals that <see cref="Read"/> leaves out because they are on disk. They are read like the chunks of
+    /// <see cref="ReadDiffering"/>, and joined before those of <see cref="PartitionContext.Removals"/>.</summary>
+    /// <param name="partition">0 to 4095.</param>
+    IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition) => [];
+
     /// <summary>Whether <see cref="ReadChunk"/> or <see cref="IKeyCopies.ReadRecord"/> needs no disk for a part of a key. The answer
     /// holds while the partition is frozen.</summary>
     /// <param name="part">The part.</param>

@@ -109,7 +109,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
                 apart.Add(row.Partition);
                 if (row.LooksCloser && closer.Count < options.CloserPartitions)
                 {
-                    closer.Add(ReadBuckets(row.Partition, version, written));
+                    closer.Add(ReadBuckets(row.Partition, version, written, hasRemovals));
                 }
             }
             else if (ownVector is not null)
@@ -162,16 +162,17 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
         group.Partitions.Add(partition);
     }
 
-    private byte[] ReadBuckets(ushort partition, long version, Stamp written)
+    private byte[] ReadBuckets(ushort partition, long version, Stamp written, bool hasRemovals)
     {
         PartitionContext context = _partitions.Read(partition, _sums);
+        bool isWithheld = options.Fault == ExchangeFault.WithholdRemovals;
         var read = new ReadPartition(
             version, written, shared.DropsOf(partition), shared.VectorToTell(partition, context.Applied),
-            options.Fault == ExchangeFault.WithholdRemovals ? [] : context.Removals);
+            isWithheld ? [] : _partitions.ReadStoredRemovals(partition).Concat(context.Removals.Select(static chunk => (ReadOnlyMemory<byte>)chunk)));
         _read[partition] = read;
 
         // A peer that has nothing to ask for says nothing, and what is owed to it would never be confirmed.
-        bool hasToAsk = read.Removals.Count > 0 || shared.Owes(partition, version);
+        bool hasToAsk = (hasRemovals && !isWithheld) || shared.Owes(partition, version);
         _message.Clear();
         new BucketsMessage(_round, partition, hasToAsk, read.Applied, _sums) { HasUncoveredWrites = !context.IsTidy }.Write(_message);
         return _message.ToArray();
@@ -192,7 +193,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
             return;
         }
 
-        IEnumerable<ReadOnlyMemory<byte>> chunks = _read[keys.Partition].Removals.Select(static chunk => (ReadOnlyMemory<byte>)chunk)
+        IEnumerable<ReadOnlyMemory<byte>> chunks = _read[keys.Partition].Removals
             .Concat(_partitions.ReadDiffering(keys.Partition, keys.Buckets, keys.Keys, options.ChunkBytes));
         _served.Enqueue(new ServedPartition(keys.Partition, chunks.GetEnumerator()));
     }
@@ -294,7 +295,7 @@ internal sealed class PartitionServer(IReplica replica, PeerPartitions shared, R
     /// <param name="Applied">What was applied there.</param>
     /// <param name="Removals">What neither vector nor digest tell.</param>
     private sealed record ReadPartition(
-        long Version, Stamp Written, int Drops, VersionVector Applied, IReadOnlyList<byte[]> Removals);
+        long Version, Stamp Written, int Drops, VersionVector Applied, IEnumerable<ReadOnlyMemory<byte>> Removals);
 
     /// <summary>A partition whose records are on their way.</summary>
     private sealed class ServedPartition(ushort partition, IEnumerator<ReadOnlyMemory<byte>> chunks)

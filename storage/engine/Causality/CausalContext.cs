@@ -262,6 +262,10 @@ internal sealed class CausalContext
     public bool IsActive(ushort partition, Origin origin) =>
         Faults.HasFlag(ReplicationFault.DropRetired) || Cluster.IsActive(partition, origin);
 
+    /// <summary>See <see cref="StoredResets.ObsoleteThrough"/>. The owners have those of a partition that has left this node.</summary>
+    public Stamp ResetsObsoleteThrough(ushort partition, Origin origin) =>
+        !Presence.IsWhole(partition) ? Stamp.Latest : IsActive(partition, origin) ? StableIn(partition) : Stamp.Zero;
+
     /// <summary>Up to where every active replica of a partition has applied everything.</summary>
     public Stamp StableIn(ushort partition)
     {

@@ -17,6 +17,7 @@ public sealed class ClusterKnowledge
         IsActive = static (_, _) => true,
         IsSeenElsewhere = static (_, _) => false,
         IsAlone = true,
+        HasAnswered = true,
     };
 
     /// <summary>What is applied everywhere, in a partition or, for a number beyond the last, in all.</summary>
@@ -74,6 +75,9 @@ public sealed class ClusterKnowledge
     /// <summary>Whether no other node writes, ever.</summary>
     public bool IsAlone { get; set; }
 
+    /// <summary>False while it is unknown whether the node is alone.</summary>
+    internal bool HasAnswered { get; private set; }
+
     /// <summary>From now on a cluster answers.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="awaitsWriters">Whether readers of streams wait for what is on its way.</param>
@@ -90,6 +94,7 @@ public sealed class ClusterKnowledge
         AwaitedWriters = awaitsWriters ? () => cluster.ConnectedWriters : null;
         IsSeenElsewhere = (_, _) => isDistributed;
         IsAlone = !isDistributed;
+        HasAnswered = true;
         IsActive = cluster.IsActive;
         StableThrough = cluster.StableThrough;
         ClocksBehind = () => cluster.ClocksBehind;

@@ -89,6 +89,9 @@ internal sealed class Presence(
     /// </summary>
     public bool IsWhole(ushort partition) => IsHere(partition) || applied.HasOthers(partition, node);
 
+    /// <summary>The same, and true to the journal while that is replayed.</summary>
+    public bool IsHeldOrMoving(ushort partition) => IsHeld(partition) || applied.HasOthers(partition, node);
+
     /// <summary>Whether copies are all that this node knows of a partition, beyond an owner that has its writes up to a stamp.
     /// </summary>
     public bool HasOnlyCopies(ushort partition, Stamp written) =>

@@ -153,7 +153,7 @@ internal sealed class CheckpointRounds(
         bool isBehind = ahead != 0 || data.DirtyKeys > 0 || IsReclaimDue || data.Subscriptions is { HasUnsaved: true };
         bool isFlushDue = state.AwaitsFlush || (time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
             _end - _flushedTo > AheadMaxWhenQuiet);
-        if (isRequested || (isBehind && isTime) || ahead >= pace.Bytes || isFlushDue)
+        if (isRequested || (isTime && (isBehind || ResetSweeper.IsDue(data.Resets))) || ahead >= pace.Bytes || isFlushDue)
         {
             (_quietFlushAt, _dueAt) = (isFlushDue ? _end : _quietFlushAt, journal.End);
             (long deletes, bool reclaims) = (journal.Room.Deletes, IsReclaimDue);

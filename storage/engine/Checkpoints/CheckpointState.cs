@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Checkpoints;
 /// <summary>
 /// What a checkpoint says of the node, under the meta key "state", written in one batch with the watermark.
 /// <code>
-/// version u32 = 6 to 10 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
+/// version u32 = 6 to 11 | journal identity 16 | origin u32 | hash seed u64 | closed in good order u8
 /// | what it has applied and what it knows of others (see ReplicationState)
 /// </code>
 /// The applied vectors cover what lies before the watermark in the journal; records in the store may be newer, which
@@ -31,6 +31,9 @@ internal sealed record CheckpointState(
     /// <summary>The same with values that repair was bringing in parts.</summary>
     private const uint IncomingVersion = 10;
 
+    /// <summary>The same with counter resets in rows of their own.</summary>
+    private const uint ResetVersion = 11;
+
     /// <summary>Versions 4, 5 and 6 are data formats 1, 2 and 3.</summary>
     private const uint FirstVersion = 4;
 
@@ -49,11 +52,14 @@ internal sealed record CheckpointState(
     /// <summary>See <see cref="Resident.ValuePageRows.HadIncoming"/>.</summary>
     public bool HasIncomingValues { get; init; }
 
+    /// <summary>See <see cref="Resident.StoredResets.AreInUse"/>.</summary>
+    public bool HasStoredResets { get; init; }
+
     public void Write(RecordWriter writer)
     {
         writer.Clear();
-        writer.WriteUInt32(
-            HasIncomingValues ? IncomingVersion : HasRestamps ? RestampVersion : HasMovedValues ? MovedVersion : HasPagedValues ? PagedVersion : Version);
+        writer.WriteUInt32(HasStoredResets ? ResetVersion : HasIncomingValues ? IncomingVersion : HasRestamps ? RestampVersion
+            : HasMovedValues ? MovedVersion : HasPagedValues ? PagedVersion : Version);
         Identity.TryWriteBytes(writer.Reserve(16));
         writer.WriteUInt32(Origin.Value);
         writer.WriteUInt64(HashSeed);
@@ -68,10 +74,10 @@ internal sealed record CheckpointState(
         {
             var reader = new RecordReader(bytes);
             uint version = reader.ReadUInt32();
-            if (version is < FirstVersion or > IncomingVersion)
+            if (version is < FirstVersion or > ResetVersion)
             {
                 throw new JournalException(
-                    $"The store was written by format version {version}; this program reads version {IncomingVersion}. Use the program that wrote it.");
+                    $"The store was written by format version {version}; this program reads version {ResetVersion}. Use the program that wrote it.");
             }
 
             var identity = new Guid(reader.ReadBytes(16));
@@ -85,6 +91,7 @@ internal sealed record CheckpointState(
                 HasMovedValues = version >= MovedVersion,
                 HasRestamps = version >= RestampVersion,
                 HasIncomingValues = version >= IncomingVersion,
+                HasStoredResets = version >= ResetVersion,
             };
         }
         catch (RecordFormatException e)

@@ -36,6 +36,7 @@ internal sealed class Checkpointer
     private readonly List<Taken> _taken = [];
     private readonly List<KeyEntry> _dirty = [];
     private readonly BlockWriter _blocks;
+    private readonly ResetSweeper _resets;
 
     // The partitions whose slice rows are in the batch.
     private readonly List<ushort> _partitions = [];
@@ -46,6 +47,7 @@ internal sealed class Checkpointer
         (_data, _journal, _store) = (data, journal, store);
         _rows = new KeyRows(data.Types, data.ResidentElementsMax, _batch);
         _blocks = new BlockWriter(_rows);
+        _resets = new ResetSweeper(data, _batch);
         _collections = new CollectionWriter(data, _rows);
     }
 
@@ -64,6 +66,7 @@ internal sealed class Checkpointer
     {
         try
         {
+            _resets.Sweep();
             _data.StoredDeadlines.DeleteOrphans(_batch, _key);
             if (atOnce is null)
             {
@@ -76,6 +79,7 @@ internal sealed class Checkpointer
 
             WriteTombstones(_data.Tombstones.Unwritten);
             state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
+            state = state with { HasStoredResets = _data.Resets.AreInUse };
             (state with { HasRestamps = _data.Moves.HasRestamps, HasIncomingValues = _data.ValuePages.HadIncoming }).Write(_value);
             _batch.Put(StorageKeys.State, _value.Written);
             _batch.Watermark = (ulong)watermark;
@@ -195,6 +199,7 @@ internal sealed class Checkpointer
         }
 
         _dirty.Clear();
+        _data.Resets.BeginSave(partition);
         _data.WriteSlices(partition, _batch, _value);
         _data.Subscriptions?.Save(partition, _batch);
         _data.Partitions.IsQueued[partition] = false;
@@ -259,6 +264,7 @@ internal sealed class Checkpointer
         _firstDeadline = Math.Min(_firstDeadline, StoredDeadlines.FirstIn(_batch));
         _data.Objects.Write(_batch);
         _data.Subscriptions?.SaveNodeRows(_batch);
+        _data.Resets.Write(_batch);
         _batch.Sort();
         _journal.Sync();
         _store.Commit(_batch);
@@ -267,6 +273,7 @@ internal sealed class Checkpointer
         // Before anything written since may leave memory: the store counts again.
         _data.Purge.Done(_data.Shards);
         _data.Subscriptions?.EndBatch(isStored: true);
+        _data.Resets.EndBatch(isStored: true);
         _partitions.Clear();
         _blocks.Confirm();
         foreach (Taken taken in _taken)
@@ -335,6 +342,7 @@ internal sealed class Checkpointer
         _batch.Clear();
         _data.Purge.Failed();
         _data.Subscriptions?.EndBatch(isStored: false);
+        _data.Resets.EndBatch(isStored: false);
     }
 
     private struct Taken

@@ -806,7 +806,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
 
     private void Mark(KeyEntry entry, in RecordState state, ReadOnlySpan<byte> suffix)
     {
-        if (state.Cell is { HasMarkers: true } || (!state.IsVisible && !state.IsEmpty))
+        if (state.IsTombstone)
         {
             Tombstones.Add((entry, suffix.ToArray()));
         }

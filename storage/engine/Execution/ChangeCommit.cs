@@ -44,6 +44,11 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
             ElementNotices.Note(subscriptions, effects, causes);
         }
 
+        if (effects.Tombstones.Count > 0 && cause != ChangeCause.Upkeep)
+        {
+            data.Resets.TakeExcess(effects.Tombstones);
+        }
+
         effects.Changed.Clear();
         Dictionary<KeyEntry, ulong>? digests = cause == ChangeCause.Peer ? effects.SumChanges() : null;
         foreach (KeyEntry entry in effects.Touched)

@@ -11,15 +11,20 @@ namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>Joins causally what a peer has of a key with what is here. What comes of it is journaled as one entry of nobody.
 /// Each thread uses an instance of its own.</summary>
+/// <remarks>Where this node has far more in the range of a chunk, as after a delete that it has missed, the chunk is joined in steps, with an
+/// entry for each. The locks are released in between, and <c>checkpoint</c> runs if memory is short.</remarks>
 internal sealed class ChunkJoins(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock)
+    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, Action checkpoint)
 {
     /// <summary>Where this node has more than this in the range of a peer's chunk, it reads the store under the lock.</summary>
     private const int PreloadBytesMax = 4 * 1024 * 1024;
 
     /// <summary>Memory pressure can invalidate a loaded range. After this many loads it is read under the lock too.</summary>
     private const int LoadsMax = 5;
+
+    /// <summary>A step reads this much for each element that a collection may have without being paged.</summary>
+    private const long StepBytesPerElement = 64;
 
     private static readonly List<StoredElement> Nothing = [];
 
@@ -36,6 +41,11 @@ internal sealed class ChunkJoins(
     // Of the chunk's key, nothing newer has been deleted ahead of its arrival.
     private Stamp _cleared;
 
+    // Whether the chunk may be joined in steps, whether this is a later one, and the chunk that is left after it.
+    private bool _maySplit;
+    private bool _isContinued;
+    private byte[]? _rest;
+
     private Preload Preload => _joins.Preload;
 
     private ValuePartJoins Parts => field ??= new ValuePartJoins(data, context, journal, _joins, commit, waits);
@@ -45,6 +55,25 @@ internal sealed class ChunkJoins(
     /// <summary>See <see cref="IPartitionStore.JoinTogether"/>.</summary>
     public ApplyOutcome? Join(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
     {
+        _isContinued = false;
+        ApplyOutcome? outcome = JoinStep(partition, chunks, theirs, isWanted, mayWait);
+        while (outcome == ApplyOutcome.Applied && _rest is { } rest)
+        {
+            if (waits.HoldsPeers)
+            {
+                checkpoint();
+            }
+
+            _isContinued = true;
+            outcome = JoinStep(partition, new ChunkList(rest), theirs, () => context.Presence.IsWhole(partition) && isWanted?.Invoke() != false, mayWait);
+        }
+
+        return outcome;
+    }
+
+    private ApplyOutcome? JoinStep(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
+    {
+        _rest = null;
         ulong mask = Check(partition, chunks, out Stamp newest);
         if (Stamp.Max(theirs.Newest, newest) > context.LatestAcceptable)
         {
@@ -90,13 +119,16 @@ internal sealed class ChunkJoins(
         }
 
         data.Packing.PackRecent(mask);
-        bool mayScan = false;
+        (bool mayScan, bool isLong) = (false, false);
+        bool isWhole = !chunks.HasSeveral && context.Presence.IsWhole(partition);
         for (ChunkList rest = chunks; rest.TryTake(out KeyChunk chunk);)
         {
-            mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral);
+            mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral) || data.Resets.MayHave(partition, chunk.Name);
+            isLong |= isWhole && !mayWait && MayNeedSteps(partition, chunk);
         }
 
-        if (!Preload.IsComplete || (!mayWait && (mayScan || !journal.CanAppendAtOnce(Limits.InlineApplyBytesMax))))
+        _maySplit = isWhole && mayWait;
+        if (!Preload.IsComplete || (!mayWait && (mayScan || isLong || !journal.CanAppendAtOnce(Limits.InlineApplyBytesMax))))
         {
             return null;
         }
@@ -167,11 +199,15 @@ internal sealed class ChunkJoins(
 
         // Patches that were waiting for a value read its pages.
         bool mayReadValue = clear is null && (entry.Value.HasPages || entry.Incoming is not null);
-        return mayReadValue || (entry.Elements is { IsPaged: true } && (clear is not null || Preload.Loads >= LoadsMax ||
+        return mayReadValue || (entry.Elements is { IsPaged: true } && (clear is not null || _isContinued || Preload.Loads >= LoadsMax ||
             !Preload.NeedRange(entry, chunk.From.ToArray(), chunk.IsLast ? null : chunk.To.ToArray(), PreloadBytesMax) ||
             chunk.Covers([StorageKeys.RegisterTag]) || (data.Types.Single is { } single && chunk.Covers([single.Kind.Tag])) ||
             _joins.MayScan(entry)));
     }
+
+    private bool MayNeedSteps(ushort partition, in KeyChunk chunk) =>
+        Find(partition, chunk.Name)?.Elements is { IsPaged: false } elements && elements.Tree.Count > data.ResidentElementsMax &&
+        (chunk.IsLast || !KeyRange.IsOneRecord(chunk.From.ToArray(), chunk.To.ToArray()));
 
     /// <summary>Whether the peer has sent all of a value that is paged here. Replacing or deleting ours does not need its bytes.</summary>
     private static bool NeedsWhole(KeyEntry entry, ReadOnlySpan<byte> record) =>
@@ -281,11 +317,20 @@ internal sealed class ChunkJoins(
 
         // No further than what is here: a delete is remembered until all that it covers has come.
         var gone = new VersionVector();
-        int count = 0;
-        foreach (Dot dot in _ranges.ElementsOf(entry).SelectMany(static element => element.State.LiveDots()).Where(seen.Covers))
+        (int count, int counters) = (0, 0);
+        foreach ((_, RecordState state) in _ranges.ElementsOf(entry))
         {
-            gone.Raise(dot.Origin, dot.Stamp);
-            count++;
+            foreach (Dot dot in state.LiveDots().Where(seen.Covers))
+            {
+                gone.Raise(dot.Origin, dot.Stamp);
+                count++;
+            }
+
+            // Counters survive such a delete, and if they are many it would remove all other elements one by one, in one step.
+            if (state.HasCounter && ++counters > data.ResidentElementsMax)
+            {
+                return null;
+            }
         }
 
         return count > data.NamedRemovalsMax ? new PendingClear(entry.Partition, entry.Name, new ClearVector(gone), gone.Newest) : null;
@@ -337,8 +382,25 @@ internal sealed class ChunkJoins(
             entry = Find(partition, chunk.Name);
         }
 
+        byte[] from = chunk.From.ToArray();
         byte[]? to = chunk.IsLast ? null : chunk.To.ToArray();
-        FindChanges(partition, chunk, entry is null ? Nothing : _ranges.Read(entry, chunk.From.ToArray(), to), theirs);
+        byte[]? next = to;
+        List<StoredElement> mine = entry is null
+            ? Nothing
+            : _ranges.Read(entry, from, to, _maySplit ? StepBytesPerElement * Math.Max(1, data.ResidentElementsMax) : long.MaxValue, out next);
+        if (next == to)
+        {
+            return TryJoin(partition, chunk, entry, mine, theirs);
+        }
+
+        _rest = chunk.Slice(next!, to);
+        return TryJoin(partition, KeyChunk.Read(chunk.Slice(from, next)), entry, mine, theirs);
+    }
+
+    /// <summary>The same, given all that this node has in the chunk's range.</summary>
+    private bool TryJoin(ushort partition, in KeyChunk chunk, KeyEntry? entry, List<StoredElement> mine, VersionVector theirs)
+    {
+        FindChanges(partition, chunk, mine, theirs);
         if (_changes.Count > 0 && journal.TryAppend(_body.Written, _changes.Count, _newest, Stamp.Zero, default) < 0)
         {
             return false;
@@ -438,7 +500,8 @@ internal sealed class ChunkJoins(
     private bool TryTakeAsItIs(ushort partition, ReadOnlySpan<byte> name, byte[] suffix, ReadOnlySpan<byte> record)
     {
         RecordState state = RecordState.Read(record);
-        if (state.Cell is not null || state.IsEmpty || state.FirstDot.Stamp <= _cleared || IsMine(partition, state.FirstDot))
+        if (state.Cell is not null || state.IsEmpty || state.FirstDot.Stamp <= _cleared || IsMine(partition, state.FirstDot) ||
+            (state.IsCounter && data.Resets.MayHave(partition, name)))
         {
             return false;
         }
@@ -455,11 +518,12 @@ internal sealed class ChunkJoins(
 
     private void JoinRecord(ushort partition, ReadOnlySpan<byte> name, in StoredElement left, Cell? right, VersionVector theirs)
     {
+        RecordState known = right is null ? left.State : data.Resets.AddTo(left.State, partition, name, left.Suffix, right);
         Cell joined = CausalJoin.Of(
-            left.State.ToCell(), right, dot => IsMine(partition, dot), dot => HasContext && theirs.Covers(dot), context.Clock.Tick());
+            known.ToCell(), right, dot => IsMine(partition, dot), dot => HasContext && theirs.Covers(dot), context.Clock.Tick());
         context.Clears.Filter(partition, name, joined, isValue: left.Suffix[0] == data.Types.Single?.Kind.Tag);
         RecordState state = StateOf(left.Suffix, left.State, right, joined, partition);
-        if (IsSame(state, left.State))
+        if (IsSame(state, left.State) || (known.Cell != left.State.Cell && IsSame(state, known)))
         {
             return;
         }

@@ -232,6 +232,7 @@ internal sealed class EntryApplier(
                 continue;
             }
 
+            mayScan |= data.Types.KindOf(records.Tag) is not null && data.Resets.MayAffect(records.Partition, records.Name, records.Delta);
             if (key is { Value.HasPages: true } && records.Tag == data.Types.Single?.Kind.Tag)
             {
                 Preload.NeedPages(key, records.Delta);

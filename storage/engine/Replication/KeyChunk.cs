@@ -109,6 +109,26 @@ internal readonly ref struct KeyChunk
 
     public Records Walk() => new(_records);
 
+    /// <summary>Encodes the chunk of a part of its range.</summary>
+    public byte[] Slice(byte[] from, byte[]? to)
+    {
+        var records = new RecordWriter();
+        int count = 0;
+        for (Records at = Walk(); at.MoveNext();)
+        {
+            if (at.Suffix.SequenceCompareTo(from) >= 0 && (to is null || at.Suffix.SequenceCompareTo(to) < 0))
+            {
+                WriteRecord(records, at.Suffix, at.Record);
+                count++;
+            }
+        }
+
+        var chunk = new RecordWriter();
+        WriteHead(chunk, Name, from, to, count);
+        chunk.WriteBytes(records.Written);
+        return chunk.ToArray();
+    }
+
     private static void WriteBytes(RecordWriter writer, ReadOnlySpan<byte> bytes)
     {
         writer.WriteLength(bytes.Length);

@@ -65,11 +65,7 @@ internal sealed class KeyPartLoader(KeyspaceData data, ColdReader reader)
                 {
                     foreach (Tombstone record in data.Tombstones.In(partition).Where(static record => !Tombstones.IsMark(record.Suffix)))
                     {
-                        preload.NeedRecord(record.Entry, record.Suffix);
-                        if (record.Suffix[0] == data.Types.Single?.Kind.Tag && !LargeValueRecord.IsNeeded(data, record.Entry.Value))
-                        {
-                            preload.NeedValue(record.Entry);
-                        }
+                        preload.NeedTombstone(record.Entry, record.Suffix);
                     }
                 }
             }

@@ -17,6 +17,12 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     {
         // It stops where a preloaded range ends.
         byte[]? to = entry.Elements is { IsPaged: true } elements ? reader.Ranges.Find(elements, from)?.To : null;
+        return Read(entry, from, to, bytesMax, out next);
+    }
+
+    /// <summary>The same before a suffix, which is returned as the next if there are no more.</summary>
+    public List<StoredElement> Read(KeyEntry entry, byte[] from, byte[]? to, long bytesMax, out byte[]? next)
+    {
         using IEnumerator<StoredElement> records = From(entry, from, to).TakeWhile(record => IsBefore(record.Suffix, to)).GetEnumerator();
         return Take(records, bytesMax, to, out next);
     }
@@ -48,7 +54,7 @@ internal sealed class KeyRange(KeyspaceData data, ColdReader reader)
     /// <summary>The elements of a collection, which must not change meanwhile. A given range stands in for the store.</summary>
     public IEnumerable<StoredElement> ElementsOf(KeyEntry entry, StoredRange? rows = null) => ElementsIn(entry, entry.Elements!, [], to: null, rows);
 
-    private static List<StoredElement> Take(IEnumerator<StoredElement> records, int bytesMax, byte[]? to, out byte[]? next)
+    private static List<StoredElement> Take(IEnumerator<StoredElement> records, long bytesMax, byte[]? to, out byte[]? next)
     {
         List<StoredElement> taken = [];
         next = to;

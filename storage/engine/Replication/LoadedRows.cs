@@ -50,7 +50,8 @@ internal sealed class LoadedRows
     public bool TryAdd(LoadedPartition into, in KeyChunk chunk, ulong hash)
     {
         if (chunk is not { From.IsEmpty: true, IsLast: true } || KeyspaceData.PartitionOf(chunk.Name) != into.Partition ||
-            RemovalChunks.IsClear(chunk) || LargeValueRecord.Is(LargeValueRecord.ValueIn(_data.Types, chunk)))
+            RemovalChunks.IsClear(chunk) || LargeValueRecord.Is(LargeValueRecord.ValueIn(_data.Types, chunk)) ||
+            _data.Resets.MayHave(into.Partition, chunk.Name))
         {
             return false;
         }

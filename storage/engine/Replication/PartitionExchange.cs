@@ -14,15 +14,16 @@ namespace Marekvs.Storage.Engine.Replication;
 /// peer has.</summary>
 internal sealed class PartitionExchange(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, ChunkReader chunks,
-    Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, ApplyLock applyLock)
+    Tombstones tombstones, ChangeCommit commit, PartitionWatches watches, OvertakenStreams overtaken, MemoryWaits waits, ApplyLock applyLock,
+    Action checkpoint)
     : IPartitionStore
 {
     private static readonly ulong UntouchedRoot = XxHash3.HashToUInt64(new byte[Limits.DigestBuckets * sizeof(ulong)]);
 
     private readonly Pool<ChunkJoins> _joins =
-        new(() => new ChunkJoins(data, context, locks, journal, reader, tombstones, commit, watches, waits, applyLock));
+        new(() => new ChunkJoins(data, context, locks, journal, reader, tombstones, commit, watches, waits, applyLock, checkpoint));
 
-    private readonly RemovalChunks _removals = new(data, context, new KeyRange(data, reader));
+    private readonly RemovalChunks _removals = new(data, context, reader);
     private readonly KeyPartLoader _parts = new(data, reader);
     private readonly ulong[] _roots = new ulong[Limits.Partitions];
     private readonly long[] _rootVersions = new long[Limits.Partitions];
@@ -76,6 +77,8 @@ internal sealed class PartitionExchange(
         : throw new RecordFormatException("invalid flush record");
 
     public IDisposable LoadRemovals(IEnumerable<ushort> partitions) => _parts.LoadTombstones(partitions);
+
+    public IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition) => _removals.ReadStored(partition);
 
     public bool IsInMemory(KeyPart part) => _parts.IsInMemory(part);
 
@@ -156,7 +159,9 @@ internal sealed class PartitionExchange(
         ChunkJoins joins = _joins.Rent();
         try
         {
-            return joins.Join(partition, chunks, theirs, () => !_suspended.Contains(partition) && isWanted?.Invoke() != false, mayWait);
+            // A join in steps asks before each, but the caller is asked only once.
+            bool? isAdmitted = null;
+            return joins.Join(partition, chunks, theirs, () => !_suspended.Contains(partition) && (isAdmitted ??= isWanted?.Invoke() != false), mayWait);
         }
         finally
         {

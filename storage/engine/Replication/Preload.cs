@@ -92,6 +92,16 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         }
     }
 
+    /// <summary>Needs a record as <see cref="RemovalChunks"/> sends it.</summary>
+    public void NeedTombstone(KeyEntry entry, byte[] suffix)
+    {
+        NeedRecord(entry, suffix);
+        if (suffix[0] == data.Types.Single?.Kind.Tag && !LargeValueRecord.IsNeeded(data, entry.Value))
+        {
+            NeedValue(entry);
+        }
+    }
+
     /// <summary>Needs the records from a suffix on, up to another or to about a number of bytes.</summary>
     /// <returns>False if the rest of the range can only be read under the lock.</returns>
     public bool NeedRange(KeyEntry entry, byte[] from, byte[]? to, int bytesMax)

@@ -299,7 +299,7 @@ internal sealed class RecordJoins(
                 return;
             }
 
-            RecordState value = Joined(entry.Value.Hiding(null), delta, kind, entry);
+            RecordState value = Joined(WithResets(entry, [tag], entry.Value.Hiding(null), delta), delta, kind, entry);
             context.Counters.Note(entry, element, entry.Value, value);
             Put(entry, [tag], value);
             return;
@@ -314,13 +314,19 @@ internal sealed class RecordJoins(
         RecordState old = (entry.Elements?.Get(_suffix.Written) ?? default).Hiding(null);
         RecordState joined = IsNext(old, delta, kind, entry.Partition, out _, out _, out _)
             ? RecordState.Read(delta)
-            : Joined(old, delta, kind, entry);
+            : Joined(WithResets(entry, _suffix.Written, old, delta), delta, kind, entry);
         if (!joined.IsEmpty || !old.IsEmpty)
         {
             context.Counters.Note(entry, element, old, joined);
             Put(entry, _suffix.Written, joined);
         }
     }
+
+    /// <summary>Adds the stored resets that a delta has to meet. A snapshot is joined without locks, and does without them.</summary>
+    private RecordState WithResets(KeyEntry entry, ReadOnlySpan<byte> suffix, in RecordState old, ReadOnlySpan<byte> delta) =>
+        snapshotDigests is null && data.Resets.MayAffect(entry.Partition, entry.Name, delta)
+            ? data.Resets.AddTo(old, entry.Partition, entry.Name, suffix, CellCodec.Read(delta))
+            : old;
 
     /// <summary>Whether a delta is the commonest of all: a plain value that takes the place of nothing, or of the plain one
     /// that its origin wrote before.</summary>

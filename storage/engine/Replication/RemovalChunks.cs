@@ -18,14 +18,16 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 /// <remarks>Equal digests say nothing of removals. A node that adopted the vector without them would claim removals
 /// that it cannot carry out.</remarks>
-internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, KeyRange ranges)
+internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, ColdReader reader)
 {
     private const byte OfRange = 2;
 
-    /// <summary>Whether there is any in a partition; the lock of its shard is held.</summary>
-    public bool HasIn(ushort partition) => data.Tombstones.HasIn(partition) || context.Clears.HasIn(partition);
+    private readonly KeyRange _ranges = new(data, reader);
 
-    /// <summary>All of a partition; the lock of its shard is held.</summary>
+    /// <summary>Whether there is any in a partition; the lock of its shard is held.</summary>
+    public bool HasIn(ushort partition) => data.Tombstones.HasIn(partition) || data.Resets.HasIn(partition) || context.Clears.HasIn(partition);
+
+    /// <summary>Those of a partition that are in memory; the lock of its shard is held.</summary>
     public List<byte[]> In(ushort partition)
     {
         var chunks = new List<byte[]>();
@@ -38,7 +40,7 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         foreach ((KeyEntry entry, byte[] suffix) in data.Tombstones.In(partition))
         {
             byte[] after = [.. suffix, 0];
-            List<StoredElement> record = entry.IsDropped || Tombstones.IsMark(suffix) ? [] : ranges.Read(entry, suffix, after);
+            List<StoredElement> record = entry.IsDropped || Tombstones.IsMark(suffix) ? [] : _ranges.Read(entry, suffix, after);
             if (record.Count > 0)
             {
                 writer.Clear();
@@ -48,6 +50,29 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         }
 
         return chunks;
+    }
+
+    /// <summary>See <see cref="Abstractions.Cluster.IPartitionStore.ReadStoredRemovals"/>.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> ReadStored(ushort partition)
+    {
+        var chunk = new RecordWriter();
+        var preload = new Preload(data, reader);
+        foreach (StoredReset reset in data.Resets.In(partition))
+        {
+            try
+            {
+                while (!TryWrite(reset, preload, chunk))
+                {
+                    preload.Load();
+                }
+            }
+            finally
+            {
+                preload.Release();
+            }
+
+            yield return chunk.WrittenMemory;
+        }
     }
 
     /// <summary>Whether a chunk tells of a delete, and not of records.</summary>
@@ -70,9 +95,9 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
 
         bool isOfEverything = only.Suffix is [_, 1];
         RecordFormat.Require(isOfEverything ? chunk.Name.IsEmpty : only.Suffix is [_, 0] or [_, OfRange, ..], "a delete names no valid key");
-        var reader = new RecordReader(only.Record);
-        var stamp = new Stamp(reader.ReadUInt64());
-        ClearVector vector = ClearVector.Read(reader.ReadRest());
+        var content = new RecordReader(only.Record);
+        var stamp = new Stamp(content.ReadUInt64());
+        ClearVector vector = ClearVector.Read(content.ReadRest());
         return only.Suffix is [_, OfRange, .. var range]
             ? PendingClear.OfRange(partition, chunk.Name.ToArray(), RangeTombstone.Read(range, vector.Common), stamp)
             : new PendingClear(isOfEverything ? JournalEntry.EveryPartition : partition, chunk.Name.ToArray(), vector, stamp);
@@ -93,6 +118,34 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Ke
         clear.Vector.Write(writer);
         KeyChunk.EndRecord(writer, token);
         return writer.ToArray();
+    }
+
+    /// <summary>Writes a reset with the rest of its record, which the peer would otherwise take for deleted.</summary>
+    /// <returns>False if something has to be loaded first.</returns>
+    private bool TryWrite(StoredReset reset, Preload preload, RecordWriter chunk)
+    {
+        lock (data.ShardOf(reset.Partition).Lock)
+        {
+            KeyEntry? entry = preload.NeedKey(reset.Partition, reset.Name);
+            if (entry is not null)
+            {
+                preload.Pin(entry);
+                preload.NeedTombstone(entry, reset.Suffix);
+            }
+
+            if (!preload.IsComplete)
+            {
+                return false;
+            }
+
+            byte[] after = [.. reset.Suffix, 0];
+            RecordState rest = entry is not null && data.RangeSweeps.Filter(reset.Name, _ranges.Read(entry, reset.Suffix, after)) is [var found]
+                ? found.State
+                : default;
+            chunk.Clear();
+            KeyChunk.Write(chunk, reset.Name, reset.Suffix, after, [new StoredElement(reset.Suffix, reset.AddTo(rest))], WriteRecord);
+            return true;
+        }
     }
 
     /// <summary>What is live of a large value is sent with the keys that differ.</summary>

@@ -132,11 +132,25 @@ internal sealed class TombstoneSweeper(
 
         if (cell.Dots.Count + cell.Slots.Count + cell.Deadlines.Count == before)
         {
-            return true;
+            return !cell.Slots.Any(static slot => !slot.IsPresent) || KeepsInMemory(record);
         }
 
         RecordState left = RecordState.From(cell);
         _effects.Set(entry, suffix, left);
+        changes.Conclude(_effects, ChangeCause.Upkeep);
+        return IsHidden(record, left);
+    }
+
+    /// <summary>Moves resets that have to wait to the store, so that the table has room for those that go at once.</summary>
+    /// <returns>Whether the record still holds tombstones.</returns>
+    private bool KeepsInMemory(Tombstone record)
+    {
+        if (data.Tombstones.Count <= data.Resets.TombstonesMax / 2 || data.Resets.Take(record.Entry, record.Suffix) is not { } left)
+        {
+            return true;
+        }
+
+        _effects.Touch(record.Entry);
         changes.Conclude(_effects, ChangeCause.Upkeep);
         return IsHidden(record, left);
     }

@@ -38,6 +38,7 @@ internal sealed class KeyspaceData
         Packing = new KeyPacking(this);
         Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);
+        Resets = new StoredResets(types, Tombstones, Checkpoints, ShardOf, () => Memory.BytesMax, _hashSeed, residentElementsMax);
     }
 
     public KeyTypeCatalog Types { get; }
@@ -86,6 +87,8 @@ internal sealed class KeyspaceData
     public TombstoneTable Tombstones { get; } = new();
 
     public GarbageQueue Garbage { get; }
+
+    public StoredResets Resets { get; }
 
     public ObjectIds Objects { get; } = new();
 

@@ -59,6 +59,9 @@ internal struct RecordState
 
     public readonly bool IsVisible => Payload is not null || IsCounter || Cell is { HasCounter: true };
 
+    /// <summary>Whether it holds something that no reader sees, and that can be forgotten later.</summary>
+    public readonly bool IsTombstone => Cell is { HasMarkers: true } || (!IsVisible && !IsEmpty);
+
     /// <summary>Whether something in it is not shown until a doubt in a deadline has ended.</summary>
     public readonly bool IsHiding => Cell is { Ending: not null };
 

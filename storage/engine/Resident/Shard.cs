@@ -91,7 +91,10 @@ internal sealed class Shard
 
     public int ResidentKeys => Table.Counts.Resident;
 
-    public long ResidentBytes => Table.Counts.Bytes;
+    public long ResidentBytes => Table.Counts.Bytes + UnsavedResetBytes;
+
+    /// <summary>The memory of the <see cref="StoredResets"/> that await a checkpoint.</summary>
+    public long UnsavedResetBytes { get; set; }
 
     public int PackedKeys => Table.Counts.Resident - Table.Counts.Entries;
 

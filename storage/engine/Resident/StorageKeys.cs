@@ -18,6 +18,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones (TombstoneSweeper); empty value
 /// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
 /// 0x17 space u16 | hash u64 | object ID u64 | index u32      a page of a large payload, see StoredValue; the hash is its PagedValue.Home
+/// 0x18 partition u16 | origin u32 | klen varint | key | suffix      the reset of that origin's slot in a counter, see StoredReset
 /// 0x20 to 0x23                                     the rows of modules' change subscribers, see DerivedKeys
 /// </code>
 /// Derived records stand beside those they are derived from: under tag 2 deadline u64 | suffix for an element with
@@ -35,6 +36,7 @@ internal static class StorageKeys
     public const byte TombstoneSpace = 0x15;
     public const byte Counters = 0x16;
     public const byte ValuePages = 0x17;
+    public const byte CounterResets = 0x18;
 
     /// <summary>Bytes before the name of a head row or a large value, and before the suffix of an element row.</summary>
     public const int PrefixBytes = 1 + sizeof(ushort) + sizeof(ulong);
@@ -59,6 +61,7 @@ internal static class StorageKeys
     public const byte BehindAllTags = 0xFF;
 
     private const int ElementDeadlinePrefix = 1 + 8;
+    private const int ResetPrefix = 1 + sizeof(ushort) + sizeof(uint);
 
     public static ReadOnlySpan<byte> State => [MetaSpace, (byte)'s', (byte)'t', (byte)'a', (byte)'t', (byte)'e'];
 
@@ -126,6 +129,37 @@ internal static class StorageKeys
         var reader = new RecordReader(row[3..]);
         byte[] name = reader.ReadBytes(reader.ReadLength()).ToArray();
         return (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), name, row[(3 + reader.Position)..].ToArray());
+    }
+
+    /// <summary>Where the resets of an origin's slots begin in a partition.</summary>
+    public static byte[] Resets(ushort partition, Origin origin)
+    {
+        byte[] row = new byte[ResetPrefix];
+        row[0] = CounterResets;
+        BinaryPrimitives.WriteUInt16BigEndian(row.AsSpan(1), partition);
+        BinaryPrimitives.WriteUInt32BigEndian(row.AsSpan(3), origin.Value);
+        return row;
+    }
+
+    /// <summary>Where they end.</summary>
+    public static byte[] ResetsEnd(ushort partition, Origin origin) =>
+        origin.Value == uint.MaxValue ? Resets((ushort)(partition + 1), default) : Resets(partition, new Origin(origin.Value + 1));
+
+    public static byte[] Reset(ushort partition, Origin origin, ReadOnlySpan<byte> name, ReadOnlySpan<byte> suffix)
+    {
+        var row = new RecordWriter(64);
+        row.WriteBytes(Resets(partition, origin));
+        row.WriteLength(name.Length);
+        row.WriteBytes(name);
+        row.WriteBytes(suffix);
+        return row.ToArray();
+    }
+
+    /// <summary>The record that a reset belongs to.</summary>
+    public static (ushort Partition, byte[] Name, byte[] Suffix) ReadReset(ReadOnlySpan<byte> row)
+    {
+        var reader = new RecordReader(row[ResetPrefix..]);
+        return (BinaryPrimitives.ReadUInt16BigEndian(row[1..]), reader.ReadBytes(reader.ReadLength()).ToArray(), reader.ReadRest().ToArray());
     }
 
     public static byte[] Slice(int space, ushort partition) => [.. StartOf(Slices, space), (byte)(partition >> 8), (byte)partition];

@@ -1,0 +1,183 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Resident;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests.Replication;
+
+/// <summary>Deleting counters while a replica is away takes bounded memory on every node, and spares its concurrent increments.</summary>
+[TestClass]
+public sealed class StoredResetTests : IAsyncDisposable
+{
+    private const int Budget = 1024 * 1024;
+    private const int Counters = 12_000;
+
+    private static readonly ushort Partition = KeyAddress.PartitionOf("z"u8);
+
+    private readonly Sites _sites = new(3, new RunnerSettings(Shards: 1, MemoryMax: Budget, ResidentElementsMax: 1024));
+    private long _peak;
+
+    private KeyspaceRunner A => _sites.A;
+
+    private KeyspaceRunner B => _sites.B;
+
+    /// <summary>It has written the counters, and is away during the delete.</summary>
+    private KeyspaceRunner C => _sites.C;
+
+    public ValueTask DisposeAsync() => _sites.DisposeAsync();
+
+    [TestMethod]
+    [DataRow("DEL z")]
+    [DataRow("RENAME z other")]
+    [DataRow("ZUNIONSTORE z 1 z WEIGHTS 0")]
+    public async Task Delete_OfManyCounters_KeepsFewTombstones_AndSparesAConcurrentIncrement(string command)
+    {
+        await FillAsync(member => $"ZINCRBY z 10 {member}");
+        C.Run("ZINCRBY z 1 7000");
+
+        Assert.DoesNotStartWith("-", A.Run(command));
+        await PullAsync(B, A);
+
+        Assert.IsLessThan(3 * Budget, _peak);
+        foreach (KeyspaceRunner site in new[] { A, B })
+        {
+            Assert.IsLessThan(Counters / 20, site.Keyspace.Data.Tombstones.Count);
+            await CrashAsync(site);
+            Assert.IsLessThan(Counters / 20, site.Keyspace.Data.Tombstones.Count);
+            await PullAsync(site, C);
+            Assert.AreEqual(Resp.Bulk("1"), site.Run("ZSCORE z 7000"));
+        }
+
+        await RepairAsync(C, A, sendsRemovals: true);
+        Assert.AreEqual(Resp.Bulk("1"), C.Run("ZSCORE z 7000"));
+        Assert.AreEqual(Sites.Of(A).Partitions.RootOf(Partition), Sites.Of(C).Partitions.RootOf(Partition));
+    }
+
+    [TestMethod]
+    public async Task Delete_OfManySmallKeys_UnloadsThem()
+    {
+        await FillAsync(number => $"INCRBY {number} 10");
+        C.Run("INCR 7000");
+
+        Enumerable.Range(0, Counters).ToList().ForEach(number => A.Run($"DEL {number}"));
+        await A.Keyspace.CheckpointAsync();
+        await A.Keyspace.TickAsync();
+
+        Assert.IsLessThan(Counters / 20, A.Keyspace.Data.Tombstones.Count);
+        Assert.IsLessThan(2 * Budget, A.Keyspace.Statistics.ResidentBytes);
+        await PullAsync(A, C);
+        Assert.AreEqual(Resp.Bulk("1") + ":1\r\n", A.Run("GET 7000") + A.Run("DBSIZE"));
+    }
+
+    /// <summary>Without the resets, the receiver finds the counters deleted by the sender's vector.</summary>
+    [TestMethod]
+    [DataRow(true)]
+    [DataRow(false)]
+    public async Task Repair_AfterAMissedDelete_StaysWithinTheBudget(bool sendsResets)
+    {
+        await FillAsync(member => member % 3 == 0 ? $"ZADD z 10 {member}" : $"ZINCRBY z 10 {member}");
+        C.Run("ZINCRBY z 1 7000");
+        A.Run("DEL z");
+        _peak = 0;
+
+        await RepairAsync(B, A, sendsResets);
+        Assert.AreEqual(":0\r\n", B.Run("EXISTS z"));
+        Assert.IsLessThan(Counters / 20, B.Keyspace.Data.Tombstones.Count);
+        Assert.IsLessThan(3 * Budget, _peak);
+
+        await RepairAsync(B, C, sendsRemovals: true);
+        Assert.AreEqual(Resp.Bulk("1") + ":1\r\n", B.Run("ZSCORE z 7000") + B.Run("ZCARD z"));
+    }
+
+    [TestMethod]
+    public async Task Rows_OutliveAFailedCheckpoint_AndGoOnceEveryReplicaHasThem()
+    {
+        await FillAsync(member => $"ZINCRBY z 10 {member}", count: 1000);
+        A.Keyspace.MemoryMax = 1L << 30;
+        A.Run("DEL z");
+        ((SortedStore)A.Store).FailsCommits = true;
+        await Assert.ThrowsAsync<StorageException>(() => A.Keyspace.CheckpointAsync());
+        ((SortedStore)A.Store).FailsCommits = false;
+        await A.Keyspace.CheckpointAsync();
+        Assert.AreEqual(1000, Rows(A));
+        Assert.AreEqual(11, A.Store.Get(StorageKeys.State)![0], "older programs refuse the store");
+
+        A.Cluster.StableThrough = static (_, now) => now;
+        A.Cluster.IsActive = static (_, origin) => origin.Node != 3;
+        await A.Keyspace.CheckpointAsync();
+        Assert.AreEqual(1000, Rows(A), "their origin may still be adding to them");
+
+        A.Cluster.IsActive = static (_, _) => true;
+        await A.Keyspace.CheckpointAsync();
+        Assert.AreEqual(0, Rows(A));
+        Assert.IsFalse(A.Keyspace.Data.Resets.HasIn(Partition));
+        Assert.AreEqual(0, A.Keyspace.Data.Shards[0].UnsavedResetBytes);
+    }
+
+    private static int Rows(KeyspaceRunner site)
+    {
+        using IStoreScan scan = site.Store.Scan([StorageKeys.CounterResets], [StorageKeys.CounterResets + 1]);
+        int rows = 0;
+        while (scan.MoveNext())
+        {
+            rows++;
+        }
+
+        return rows;
+    }
+
+    private static async Task CrashAsync(KeyspaceRunner site)
+    {
+        await site.Keyspace.CheckpointAsync();
+        await site.CrashAsync();
+        (site.Cluster.IsAlone, site.Cluster.StableThrough) = (false, static (_, _) => Stamp.Zero);
+    }
+
+    /// <summary>Applies a journal as the protocol does, which waits for a checkpoint when the receiver asks for that.</summary>
+    private static async Task PullAsync(KeyspaceRunner to, KeyspaceRunner from)
+    {
+        (IReplica target, IReplica source) = (Sites.Of(to), Sites.Of(from));
+        long position = source.Journal.Resume(target.Streams.CursorOf(source.Origin.Node));
+        target.Streams.Begin(source.Origin, source.Journal.End with { Position = position }, Stamp.Zero, StreamFilter.None);
+        for (var entries = new RecordWriter(); position < source.Journal.End.Position; entries.Clear())
+        {
+            JournalRange range = source.Journal.Read(position, 32 * 1024, PartitionSet.All, entries);
+            Assert.AreEqual(ApplyOutcome.Applied, target.Streams.Apply(source.Origin, range, entries.Written));
+            await (target.AwaitsStore ? to.Keyspace.CheckpointAsync() : Task.CompletedTask);
+            position = range.To;
+        }
+    }
+
+    private static async Task RepairAsync(KeyspaceRunner to, KeyspaceRunner from, bool sendsRemovals)
+    {
+        (IPartitionStore target, IPartitionStore source) = (Sites.Of(to).Partitions, Sites.Of(from).Partitions);
+        byte[] buckets = [.. Enumerable.Repeat(byte.MaxValue, Limits.DigestBuckets / 8)];
+        PartitionContext theirs = source.Read(Partition, new ulong[Limits.DigestBuckets]);
+        IEnumerable<ReadOnlyMemory<byte>> removals =
+            sendsRemovals ? source.ReadStoredRemovals(Partition).Concat(theirs.Removals.Select(static chunk => (ReadOnlyMemory<byte>)chunk)) : [];
+        foreach (ReadOnlyMemory<byte> chunk in removals.Concat(source.ReadDiffering(Partition, buckets, target.ListKeys(Partition, buckets), 64 * 1024)))
+        {
+            Assert.AreEqual(ApplyOutcome.Applied, target.Join(Partition, chunk.Span, theirs.Applied));
+            await (Sites.Of(to).AwaitsStore ? to.Keyspace.CheckpointAsync() : Task.CompletedTask);
+        }
+
+        await to.Keyspace.CheckpointAsync();
+        Assert.IsTrue(target.Adopt([Partition], theirs.Applied));
+    }
+
+    /// <summary>From now on the memory of the two other nodes is sampled whenever a checkpoint is about to release some.</summary>
+    private async Task FillAsync(Func<int, string> write, int count = Counters)
+    {
+        C.Keyspace.MemoryMax = 1L << 30;
+        Enumerable.Range(0, count).ToList().ForEach(number => C.Run(write(number)));
+        foreach (KeyspaceRunner site in new[] { A, B })
+        {
+            await PullAsync(site, C);
+            await site.Keyspace.ReloadAsync();
+            ((SortedStore)site.Store).AfterCommit = () => _peak = Math.Max(_peak, site.Keyspace.Data.Shards[0].ResidentBytes);
+        }
+    }
+}
