@@ -874,7 +874,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         }
 
         _data.Moves.Load(_store);
-        _data.Moves.HasRestamps = state is { HasRestamps: true };
+        (_data.Moves.HasRestamps, _data.Moves.HasRestampedCounters) = (state is { HasRestamps: true }, state is { HasRestampedCounters: true });
         _journalReader.Floor = _data.Moves.FirstForPeers;
         recovery.LoadPartitions(_store);
         _modules.Load(_store);

@@ -227,7 +227,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
             at = elements.Tree.Find(suffix);
         }
 
-        CheckMoved(elements, was.Dot);
+        CheckMoved(elements, was);
         RememberElement(entry, suffix, was, elements.Knows(at, suffix), state);
         elements.Set(suffix, at, state, _types.KindOf(suffix[0]) is { IsQueued: true });
         Derive(entry, suffix, was, state);
@@ -256,7 +256,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _undo.Prepare();
         int savedAt = _savedElements.Length;
         RecordState was = at.ReadHead(out ReadOnlySpan<byte> old);
-        CheckMoved(entry.Elements!, was.Dot);
+        CheckMoved(entry.Elements!, was);
         _savedElements.WriteBytes(suffix);
         _savedElements.WriteBytes(old);
         int length = old.Length;
@@ -629,7 +629,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         Toggle(entry, step.Change);
     }
 
-    private void CheckMoved(Collection elements, Dot replaced)
+    private void CheckMoved(Collection elements, in RecordState replaced)
     {
         for (int i = 0; i < Renames.Count; i++)
         {

@@ -82,7 +82,7 @@ internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalCo
     private bool CanMove(KeyEntry source, byte[] name, KeyEntry? replaced)
     {
         if (_ticket is not { CopiesRenamedKeys: false } ticket || HasFlushed() || !context.Presence.IsHeld(source.Partition) ||
-            !ClusterRename.CanMove(data, source, name, _runsCommands))
+            !ClusterRename.CanMove(data, source, name, _runsCommands) || !ClusterRename.CanDelete(data, source, context.Origin))
         {
             return false;
         }
@@ -95,7 +95,7 @@ internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalCo
             needs.Obstacle ??= data.Moves;
         }
 
-        return !needs.IsEmpty || (ClusterRename.CanReplace(replaced) && deltas.IsTidy(source) &&
+        return !needs.IsEmpty || (ClusterRename.CanDelete(data, replaced, context.Origin) && deltas.IsTidy(source) &&
             ClusterRename.AreReady(data, source.Partition, source.Name, name) &&
             !effects.Tombstones.Exists(record => record.Entry == source || record.Entry == replaced));
     }

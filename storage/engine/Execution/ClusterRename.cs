@@ -1,3 +1,4 @@
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
@@ -12,9 +13,12 @@ internal static class ClusterRename
         data.Kinds.RefusalOf(RenameRecord.Tag) is null && IsMovable(data, source, isInTransaction) &&
         KeyspaceData.PartitionOf(destination) == source.Partition && StoredName.SpaceOf(destination) == StoredName.SpaceOf(source.Name);
 
-    /// <summary>Whether a vector can delete a key. It cannot reset a counter.</summary>
-    public static bool CanReplace(KeyEntry? destination) =>
-        destination is not ({ Elements.HasCounters: true } or { Value.HasCounter: true } or { Doubt: not null });
+    /// <summary>Whether the record can delete a key. It resets no counter, which only those of its writer can do without: nobody else
+    /// continues their totals.</summary>
+    public static bool CanDelete(KeyspaceData data, KeyEntry? key, Origin writer) =>
+        key is not ({ Value.HasCounter: true } or { Doubt: not null }) &&
+        (key?.Elements is not { HasCounters: true } elements ||
+            (data.Kinds.RefusalOf(KindsInUse.CounterRenameTag) is null && elements.CounterOrigins.AreAtMost(writer)));
 
     /// <summary>Moves the content, for the writer, a peer or a replay. The move is announced to <see cref="HeadMoves"/>.</summary>
     public static void Apply(KeyspaceData data, CallEffects effects, RenameRecord rename, KeyEntry source, KeyEntry destination)
@@ -54,6 +58,7 @@ internal static class ClusterRename
             return null;
         }
 
+        data.Moves.HasRestampedCounters |= source.Elements.HasCounters;
         effects.SwapElements(source, destination);
         effects.SetProvisionalDigest(destination, restamp.ProvisionalDigest);
         effects.SetRegister(destination, register);
@@ -67,8 +72,12 @@ internal static class ClusterRename
     {
         { Value: { IsVisible: true, Length: var length } } => ValueMove.CanMove(data, source) &&
             (isInTransaction ? data.LargeKeys.IsLarge(length, data.Memory.BytesMax) : data.LargeKeys.IsMoved(length, data.Memory.BytesMax)),
-        { Doubt: null, Elements: { HasCounters: false } elements } => data.LargeKeys.IsLarge(elements, isAlone: !isInTransaction, data.Memory.BytesMax) &&
-            data.Types.ElementKinds.All(kind => kind.Copy is null || kind.IsMovable || kind.IsRenewed || elements.CountOf(kind.Tag) == 0),
+        { Doubt: null, Elements: { } elements } => data.LargeKeys.IsLarge(elements, isAlone: !isInTransaction, data.Memory.BytesMax) &&
+            data.Types.ElementKinds.All(kind => elements.CountOf(kind.Tag) == 0 || IsMovable(kind, elements)),
         _ => false,
     };
+
+    /// <remarks>Moved counters lose their insertion order.</remarks>
+    private static bool IsMovable(RecordKind kind, Collection elements) =>
+        (kind.Copy is null || kind.IsMovable || kind.IsRenewed) && (!elements.HasCounters || elements.CountOf(kind.Tag) > kind.InsertionOrderMax);
 }

@@ -119,8 +119,11 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
 
         // Other records may fill the source first, and must not meet such a delete either.
         bool hasSource = isSole ? source is { HasContent: true } : context.Clears.NewestOf(rename.Partition, rename.Source) < rename.Dot.Stamp;
-        return hasSource && source?.Doubt is null && DigestOf(source) == rename.SourceDigest &&
-            destination?.Doubt is null && (replaced == rename.DestinationDigest || (replaced == 0 && !IsBehind(rename))) &&
+
+        // Only the applied vector rejects the writer's old counters if repair brings them again.
+        bool mayHaveCounters = source?.Elements?.HasCounters == true || destination?.Elements?.HasCounters == true || replaced != rename.DestinationDigest;
+        return hasSource && (!mayHaveCounters || context.Applied.IsContinuous(rename.Partition, rename.Dot.Origin)) && source?.Doubt is null &&
+            DigestOf(source) == rename.SourceDigest && destination?.Doubt is null && (replaced == rename.DestinationDigest || (replaced == 0 && !IsBehind(rename))) &&
             context.Clears.NewestOf(rename.Partition, rename.Destination) < rename.Dot.Stamp;
     }
 

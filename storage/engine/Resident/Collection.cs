@@ -50,6 +50,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     private byte[] _hand = [];
     private StoredKeyFilter? _stored;
 
+    // Null while they have not been looked up in the elements that came from a bundle.
+    private CounterOrigins? _counterOrigins = default(CounterOrigins);
+
     /// <summary>The elements in memory; in a paged collection its weights and ranks mean nothing.</summary>
     public ElementTree Tree { get; private set; } = tree ?? new();
 
@@ -107,6 +110,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <summary>Some element counts, or once did: a clear vector cannot say what a sum was, so a delete has to.
     /// </summary>
     public bool HasCounters { get; private set; }
+
+    /// <summary>Whose counters it may have.</summary>
+    public CounterOrigins CounterOrigins => _counterOrigins ??= FindCounterOrigins();
 
     /// <summary>XOR of the digest contributions of all records, so that emptying takes one step however large.
     /// </summary>
@@ -200,6 +206,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             _pagedBytes = row.PayloadBytes,
             DigestSum = row.DigestSum,
             HasCounters = row.HasCounters,
+            _counterOrigins = !row.HasCounters ? default : row.CounterOrigin is { } sole ? default(CounterOrigins).With(sole) : CounterOrigins.Any,
             NextDeadline = row.NextDeadline,
         };
         foreach ((byte tag, long count) in row.Counts)
@@ -216,8 +223,14 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <param name="elements">Expanded, or a view; taken over.</param>
     /// <param name="register">Its time to live.</param>
     /// <param name="hasCounters">See <see cref="HasCounters"/>.</param>
-    public static Collection Bundled(KeyTypeCatalog types, ElementTree elements, in RecordState register, bool hasCounters) =>
-        new(types, elements) { _visible = elements.CountKinds(), Register = register, HasCounters = hasCounters, IsBundled = true };
+    public static Collection Bundled(KeyTypeCatalog types, ElementTree elements, in RecordState register, bool hasCounters) => new(types, elements)
+    {
+        _visible = elements.CountKinds(),
+        _counterOrigins = hasCounters ? null : default(CounterOrigins),
+        Register = register,
+        HasCounters = hasCounters,
+        IsBundled = true,
+    };
 
     public long CountOf(byte tag) => _visible.Of(tag);
 
@@ -310,7 +323,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     {
         ElementTree.Position at = Tree.Add(
             Tree.Find(suffix), suffix, state, ElementMarks.Used | (state.IsEmpty ? ElementMarks.None : ElementMarks.Stored), isQueued);
-        HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
+        NoteCounters(state);
         if (state.IsVisible && !IsPaged)
         {
             _visible.Add(suffix[0], 1);
@@ -343,6 +356,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             DigestSeed,
             Restamp,
             HasCounters,
+            _counterOrigins,
             Register,
             IsPurgePending,
             NextDeadline,
@@ -362,7 +376,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         Generation++;
         _visible = default;
         (DigestSum, DigestSeed, Restamp) = (0, 0, null);
-        HasCounters = false;
+        (HasCounters, _counterOrigins) = (false, default(CounterOrigins));
         NextDeadline = Cell.NoDeadline;
         Register = default;
         IsPurgePending = !areFew;
@@ -394,7 +408,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         _removed = before.Removed;
         _runs = before.Runs;
         (DigestSum, DigestSeed, Restamp) = (before.DigestSum, before.DigestSeed, before.Restamp);
-        HasCounters = before.HasCounters;
+        (HasCounters, _counterOrigins) = (before.HasCounters, before.CounterOrigins);
         Register = before.Register;
         IsPurgePending = before.IsPurgePending;
         NextDeadline = before.NextDeadline;
@@ -549,7 +563,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     {
         ElementMarks stored = isStored ? ElementMarks.Stored : ElementMarks.None;
         Tree.Add(missed, suffix, state, stored | ElementMarks.Dirty | ElementMarks.Written | ElementMarks.Used, isQueued);
-        HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
+        NoteCounters(state);
         AddToFilter(suffix);
         if (state.IsVisible)
         {
@@ -562,7 +576,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     private void Replace(ReadOnlySpan<byte> suffix, ElementTree.Position at, in RecordState state)
     {
-        HasCounters |= state.IsCounter || state.Cell is { Slots.Count: > 0 };
+        NoteCounters(state);
         int change = (state.IsVisible ? 1 : 0) - (at.IsVisible ? 1 : 0);
         bool isStored = (at.Marks & ElementMarks.Stored) != 0;
         if (IsPaged)
@@ -604,6 +618,31 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             // What comes next may be small again.
             Tree = new ElementTree();
         }
+    }
+
+    private void NoteCounters(in RecordState state)
+    {
+        if (state.IsCounter || state.Cell is { Slots.Count: > 0 })
+        {
+            (HasCounters, _counterOrigins) = (true, _counterOrigins?.With(state));
+        }
+
+        if (_counterOrigins is null && Tree.Count > 2 * Abstractions.Limits.BundledRecordsMax)
+        {
+            // While that is still cheap.
+            _counterOrigins = FindCounterOrigins().With(state);
+        }
+    }
+
+    private CounterOrigins FindCounterOrigins()
+    {
+        CounterOrigins found = default;
+        for (ElementTree.Position at = Tree.First(); at.IsValid; at = at.Next())
+        {
+            found = found.With(at.IsPacked ? at.ReadHead(out _) : at.Unpacked);
+        }
+
+        return found;
     }
 
     private void Count(ReadOnlySpan<byte> suffix, int change)
@@ -651,7 +690,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
             return;
         }
 
-        (IsPaged, _pagedBytes) = (true, 0);
+        (IsPaged, _pagedBytes, _counterOrigins) = (true, 0, CounterOrigins);
         Tree.Unpack();
         Runs.Divide(Tree, rules);
         foreach (ReadOnlyMemory<byte> suffix in _removed?.All ?? [])
@@ -729,6 +768,7 @@ internal sealed record CollectionContent(
     long DigestSeed,
     Restamp? Restamp,
     bool HasCounters,
+    CounterOrigins? CounterOrigins,
     RecordState Register,
     bool IsPurgePending,
     long NextDeadline,

@@ -94,7 +94,7 @@ internal sealed partial class ElementTree
             ElementValue value =
                 _holder is BundleReader bundle ? bundle.ValueAt(_at) : IsPacked ? PackedElements.ValueAt(Block, Place) : Unpacked.ToValue();
             return Leaf?.Restamp is { } restamp && restamp.Replaces(value.Dot)
-                ? new ElementValue(value.Payload, false, default, value.Deadline, restamp.Dot)
+                ? new ElementValue(value.Payload, value.HasCounter, value.CounterWorth, value.Deadline, restamp.Dot)
                 : value;
         }
 
@@ -112,7 +112,9 @@ internal sealed partial class ElementTree
 
         /// <summary>See <see cref="RecordState.Inserted"/>.</summary>
         public Stamp Inserted =>
-            _holder is BundleReader bundle ? bundle.InsertedAt(_at) : IsPacked ? PackedElements.InsertedAt(Block, Place) : Unpacked.Inserted;
+            _holder is BundleReader bundle ? bundle.InsertedAt(_at)
+            : Leaf?.Restamp is not null ? (IsPacked ? ReadHead(out _) : State).Inserted
+            : IsPacked ? PackedElements.InsertedAt(Block, Place) : Unpacked.Inserted;
 
         /// <summary>The length of the suffix and the visible payload.</summary>
         public long Length => (long)SuffixBytes.Length + ToValue().Payload.Length;

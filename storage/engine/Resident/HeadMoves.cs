@@ -26,6 +26,9 @@ internal sealed class HeadMoves : ICallObstacle
     /// <summary>Whether the store may have a <see cref="Restamp"/>, which older programs must refuse.</summary>
     public bool HasRestamps { get; set; }
 
+    /// <summary>Whether one of those collections had counters.</summary>
+    public bool HasRestampedCounters { get; set; }
+
     /// <summary>Peers must not read the journal before this position.</summary>
     public long FirstForPeers { get; private set; }
 

@@ -45,6 +45,9 @@ internal sealed class KindsInUse : IRecordKinds
     /// <summary>Stands for entries with such a rename and further writes, and for renaming a value to its own name.</summary>
     public const byte CompoundRenameTag = 29;
 
+    /// <summary>Stands for such renames of and onto keys with counters.</summary>
+    public const byte CounterRenameTag = 23;
+
     private readonly KeyTypeCatalog _types;
     private readonly ILogger _logger;
     private readonly string? _path;
@@ -121,6 +124,7 @@ internal sealed class KindsInUse : IRecordKinds
 
     private IEnumerable<KnownRecordKind> All =>
     [
+        new(CounterRenameTag, "counter rename", Hash: 0, IsInUse: false),
         new(PatchTag, PatchName, Hash: 0, IsInUse: false),
         new(InsertionOrderTag, "insertion order", Hash: 0, IsInUse: false),
         new(RangeTombstone.Tag, "range tombstone", Hash: 0, IsInUse: false),

@@ -61,8 +61,13 @@ internal sealed record Restamp(VersionVector Before, Dot Dot)
     /// <summary>Whether a dot is that of an element which has moved in. Derived records have none.</summary>
     public bool Replaces(Dot dot) => dot.Stamp != Stamp.Zero && Before.Covers(dot);
 
+    /// <summary>Whether an element is one that has moved in.</summary>
+    public bool Replaces(in RecordState state) => state.Cell is { HasCounter: true } cell
+        ? cell.FindSlot(Dot.Origin) is { IsPresent: true } slot && Replaces(new Dot(slot.Updated, slot.Origin))
+        : state.IsVisible && Replaces(state.Dot);
+
     /// <summary>An element as the cluster knows it. Applying this twice changes nothing.</summary>
-    public RecordState Apply(in RecordState state) => state.Payload is null || !Replaces(state.Dot) ? state : new RecordState
+    public RecordState Apply(in RecordState state) => !Replaces(state) ? state : state.HasCounter ? ApplyToCounter(state) : new RecordState
     {
         Payload = state.Payload,
         Length = state.Length,
@@ -79,4 +84,28 @@ internal sealed record Restamp(VersionVector Before, Dot Dot)
 
     /// <summary>Keeps <see cref="Recounted"/> exact when the digest of an element changes.</summary>
     public void NoteChange(ReadOnlySpan<byte> suffix, ulong change) => Recounted ^= suffix.SequenceCompareTo(RecountFrom) < 0 ? change : 0;
+
+    /// <summary>As in a copy, the total becomes the first increment of a new generation, which replaces any that the destination had.</summary>
+    private RecordState ApplyToCounter(in RecordState state)
+    {
+        if (state.IsCounter)
+        {
+            Stamp deadline = state.Deadline == Cell.NoDeadline ? Stamp.Zero : Dot.Stamp;
+            return RecordState.Counter(Dot, Dot.Stamp, state.Total) with { Deadline = state.Deadline, DeadlineStamp = deadline };
+        }
+
+        var cell = new Cell();
+        cell.AddSlot(CounterSlot.Add(current: null, Dot, state.CounterWorth), Dot.Stamp);
+        if (state.Payload is not null)
+        {
+            cell.AddDot(new CellDot(Dot.Origin, Dot.Stamp, DotState.Live, state.Visible.ToArray()) { Inserted = state.Inserted });
+        }
+
+        if (state.Deadline != Cell.NoDeadline)
+        {
+            cell.AddDeadline(new CellDeadline(Dot.Origin, Dot.Stamp, state.Deadline));
+        }
+
+        return RecordState.From(cell);
+    }
 }

@@ -360,17 +360,79 @@ public sealed class ClusterRenameTests
     }
 
     [TestMethod]
-    public void Counters_AreCopied()
+    [DataRow("{t}a")]
+    [DataRow("{t}b")]
+    public void Counters_OfAnotherNode_AreCopied(string counted)
     {
         using ScenarioCluster cluster = Cluster();
-        cluster.Run(cluster.A, $"HSET {{t}}a {Pairs}", "HINCRBY {t}a n 1");
+        cluster.Run(cluster.B, $"ZINCRBY {counted} 10 n");
+        cluster.Run(cluster.A, $"ZADD {{t}}a {Pairs}", "ZINCRBY {t}a 1 own");
+        cluster.Agree();
+        cluster.Cut(cluster.B);
         long before = cluster.A.Replica.Journal.End.Position;
         cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        Assert.IsGreaterThan(Size * 10, cluster.A.Replica.Journal.End.Position - before);
+        cluster.Run(cluster.B, $"ZINCRBY {counted} 1 n");
+        cluster.Meet();
         cluster.Agree();
 
-        Assert.IsGreaterThan(Size * 10, cluster.A.Replica.Journal.End.Position - before);
-        cluster.Expect("HLEN {t}b", $"{Size + 1}");
-        cluster.Expect("EXISTS {t}a", "0");
+        cluster.Expect($"ZSCORE {counted} n", "1");
+        cluster.Expect("ZSCORE {t}b own", "1");
+    }
+
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Counters_OfTheSameNode_AreMoved_AndGoOnCounting(bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        string fields = string.Join(' ', Enumerable.Range(0, 600).Select(static i => $"f{i} {i}"));
+        cluster.Run(cluster.A, "HINCRBY {t}a whole 10", "HINCRBYFLOAT {t}a part 1.5", "HINCRBY {t}a brief 3", "HEXPIRE {t}a 1000 FIELDS 2 brief part");
+        cluster.Run(cluster.A, $"HSET {{t}}a {fields}", "HINCRBY {t}a f7 10", "HINCRBY {t}b whole 100", "HINCRBY {t}b old 1");
+        cluster.Agree();
+        Restart(cluster, cluster.A);
+        string content = NodeChecks.Show(cluster.A, "{t}a");
+        long before = cluster.C.Replica.Journal.End.Position;
+        cluster.Network.Traffic.Clear();
+
+        cluster.Run(cluster.A, "RENAME {t}a {t}b", "RENAME {t}b {t}a", "RENAME {t}a {t}b");
+        cluster.Agree();
+
+        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
+        Assert.AreEqual(content, NodeChecks.Show(cluster.C, "{t}b"));
+        cluster.Run(cluster.A, "HINCRBY {t}b whole 1", "HINCRBYFLOAT {t}b part 1", "HINCRBY {t}a whole 1");
+        cluster.Run(cluster.B, "HINCRBY {t}b whole 1", "HINCRBY {t}b f7 1", "HDEL {t}b brief");
+        cluster.Agree();
+        Restart(cluster, cluster.C);
+        cluster.Expect("HMGET {t}b whole part f7", "12 2.5 18");
+        cluster.Expect("HLEN {t}b", "602");
+        cluster.Expect("HGETALL {t}a", "whole 1");
+        Assert.AreEqual(0, RepairedBytes(cluster));
+        cluster.Check();
+    }
+
+    [TestMethod]
+    [DataRow("ZINCRBY {t}a 1 n", "n 1", "10")]
+    [DataRow("ZINCRBY {t}b 1 n", "", "11")]
+    [DataRow("ZREM {t}a n", "", "10")]
+    [DataRow("DEL {t}b", "", "10")]
+    public void MovedCounters_MergeAsWithACopy(string concurrent, string source, string destination)
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.A, $"ZADD {{t}}a {Pairs}", "ZINCRBY {t}a 10 n", "ZINCRBY {t}b 100 n", "ZINCRBY {t}b 100 old");
+        cluster.Agree();
+        cluster.Cut(cluster.B);
+        long before = cluster.A.Replica.Journal.End.Position;
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        Assert.IsLessThan(1000, cluster.A.Replica.Journal.End.Position - before);
+        cluster.Run(cluster.B, concurrent);
+        cluster.Meet();
+        cluster.Agree();
+
+        cluster.Expect("ZRANGE {t}a 0 -1 WITHSCORES", source);
+        cluster.Expect("ZSCORE {t}b n", destination);
+        cluster.Expect("ZCARD {t}b", $"{Size + 1}");
+        cluster.Check();
     }
 
     [TestMethod]
@@ -405,6 +467,13 @@ public sealed class ClusterRenameTests
 
     private static ScenarioCluster Cluster(bool isCold = false) =>
         new(default, options => options with { LargeKeyRecords = 64, IsCold = isCold, SegmentBytes = 1024 * 1024 });
+
+    private static void Restart(ScenarioCluster cluster, SimulatedNode node)
+    {
+        node.Stop();
+        cluster.Start(node);
+        cluster.Agree();
+    }
 
     private static long RepairedBytes(ScenarioCluster cluster) => cluster.Network.Traffic.Bytes(static flow => flow.Kind == MessageKind.Records);
 

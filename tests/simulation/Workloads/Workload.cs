@@ -139,6 +139,19 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
     public static IReadOnlyList<Family> Renames() =>
     [
         .. All().OfType<ElementFamily>().Where(static family => family.Name != "stream").Select(static family => new RenameFamily(family)),
+        new RenameFamily(new ElementFamily("scores")
+        {
+            Add = static (client, key) => ["ZINCRBY", key, $"{1 + (client.Random.Next(20) / 4.0)}", "e" + client.Unique],
+            Remove = static (key, element) => ["ZREM", key, element],
+            List = static key => ["ZRANGE", key, "0", "-1"],
+            Count = "ZCARD",
+        })
+        {
+            IsOftenCopied = true,
+        },
+        new MixedFamily(
+            "{c}moved", "ZINCRBY K 1 a; ZINCRBY K 0.5 b; ZINCRBY K 2 U", "ZINCRBY K 1 a; ZADD K 1 b 2 U; ZINCRBY K 1 b; RENAME K L", "ZINCRBY K 3 a", "ZREM K a",
+            "DEL K", "RENAME K L", "RENAME K L", "RENAME K L; ZINCRBY L 1 a"),
         new MixedFamily(
             "{q}moved", "RPUSH K U V U", "LPUSH K U U", "LTRIM K 0 5", "LSET K 1 U", "LPOP K", "PEXPIRE K T", "RENAME K L", "RENAME K L"),
         new MixedFamily(
