@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Propagation;
 using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Strings;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -41,9 +42,25 @@ public sealed class ExportTests
         Assert.IsNull(backlog.Open(from: 0));
     }
 
-    private static ReplicationBacklog Follow(KeyspaceRunner runner)
+    [TestMethod]
+    public async Task LargeSparseString_IsSentAsItsPagesThatAreNotZero()
     {
-        var backlog = new ReplicationBacklog(0, default, static () => (1024, 1024));
+        const int Budget = 1024 * 1024;
+        await using var runner = new KeyspaceRunner(new RunnerSettings(MemoryMax: Budget), new SortedStore(), new StringsModule());
+        ReplicationBacklog backlog = Follow(runner, lag: 100 * Budget);
+        using ReplicationBacklog.Cursor cursor = backlog.Open(from: null)!;
+
+        runner.Connection.RunTransaction([["SET", "k", "start", "EX", "100"], ["SETRANGE", "k", $"{20 * Budget}", "end"]]);
+
+        byte[] sent = new byte[backlog.Offset];
+        await cursor.ReadAsync(sent, CancellationToken.None);
+        Assert.IsLessThan(Budget / 16, sent.Length);
+        Assert.MatchesRegex($@"(?s)MULTI.*SETRANGE\s+\$1\s+k\s+\$1\s+0\s+\S+\s+start.*SETRANGE.*{20 * Budget}.*end.*PEXPIREAT.*EXEC", Encoding.Latin1.GetString(sent));
+    }
+
+    private static ReplicationBacklog Follow(KeyspaceRunner runner, long lag = 1024)
+    {
+        var backlog = new ReplicationBacklog(0, default, () => (1024, lag));
         runner.Keyspace.Export.TakeSnapshot(() => backlog, CancellationToken.None)!.Dispose();
         return backlog;
     }

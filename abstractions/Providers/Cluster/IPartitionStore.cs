@@ -140,6 +140,12 @@ public interface IPartitionStore
     /// <param name="partition">0 to 4095.</param>
     IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition) => [];
 
+    /// <summary>Prepares to send a key in parts. The partition is locked, and the key is kept in memory.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="arrived">Called, on any thread, whenever a part has been read.</param>
+    /// <returns>Null unless the key has a large value.</returns>
+    IValueTransfer? BeginTransfer(KeyName key, Action arrived) => null;
+
     /// <summary>Whether <see cref="ReadChunk"/> or <see cref="IKeyCopies.ReadRecord"/> needs no disk for a part of a key. The answer
     /// holds while the partition is frozen.</summary>
     /// <param name="part">The part.</param>

@@ -291,8 +291,9 @@ internal sealed class Subscriber(
         }
     }
 
+    /// <summary>Whether some records of a key have been sent, and others have not. The parts of a value do not count: a change restarts them.</summary>
     private bool IsBeingSent(KeyName key) =>
-        _served.Concat(_coming).Any(fetch => fetch.Pieces > 0 && fetch.Asked.Key.Name.AsSpan().SequenceEqual(key.Name));
+        _served.Concat(_coming).Any(fetch => fetch.From.Length > 0 && fetch.Asked.Key.Name.AsSpan().SequenceEqual(key.Name));
 
     private void Gather(ushort partition)
     {
@@ -358,16 +359,13 @@ internal sealed class Subscriber(
             return;
         }
 
-        fetch.Ahead ??= new RecordLoad(replica.Partitions, options.ChunkBytes, wake);
-        if (!fetch.Ahead.TryLoad(partition, [new KeyPart(fetch.Asked.Key, fetch.From, isOneRecord: false)]) || !IsReady(fetch))
+        VersionVector applied = replica.Partitions.AppliedIn(partition);
+        if (!TryReadPiece(fetch, out byte[]? next))
         {
             _coming.Add(fetch);
             return;
         }
 
-        VersionVector applied = replica.Partitions.AppliedIn(partition);
-        _chunk.Clear();
-        byte[]? next = replica.Partitions.ReadChunk(partition, name, fetch.From, options.ChunkBytes, _chunk);
         Begin(MessageKind.Fetched);
         new FetchedMessage(fetch.Asked.Id, fetch.Pieces++, next is null, applied).Write(_message, _chunk.Written);
         Send([Describe(fetch.Asked.Key)], fetch.Permit, fetch);
@@ -378,8 +376,34 @@ internal sealed class Subscriber(
         }
 
         fetch.From = next;
-        fetch.Ahead.Release();
+        fetch.Ahead?.Release();
         _served.Enqueue(fetch);
+    }
+
+    /// <summary>Writes the next chunk of a key whose partition is frozen.</summary>
+    /// <returns>False if it has to wait for the disk, or for the subscriber.</returns>
+    private bool TryReadPiece(ServedFetch fetch, out byte[]? next)
+    {
+        KeyName key = fetch.Asked.Key;
+        next = null;
+        _chunk.Clear();
+        if (fetch.From.Length == 0 && (fetch.Value ??= replica.Partitions.BeginTransfer(key, wake)) is { IsAbandoned: false } value)
+        {
+            bool isWritten = IsReady(fetch) && value.TryWrite(_chunk, options.ChunkBytes, out next);
+            if (isWritten || !value.IsAbandoned)
+            {
+                return isWritten;
+            }
+        }
+
+        fetch.Ahead ??= new RecordLoad(replica.Partitions, options.ChunkBytes, wake);
+        if (!fetch.Ahead.TryLoad(key.Partition, [new KeyPart(key, fetch.From, isOneRecord: false)]) || !IsReady(fetch))
+        {
+            return false;
+        }
+
+        next = replica.Partitions.ReadChunk(key.Partition, key.Name, fetch.From, options.ChunkBytes, _chunk);
+        return true;
     }
 
     private void Begin(MessageKind kind)
@@ -422,8 +446,11 @@ internal sealed class Subscriber(
         /// <summary>Reads the next piece from disk; null when it was not asked to yet.</summary>
         public RecordLoad? Ahead { get; set; }
 
+        /// <summary>Null unless the key has a large value.</summary>
+        public IValueTransfer? Value { get; set; }
+
         /// <summary>Whether nobody has to wait for a disk to go on.</summary>
-        public bool IsHere => kept.IsHere && Ahead is not { IsWaiting: true };
+        public bool IsHere => kept.IsHere && Ahead is not { IsWaiting: true } && Value is not { IsReading: true };
 
         public bool HasFailed => kept.HasFailed || Ahead is { HasFailed: true };
 

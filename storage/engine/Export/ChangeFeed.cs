@@ -36,7 +36,7 @@ internal sealed class ChangeFeed(
         if (!Array.Exists(_targets, target => target.Backlog == backlog))
         {
             ChangeCommands[] commands = Array.ConvertAll(data.Shards, _ => new ChangeCommands(
-                data, partitions, new KeyCommands(data.Types, reader, newCall(), new ReplicaCommands(backlog.Placeholder))));
+                data, partitions, new KeyCommands(data, reader, newCall(), new ReplicaCommands(backlog.Placeholder))));
             _targets = [.. _targets.Where(static target => target.Backlog.Ending is null), new Target(backlog, partitions, commands)];
             (changes.Propagate, changes.PropagateFlush) = (Tell, AppendFlush);
         }

@@ -12,7 +12,7 @@ namespace Marekvs.Storage.Engine.Export;
 /// <summary>Writes the commands for one changed key: what holds for every type itself, the rest through its module.</summary>
 /// <remarks>The change cannot be put aside any more, so what a module asks of a collection larger than memory is read from the
 /// store at once.</remarks>
-internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, EngineCall call, ReplicaCommands commands)
+internal sealed class KeyCommands(KeyspaceData data, ColdReader reader, EngineCall call, ReplicaCommands commands)
 {
     private const long ResentBytesMax = 256L * Limits.ResentElementsMax;
 
@@ -25,7 +25,7 @@ internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, Engin
     public ReplicaCommands Write(KeyEntry entry, KeyDifference was, long passed)
     {
         var key = new Key(call, StoredName.ForClients(entry.Name), entry);
-        KeyType? type = types.TypeOf(entry);
+        KeyType? type = data.Types.TypeOf(entry);
         if (type is null or { Rdb: null, Propagate: null })
         {
             return was.Existed ? commands.Begin("DEL", key) : commands;
@@ -39,7 +39,9 @@ internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, Engin
         }
 
         bool isNew = wasExpired || was.Type != type;
-        KeyChange change = isNew ? new(isNew, AllOf(entry, type), []) : new(isNew, was.Elements, was.Patches);
+        KeyChange change = (isNew || was.IsValueReplaced) && entry.Value.Paged is { } paged && data.LargeKeys.IsLarge(paged.Length, data.Memory.BytesMax)
+            ? new(isNew: true, [], PagesOf(paged) ?? throw TooMany(entry))
+            : isNew ? new(isNew, AllOf(entry, type), []) : new(isNew, was.Elements, was.Patches);
         entry.IsHollow = false;
         try
         {
@@ -74,7 +76,7 @@ internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, Engin
             return true;
         }
 
-        if (type.IsSingle && (change.IsNew || was.IsValueReplaced))
+        if (type.IsSingle && change.Patches.Count == 0 && (change.IsNew || was.IsValueReplaced))
         {
             return write(key, change, commands);
         }
@@ -103,10 +105,32 @@ internal sealed class KeyCommands(KeyTypeCatalog types, ColdReader reader, Engin
             ? throw TooMany(entry)
         : Listed(reader.ElementsOf(entry), type);
 
+    /// <summary>The patches that make a value: its last page, and the others that are not all zeros.</summary>
+    /// <returns>Null if they exceed the working memory.</returns>
+    private List<Range>? PagesOf(PagedValue value)
+    {
+        List<Range> pages = [];
+        long left = Limits.WorkingBytes(data.Memory.BytesMax);
+        for (int from = 0; from < value.Length && left >= 0;)
+        {
+            ReadOnlySpan<byte> page = value.Read(from, value.Length);
+            int to = from + page.Length;
+            if (to == value.Length || page.ContainsAnyExcept((byte)0))
+            {
+                pages.Add(from..to);
+                left -= page.Length;
+            }
+
+            from = to;
+        }
+
+        return left >= 0 ? pages : null;
+    }
+
     private ElementChange[] Listed(IEnumerable<StoredElement> elements, KeyType type) =>
     [
-        .. elements.Where(element => element.State.IsVisible && types.TypeOf(element.Suffix[0]) == type)
+        .. elements.Where(element => element.State.IsVisible && data.Types.TypeOf(element.Suffix[0]) == type)
             .Order(Comparer<StoredElement>.Create(static (left, right) => left.Suffix.AsSpan().SequenceCompareTo(right.Suffix)))
-            .Select(element => KeyDifference.Between(types.KindOf(element.Suffix[0])!, element.Suffix, default, element.State)),
+            .Select(element => KeyDifference.Between(data.Types.KindOf(element.Suffix[0])!, element.Suffix, default, element.State)),
     ];
 }

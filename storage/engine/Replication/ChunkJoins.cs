@@ -55,6 +55,11 @@ internal sealed class ChunkJoins(
     /// <summary>See <see cref="IPartitionStore.JoinTogether"/>.</summary>
     public ApplyOutcome? Join(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
     {
+        if (waits.HoldsPeers && mayWait && IsCachedPart(partition, chunks))
+        {
+            checkpoint();
+        }
+
         _isContinued = false;
         ApplyOutcome? outcome = JoinStep(partition, chunks, theirs, isWanted, mayWait);
         while (outcome == ApplyOutcome.Applied && _rest is { } rest)
@@ -70,6 +75,10 @@ internal sealed class ChunkJoins(
 
         return outcome;
     }
+
+    /// <summary>Whether a chunk is a part of a remote key's value. Unlike repair, its sender does not wait for the store.</summary>
+    private bool IsCachedPart(ushort partition, ChunkList chunks) =>
+        !context.Presence.IsWhole(partition) && chunks.TryTake(out KeyChunk chunk) && LargeValueRecord.IsPart(LargeValueRecord.ValueIn(data.Types, chunk));
 
     private ApplyOutcome? JoinStep(ushort partition, ChunkList chunks, VersionVector theirs, Func<bool>? isWanted, bool mayWait)
     {

@@ -80,6 +80,9 @@ internal sealed class PartitionExchange(
 
     public IEnumerable<ReadOnlyMemory<byte>> ReadStoredRemovals(ushort partition) => _removals.ReadStored(partition);
 
+    public IValueTransfer? BeginTransfer(KeyName key, Action arrived) =>
+        ValueTransfer.FindLarge(data, key) is null ? null : new ValueTransfer(data, reader, key, arrived);
+
     public bool IsInMemory(KeyPart part) => _parts.IsInMemory(part);
 
     public KeptKey Load(IReadOnlyList<KeyPart> parts, int bytesMax, Action arrived) => _parts.Load(parts, bytesMax, arrived);

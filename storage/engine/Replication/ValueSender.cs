@@ -55,6 +55,9 @@ internal sealed class ValueSender(KeyspaceData data)
         return true;
     }
 
+    /// <summary>Whether a part is left; the key is locked.</summary>
+    public bool HasUnsent(KeyEntry entry) => FindUnsent(entry) is not null;
+
     /// <summary>Writes the next part, if there is one; the key is locked.</summary>
     public bool TryWritePart(KeyEntry entry, RecordWriter chunk)
     {

@@ -29,6 +29,19 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _sites.DisposeAsync();
 
     [TestMethod]
+    public async Task NewValue_IsNotLoadedForARedisReplica_WhichResynchronizes()
+    {
+        var backlog = new ReplicationBacklog(0, default, static () => (0, long.MaxValue));
+        B.Keyspace.Export.TakeSnapshot(() => backlog, CancellationToken.None)!.Dispose();
+        await WriteAsync(A, Large, "EXISTS k");
+
+        await RepairAsync(B, A);
+
+        Assert.IsNotNull(backlog.Ending);
+        AssertEqual(A, B);
+    }
+
+    [TestMethod]
     [DataRow("EXISTS k")]
     [DataRow("EXPIRE k 1000")]
     [DataRow("SETRANGE k 3000000 patch")]

@@ -1,6 +1,9 @@
+using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
+using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Ownership;
+using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Simulation.Tests.Coordination;
 
@@ -48,6 +51,38 @@ public sealed class LargeStringTests : IDisposable
         Assert.AreEqual(expected, Run(call));
         Assert.IsLessThan(Length / 2, GC.GetAllocatedBytesForCurrentThread() - allocated);
         Assert.IsLessThan(Limits.ValuePartBytes, Cluster.Network.Traffic.Bytes(static flow => flow.To == 1));
+    }
+
+    /// <summary>A script cannot be forwarded for a key that it does not declare. The patch is made during the transfer, in a part that has been sent.</summary>
+    [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public void Script_FetchesTheValueInParts(bool isPatchedMeanwhile)
+    {
+        SimulatedNode owner = _timed.CoordinatorOf(_key, _client.Node);
+        Cluster.Run(owner, "SET", _key, "small");
+        Cluster.Run(owner, "SETRANGE", _key, $"{Limits.LargeKeyBytes}", "end");
+        Cluster.Run(500);
+        (int longest, int pieces) = (0, 0);
+        Cluster.Network.Holds = (_, _, message) =>
+        {
+            longest = Math.Max(longest, message.Length);
+            pieces += message[0] == (byte)MessageKind.Fetched ? 1 : 0;
+            return false;
+        };
+
+        _client.SendWords([["EVAL", "return redis.call('GETRANGE', ARGV[1], 0, 4) .. redis.call('GETRANGE', ARGV[1], -3, -1)", "0", _key]]);
+        Assert.IsTrue(Cluster.RunUntil(() => pieces > 10, 5000));
+        Cluster.Run(owner, isPatchedMeanwhile ? ["SETRANGE", _key, "0", "S"] : ["EXISTS", _key]);
+        Assert.IsTrue(Cluster.RunUntil(() => _client.Replies.Count > 0, 10_000));
+
+        Assert.AreEqual(isPatchedMeanwhile ? "Smallend" : "smallend", _client.Reply.Text);
+        Assert.IsLessThan(2 * Limits.ValuePartBytes, longest);
+        byte[] name = Encoding.Latin1.GetBytes(_key);
+        foreach (KeyspaceData data in new[] { owner.Keyspace.Data, _client.Node.Keyspace.Data })
+        {
+            Assert.IsTrue(data.ShardOf(name).Find(data.HashOf(name), name)!.Value.HasPages);
+        }
     }
 
     private string Run(string call)
