@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
@@ -124,14 +125,23 @@ internal static class ZsetMembers
     internal static Reply Add(
         in CommandCall call, Zset zset, AddOptions options, double[] scores, int member, int apart)
     {
+        if (NeedsSlices(call, scores.Length, member, apart) && call.Keyspace.TryRunInSlices())
+        {
+            return Reply.None;
+        }
+
+        // A sliced run does not read its own writes. It remembers members by their hashes, to avoid another copy of them.
+        Dictionary<UInt128, double>? written = call.Keyspace.IsSliced ? [] : null;
         long added = 0;
         long changed = 0;
         for (int i = 0; i < scores.Length; i++)
         {
             ReadOnlySpan<byte> name = call.Args[member + (apart * i)];
-            bool isThere = zset.TryGetScore(name, out double current);
+            UInt128 hash = written is null ? 0 : XxHash128.HashToUInt128(name);
+            bool isThere = (written is not null && written.TryGetValue(hash, out double current)) || zset.TryGetScore(name, out current);
             if (options.Allow(isThere, current, scores[i]))
             {
+                written?[hash] = scores[i];
                 added += isThere ? 0 : 1;
                 changed += isThere && scores[i] != current ? 1 : 0;
                 zset.Put(name, scores[i], options.Mark);
@@ -144,6 +154,23 @@ internal static class ZsetMembers
         }
 
         return Reply.Integer(options.CountsChanged ? added + changed : added);
+    }
+
+    /// <summary>A member is stored twice, and one call also holds it in its undo steps and its journal entry.</summary>
+    private static bool NeedsSlices(in CommandCall call, int count, int member, int apart)
+    {
+        if (count == 1)
+        {
+            return false;
+        }
+
+        long bytes = 0;
+        for (int i = 0; i < count; i++)
+        {
+            bytes += call.Args[member + (apart * i)].Length;
+        }
+
+        return bytes > call.Keyspace.WorkingBytes;
     }
 
     private static Reply AddTo(

@@ -95,6 +95,28 @@ public sealed class SmallBudgetTests
             ids, runner.Run("XREADGROUP GROUP g c CLAIM 0 STREAMS b >").Split("\r\n").Where(static line => line.EndsWith("-1", StringComparison.Ordinal)).ToArray());
     }
 
+    [TestMethod]
+    public async Task Zadd_OfLargeMembers_RunsInSlices_WithTheSameResult()
+    {
+        await using KeyspaceRunner small = ModuleSet.Open(Small);
+        await using KeyspaceRunner large = ModuleSet.Open();
+        string padding = new('m', 10_000);
+        int round = 0;
+        foreach (string options in (string[])["XX", "CH", "NX", "GT CH", "XX LT CH"])
+        {
+            // Some members occur twice, with different scores.
+            round++;
+            string command = $"ZADD z {options} {string.Join(' ', Enumerable.Range(0, 60).Select(i => $"{i * round % 7} {(i % 45) + (5 * round)}{padding}"))}";
+            long entries = small.Keyspace.Statistics.JournalEntries;
+            foreach (string line in (string[])[command, "ZRANGE z 0 -1 WITHSCORES", "TTL z", "EXPIRE z 100"])
+            {
+                Assert.IsTrue(large.Run(line) == small.Run(line), $"{options}: {line[..5]}");
+            }
+
+            Assert.IsTrue(round != 2 || small.Keyspace.Statistics.JournalEntries > entries + 5);
+        }
+    }
+
     /// <summary>The undo steps of these keys no longer hold their old content.</summary>
     [TestMethod]
     [DataRow("DEL")]
