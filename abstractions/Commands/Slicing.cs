@@ -20,7 +20,7 @@ public enum Slicing
     /// <see cref="Key.Exists"/> sees the removed ranges.</summary>
     Ranges,
 
-    /// <summary>As <see cref="Replacement"/>, for a command that deletes its key and then writes content from its request. After the delete, lookups
-    /// and counts see only that content, which is kept in memory. A walk over it, or an increment that is read back, refuses the command.</summary>
+    /// <summary>As <see cref="Replacement"/>, for a command that deletes its key and then writes content from its request. After the delete, reads
+    /// see only that content, which is kept in memory.</summary>
     Content,
 }
