@@ -18,6 +18,9 @@ internal readonly record struct GroupBeginning(Dot Generation, StreamId Start, l
 {
     internal const int Bytes = 36;
 
+    /// <summary>When it was written under its key's present name. A rename in a cluster keeps the generation.</summary>
+    internal Stamp Written { get; private init; }
+
     /// <summary>The beginnings of a group, the earliest first; none when there is no such group.</summary>
     internal static List<GroupBeginning> Of(Key key, ReadOnlySpan<byte> group)
     {
@@ -26,7 +29,7 @@ internal readonly record struct GroupBeginning(Dot Generation, StreamId Start, l
         {
             if (dot.IsLive)
             {
-                beginnings.Add(Decode(dot.Payload.Span));
+                beginnings.Add(Decode(dot.Payload.Span) with { Written = dot.Stamp });
             }
         }
 

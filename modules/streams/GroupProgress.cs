@@ -33,10 +33,10 @@ internal sealed class GroupProgress
     {
         (_prefix, _first) = (prefix, beginnings[0]);
         (LastId, EntriesRead) = (_first.Start, _first.Read);
-        Since = beginnings.Min(beginning => beginning.Generation.Stamp);
+        Since = beginnings.Min(beginning => beginning.Written);
     }
 
-    /// <summary>When the group was made.</summary>
+    /// <summary>When the group was made, or came to this key. Earlier acknowledgements are of another group.</summary>
     internal Stamp Since { get; private set; }
 
     /// <summary>The largest id given or set.</summary>
@@ -55,7 +55,9 @@ internal sealed class GroupProgress
             bool isKnown = beginnings.Exists(beginning => beginning.Generation == generation);
 
             // A beginning that has yet to arrive counts already; one that had arrived and is no more has ended.
-            progress.Take(walk.Element, generation, walk.Value, hasEnded: !isKnown && key.HasAllUpTo(generation));
+            bool hasEnded = !isKnown && key.HasAllUpTo(generation);
+            progress.Take(walk.Element, generation, walk.Value, hasEnded);
+            progress.Since = isKnown || hasEnded ? progress.Since : Stamp.Min(progress.Since, generation.Stamp);
         }
 
         return progress;
@@ -190,7 +192,6 @@ internal sealed class GroupProgress
         }
 
         _reached.Add(new Reached(origin, generation, cursor) { Writer = value.Dot.Origin });
-        Since = generation.Stamp < Since ? generation.Stamp : Since;
         if (cursor.Last > LastId)
         {
             LastId = cursor.Last;

@@ -435,6 +435,32 @@ public sealed class ClusterRenameTests
         cluster.Check();
     }
 
+    /// <summary>Both streams have an entry and a group of the same names. The short one is copied.</summary>
+    [TestMethod]
+    [DataRow(2)]
+    [DataRow(Size)]
+    public void LateAcknowledgement_InTheReplacedStream_SuppressesNoDelivery(int length)
+    {
+        using ScenarioCluster cluster = Cluster();
+        cluster.Run(cluster.B, [.. Enumerable.Range(1, length).Select(static i => $"XADD {{t}}a {i}-0 f new"), "XGROUP CREATE {t}a g 0"]);
+        cluster.Run(cluster.B, "XADD {t}b 1-0 f old", "XGROUP CREATE {t}b g 0", "XREADGROUP GROUP g c STREAMS {t}b >");
+        cluster.Agree();
+        cluster.Cut(cluster.C);
+        cluster.Cut(cluster.A, cluster.B);
+        cluster.Run(cluster.B, "XACK {t}b g 1-0");
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+
+        // The third node stays away, so the acknowledgement is remembered.
+        cluster.Meet();
+        cluster.Cut(cluster.C);
+        cluster.Wait(3000);
+
+        Assert.AreEqual("{t}b 1-0 f new", ScenarioCluster.Answer(cluster.A, "XREADGROUP GROUP g c COUNT 1 STREAMS {t}b >"));
+        cluster.Meet();
+        cluster.Agree();
+        cluster.Expect("XPENDING {t}b g", "1 1-0 1-0 c 1");
+    }
+
     [TestMethod]
     public void ShardedCluster_MovesAtTheOwners_AndUpdatesCachedKeys()
     {
