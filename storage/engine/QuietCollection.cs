@@ -37,6 +37,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     /// <summary>Memory that has not been needed again for this long is returned even by a busy node.</summary>
     private static readonly TimeSpan ShrunkFor = TimeSpan.FromSeconds(45);
 
+    private readonly CompactionDeferral _deferral = new(time, ShrunkFor);
     private long _packCount;
     private long _entryBytes;
     private long _peakBytes;
@@ -60,7 +61,9 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
 
         long resident = ResidentBytes;
         _peakBytes = Math.Max(_peakBytes, resident);
-        if (_peakBytes - resident < Math.Max(ShrinkBytesMin, _peakBytes / 4))
+        bool hasShrunk = _peakBytes - resident >= Math.Max(ShrinkBytesMin, _peakBytes / 4);
+        _deferral.Look(isDeleting: hasShrunk || !data.RangeSweeps.IsEmpty);
+        if (!hasShrunk)
         {
             _nearPeakAt = time.GetTimestamp();
         }
@@ -80,8 +83,12 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         }
     }
 
+    /// <summary>Restores the runtime's settings, for a process that outlives the node.</summary>
+    public void End() => _deferral.End();
+
     private void Collect()
     {
+        _deferral.End();
         (_packCount, _entryBytes, _peakBytes) = (data.PackCount, data.EntryBytes, ResidentBytes);
         if (IsHeapSmall)
         {

@@ -1,4 +1,3 @@
-using System.Runtime;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Execution;
@@ -30,8 +29,6 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
     private const int EmptiedMax = 128 * 1024;
 
     private static readonly byte[] Stalled = [.. "TRYAGAIN removing a trimmed range of this key has failed and will be retried; see the log"u8];
-
-    private static readonly GCLatencyMode UsualLatency = GCSettings.LatencyMode;
 
     // Held for a slice, and acquired before any shard lock.
     private readonly Lock _sweeping = new();
@@ -116,10 +113,8 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
         _stopped.Dispose();
     }
 
-    /// <remarks>A sweep fragments the old generation, which the runtime would otherwise compact with all threads stopped.</remarks>
     private void Run()
     {
-        GCSettings.LatencyMode = UsualLatency == GCLatencyMode.Interactive ? GCLatencyMode.SustainedLowLatency : UsualLatency;
         for (int turn = 0; Next(ref turn) is { } sweep; turn++)
         {
             try
@@ -151,7 +146,6 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
                 return all[turn %= all.Count];
             }
 
-            GCSettings.LatencyMode = UsualLatency;
             _thread = null;
             return null;
         }
