@@ -59,12 +59,25 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         using RespClient client = node.Connect();
         client.Call("DEL", "key");
         var commands = new CommandBuffer();
+        int unanswered = 0;
         foreach (int[][] pipeline in Enumerable.Range(0, count).Chunk(perCommand).Chunk(PerPipeline / perCommand))
         {
+            // The node runs the previous pipeline while this one is encoded.
             commands.Clear();
             Array.ForEach(pipeline, items => commands.Add([.. command, .. items.SelectMany(arguments)]));
+            ReadReplies();
             client.Send(commands.Written);
-            Array.ForEach(pipeline, _ => Assert.IsFalse(client.Read().IsError));
+            unanswered = pipeline.Length;
+        }
+
+        ReadReplies();
+
+        void ReadReplies()
+        {
+            for (; unanswered > 0; unanswered--)
+            {
+                Assert.IsFalse(client.Read().IsError);
+            }
         }
     }
 
