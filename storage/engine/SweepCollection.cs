@@ -27,9 +27,10 @@ internal sealed class SweepCollection(Func<long> allocatedBytes, Func<long> coll
     /// <summary>Called between two slices.</summary>
     public void Look()
     {
-        // The difference is negative on a new thread.
+        // A new thread counts from zero. Collecting at once would add to the wait of clients behind the trim command.
         long allocated = allocatedBytes();
-        if (Math.Abs(allocated - _allocated) >= _intervalBytes)
+        _allocated = Math.Min(_allocated, allocated);
+        if (allocated - _allocated >= _intervalBytes)
         {
             // Aims at as many survivors as the shortest interval can have, but only doubles at a time.
             long fitting = _intervalBytes * IntervalBytesMin / Math.Max(IntervalBytesMin / 2, collectYoung());

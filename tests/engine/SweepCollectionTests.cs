@@ -28,4 +28,21 @@ public sealed class SweepCollectionTests
 
         Assert.AreEqual(expected, new string(slices));
     }
+
+    [TestMethod]
+    public void Look_OnANewThread_CollectsOnlyAfterAnInterval()
+    {
+        (long allocated, int collections) = (100L * SliceBytes, 0);
+        var collection = new SweepCollection(() => allocated, () => ++collections);
+        collection.Look();
+        collection.Restart();
+
+        allocated = 0;
+        collection.Look();
+        Assert.AreEqual(1, collections);
+
+        allocated = SliceBytes;
+        collection.Look();
+        Assert.AreEqual(2, collections);
+    }
 }
