@@ -10,6 +10,7 @@ using Marekvs.Benchmarks.Large;
 using Marekvs.Benchmarks.Micro;
 using Marekvs.Benchmarks.Pauses;
 using Marekvs.Benchmarks.Regions;
+using Marekvs.Benchmarks.Search;
 using Marekvs.Benchmarks.Size;
 using Marekvs.Benchmarks.Sustained;
 using Marekvs.Benchmarks.Vectors;
@@ -54,6 +55,14 @@ const string Usage = """
                   --only flush,trim,peer the steps to run; peer observes a flush on a second node
                   --count 1000000        keys or elements that a command deletes
                   --seconds 2            duration of the idle baseline before each command
+      search    FT.SEARCH on the data of Debian's wordnet-base and dataset-fashion-mnist
+                  --only peer,growth,knn peer: beside Kvrocks, on a tenth of the documents; growth: from a tenth to all; knn: recall
+                  --documents 1000000    hashes with a definition each
+                  --pictures 60000       vectors of 784 numbers
+                  --limit 512            memory.limit in MB
+                  --ms 2000              approximate duration of each measurement
+                  --kvrocks PROGRAM      path of kvrocks, if it is not on PATH
+                  --wordnet, --mnist     directories of the data, if they are not Debian's
       import    RDB import, full sync from a Redis master, and replication lag under load
                   --keys 2000000         small strings in the RDB file
                   --memory 1024          memory limit in MB
@@ -132,6 +141,9 @@ try
             return await BudgetRun.RunAsync(options) ? 0 : 1;
         case "pauses":
             await PauseRun.RunAsync(options);
+            return 0;
+        case "search":
+            await SearchRun.RunAsync(options);
             return 0;
         case "import":
             await new ImportRun(ImportOptions.From(options)).RunAsync();
