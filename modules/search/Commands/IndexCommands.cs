@@ -1,3 +1,4 @@
+using System.Globalization;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Resp;
@@ -12,6 +13,7 @@ namespace Marekvs.Modules.Search.Commands;
 internal sealed class IndexCommands(IndexCatalog catalog, Coordinator coordinator, Cursors cursors, INodeCommands commands)
 {
     private const int KeysPerDelete = 64;
+    private const int KeysPerRound = 2048;
 
     /// <summary>Acknowledges a change of the catalog once the connected nodes have it.</summary>
     public static Reply Shared(in CommandCall call, Task change)
@@ -54,12 +56,16 @@ internal sealed class IndexCommands(IndexCatalog catalog, Coordinator coordinato
     /// <summary>The index goes last, so a drop that was interrupted can be repeated.</summary>
     public async Task DropWithDocumentsAsync(IndexDefinition index, CancellationToken cancellation)
     {
-        var request = ShardRequest.Of(RequestKind.Aggregate, index, [index.Name, "*", "TIMEOUT", "0"], KeyAccess.All);
-        using GatheredRows gathered = await coordinator.GatherAsync(index, request, cancellation);
-        await foreach (Row[] rows in gathered.ReadAsync(coordinator.CreateBudget(TimeSpan.Zero, cancellation)).Chunk(KeysPerDelete))
+        string count = Math.Min(KeysPerRound, catalog.Current.Settings.SearchResultsMax).ToString(CultureInfo.InvariantCulture);
+        for (long deleted = 1; deleted > 0;)
         {
-            RespValue deleted = await commands.RunAsync(database: 0, ["DEL".ToBytes(), .. rows.Select(static row => row.Key.ToBytes())]);
-            _ = deleted.IsError ? throw new QueryException(deleted.Text!) : 0;
+            deleted = 0;
+            List<Row> rows = await coordinator.ListAsync(RequestKind.Search, index, [index.Name, "*", "NOCONTENT", "LIMIT", "0", count, "TIMEOUT", "0"], cancellation);
+            foreach (Row[] some in rows.Chunk(KeysPerDelete))
+            {
+                RespValue reply = await commands.RunAsync(database: 0, ["DEL".ToBytes(), .. some.Select(static row => row.Key.ToBytes())]);
+                deleted += reply.IsError ? throw new QueryException(reply.Text!) : reply.Number;
+            }
         }
 
         await catalog.Drop(index);

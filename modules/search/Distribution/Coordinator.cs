@@ -16,7 +16,7 @@ internal sealed class Coordinator(IndexCatalog catalog, IScatterGather cluster, 
         return GatheredRows.GatherAsync(cluster, request, time, cancellation);
     }
 
-    /// <summary>For requests that are no plan.</summary>
+    /// <summary>The rows of all nodes as they are, without the steps of a plan.</summary>
     public async Task<List<Row>> ListAsync(RequestKind kind, IndexDefinition index, string[] arguments, CancellationToken cancellation)
     {
         using GatheredRows gathered = await GatheredRows.GatherAsync(cluster, ShardRequest.Of(kind, index, arguments, KeyAccess.All), time, cancellation);
