@@ -45,10 +45,11 @@ public sealed class SearchModule : IModule, IChangeSubscriber, IQueryHandler, IF
         _indexes = new LocalIndexes(Catalog, storage, _cache, time);
         _indexer = new Indexer(_indexes, time);
         _scan = new InitialScan(_indexes, _indexer, logger, _stop.Token);
-        _shards = new ShardServer(new ShardQueries(Catalog, new IndexAccess(_indexes, _indexer, _scan, time), time).RunAsync, time);
+        var access = new IndexAccess(_indexes, _indexer, _scan, time);
+        _shards = new ShardServer(new ShardQueries(Catalog, access, time).RunAsync, time);
         _coordinator = new Coordinator(Catalog, cluster, time);
         _cursors = new Cursors(time);
-        _indexCommands = new IndexCommands(Catalog, _coordinator, _cursors, commands);
+        _indexCommands = new IndexCommands(Catalog, access, _coordinator, _cursors, commands);
         _temporary = new TemporaryIndexes(Catalog, _indexCommands, time);
         Catalog.Changed += () => _indexes.Follow();
         Catalog.Changed += _scan.Wake;

@@ -4,13 +4,14 @@ using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Modules.Search.Catalog;
 using Marekvs.Modules.Search.Distribution;
+using Marekvs.Modules.Search.Indexing;
 using Marekvs.Modules.Search.Schema;
 using Marekvs.Modules.Search.Values;
 
 namespace Marekvs.Modules.Search.Commands;
 
 /// <summary>The commands that create, describe and drop indexes.</summary>
-internal sealed class IndexCommands(IndexCatalog catalog, Coordinator coordinator, Cursors cursors, INodeCommands commands)
+internal sealed class IndexCommands(IndexCatalog catalog, IndexAccess access, Coordinator coordinator, Cursors cursors, INodeCommands commands)
 {
     private const int KeysPerDelete = 64;
     private const int KeysPerRound = 2048;
@@ -25,7 +26,9 @@ internal sealed class IndexCommands(IndexCatalog catalog, Coordinator coordinato
     /// <summary>For the forms that a Redis master sends, which do nothing where the plain command fails for the state that it finds.</summary>
     public static CommandHandler Unless(Func<string[], bool> isDone, CommandHandler handler) => (in call) => isDone(Arguments.Copy(call.Args)) ? Reply.Ok : handler(call);
 
-    public Reply Create(in CommandCall call) => Shared(call, call.Database == 0 ? catalog.Create(Arguments.Copy(call.Args)) : throw Errors.Of("Cannot create index on db != 0"));
+    public Reply Create(in CommandCall call) => call.Database == 0
+        ? Shared(call, Task.WhenAll(catalog.Create(Arguments.Copy(call.Args)), access.WaitBrieflyAsync(ByteText.Of(call.Args[1]))))
+        : throw Errors.Of("Cannot create index on db != 0");
 
     public Reply Alter(in CommandCall call) => Shared(call, catalog.Alter(Arguments.Copy(call.Args)));
 

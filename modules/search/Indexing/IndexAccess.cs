@@ -11,6 +11,7 @@ internal sealed class IndexAccess(LocalIndexes indexes, Indexer indexer, Initial
     /// <summary>Queries wait this long for the scan of a new index, so that on little data they never see it in part.</summary>
     private static readonly TimeSpan ScanGrace = TimeSpan.FromSeconds(2);
 
+    private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan CatchUpMax = TimeSpan.FromSeconds(Limits.SearchCatchUpSeconds);
 
     /// <exception cref="QueryException">The index cannot answer for the share.</exception>
@@ -33,6 +34,15 @@ internal sealed class IndexAccess(LocalIndexes indexes, Indexer indexer, Initial
         await indexer.ExpireAsync(index, cancellation);
         budget.Restart(cancellation);
         return reader;
+    }
+
+    /// <summary>Gives the scan of a new index a head start. On little data it then ends before the client's next writes, so that those
+    /// documents get their IDs, which order equal scores, in the order of the writes.</summary>
+    /// <returns>It does not fail.</returns>
+    public async Task WaitBrieflyAsync(string name)
+    {
+        async Task ScanAsync() => await (Array.Find(await indexer.ReconcileAsync(CancellationToken.None), index => index.Definition.Name == name)?.WhenBuilt ?? Task.CompletedTask);
+        await Task.Run(ScanAsync).WaitAsync(HeadStart, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async ValueTask WaitForScanAsync(LocalIndex index, CancellationToken cancellation)

@@ -22,5 +22,8 @@ internal static class SearchClient
         return reply.Items is { } items ? string.Join(' ', items.Skip(1).Select(key => key.Text).Order(StringComparer.Ordinal)) : reply.ToString();
     }
 
+    public static Task WhenScannedAsync(this RedisConnection client) =>
+        Eventually.HoldsAsync("the scan ends", () => client.Ask("FT.INFO i").Contains("indexing, 0, percent_indexed, 1,", StringComparison.Ordinal));
+
     public static string Utf8(string text) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
 }

@@ -29,7 +29,7 @@ public sealed class SearchIndexTests : IAsyncDisposable
     public async Task Index_HasExistingKeys_AndFollowsEachWrite()
     {
         _client.Do("HSET p:old t red", "HSET other t red", "SET p:string red", "FT.CREATE i PREFIX 1 p: SCHEMA t TAG n NUMERIC");
-        await WhenScannedAsync();
+        await _client.WhenScannedAsync();
         Assert.AreEqual("p:old", _client.Find("@t:{red}"));
         _client.Do("HSET p:new t red", "RENAME p:old q", "COPY other p:copy", "HINCRBY p:new n 5");
         Assert.AreEqual(("p:copy p:new", "p:new"), (_client.Find("@t:{red}"), _client.Find("@n==5")));
@@ -71,7 +71,7 @@ public sealed class SearchIndexTests : IAsyncDisposable
     public async Task Alter_IndexesTheNewField_AndAliasesFollowTheirIndex()
     {
         _client.Do("FT.CREATE real SCHEMA t TEXT", "FT.ALIASADD i real", "HSET a t one u two", "HSET b t one", "FT.INFO i", "FT.ALTER i SCHEMA ADD u TEXT INDEXMISSING");
-        await WhenScannedAsync();
+        await _client.WhenScannedAsync();
         Assert.AreEqual(("a", "b"), (_client.Find("one two"), _client.Find("ismissing(@u)")));
         Assert.AreEqual("(error) ERR Duplicate field in schema - u", _client.Ask("FT.ALTER i SCHEMA ADD u TAG"));
         Assert.AreEqual(("OK", "[i]"), (_client.Ask("FT._ALTERIFNX real SCHEMA ADD u TEXT"), _client.Ask("FT.ALIASLIST real")));
@@ -156,6 +156,4 @@ public sealed class SearchIndexTests : IAsyncDisposable
             "(error) ERR Timeout limit was reached",
             _client.Ask("FT.AGGREGATE i * APPLY split(@t) AS a GROUPBY 6 @a @a @a @a @a @a TIMEOUT 20"));
     }
-
-    private Task WhenScannedAsync() => Eventually.HoldsAsync("the scan ends", () => _client.Ask("FT.INFO i").Contains("indexing, 0, percent_indexed, 1,", StringComparison.Ordinal));
 }

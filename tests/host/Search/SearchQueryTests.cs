@@ -19,6 +19,9 @@ public sealed class SearchQueryTests
             "FT.CREATE i SCHEMA title TEXT WEIGHT 2 SORTABLE body TEXT INDEXEMPTY name TEXT NOSTEM PHONETIC dm:en tags TAG INDEXEMPTY " +
             "code TAG CASESENSITIVE SEPARATOR ; n NUMERIC INDEXMISSING place GEO v VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2",
             "FT.SYNUPDATE i animals hound dogs");
+
+        // Equal scores are in the order of the writes only once the scan has ended.
+        await client.WhenScannedAsync();
         client.Ask("HSET a title \"Running dogs\" body \"The quick brown fox jumps\" name John tags \"red, Light Blue\" code \"A-1;b\" n 1 place 13.4,52.5 v", SearchModel.Blob(0, 0));
         client.Ask("HSET b title \"A fox\" body \"Foxes run, and brown bears walk\" name Jon tags green code a-1 n 2.5 place 2.35,48.85 v", SearchModel.Blob(3, 4));
         client.Ask("HSET c body \"\" tags \"\" name running place 179.99,0 v", SearchModel.Blob(1, 0), "title", SearchClient.Utf8("ÉCOLE e\\-mail"));
