@@ -13,10 +13,6 @@ public interface INodeIndex
     /// <summary>The partitions that this node holds. The subscriber gets a reset for each that is gained or lost.</summary>
     PartitionSet Partitions { get; }
 
-    /// <summary>Whether a partition is one of <see cref="Partitions"/>.</summary>
-    /// <param name="partition">The partition.</param>
-    bool Holds(ushort partition) => Partitions.Contains(partition);
-
     /// <summary>The <see cref="IPartitionView.Space"/> that a database number stands for now.</summary>
     /// <param name="database">The number.</param>
     int SpaceOf(int database);

@@ -40,7 +40,7 @@ internal sealed class GraphUpdate(GraphCatalog catalog, WritePacer pacer, IChang
     /// <summary>After a reset of its partition. The key is listed later if it still is a vector set.</summary>
     public async ValueTask InvalidateAsync()
     {
-        VectorShape? shape = catalog.Index.Holds(batch.Partition) ? (await ReadSetAsync()).Shape : null;
+        VectorShape? shape = catalog.Index.Partitions.Contains(batch.Partition) ? (await ReadSetAsync()).Shape : null;
         if (await KeepIfUsableAsync(shape) is { } graph)
         {
             await SetStateAsync(graph, GraphState.Incomplete);

@@ -13,7 +13,7 @@ internal static class VectorRecords
     };
 
     /// <summary>An element's attributes. They outlive it if they were set concurrently with its removal, and are then not shown.</summary>
-    public static readonly RecordKind Attributes = new((byte)'v', "vector attributes");
+    public static readonly RecordKind Attributes = new((byte)'v', "vector attributes") { IsDependent = true };
 
     /// <summary>The set's <see cref="VectorShape"/>, without a name. Each VADD writes it, so that it survives a concurrent delete with the element.</summary>
     public static readonly RecordKind Shape = new((byte)'y', "vector set shape")

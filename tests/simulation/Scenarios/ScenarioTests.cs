@@ -354,6 +354,10 @@ public sealed class ScenarioTests
             Before = ["VADD v VALUES 1 1 x", "VADD v VALUES 1 1 y"], A = ["VREM v x"], B = ["VSETATTR v x b"], Then = ["VADD v VALUES 1 1 x"],
             After = [("VSIM v ELE y FILTER 1", ""), ("VCARD v", "2")],
         },
+        new("deleting a vector set wins over new attributes")
+        {
+            Before = ["VADD v VALUES 1 1 x"], A = ["DEL v"], B = ["VSETATTR v x b"], After = [("EXISTS v", "0")],
+        },
         new("of two shapes the later holds, and the other vectors are converted")
         {
             A = ["VADD v VALUES 2 0 4 x"], B = ["VADD v VALUES 3 1 0 0 y NOQUANT"],
