@@ -5,7 +5,7 @@ namespace Marekvs.Modules.Search.Matching;
 /// <summary>The part with the fewest documents leads, and the others only test those.</summary>
 internal sealed class AndMatcher : Matcher
 {
-    private const int FirstRangeDocuments = 64;
+    private const int FirstRangeDocuments = 15;
 
     private readonly QueryBudget _budget;
     private readonly Matcher[] _parts;
@@ -19,7 +19,7 @@ internal sealed class AndMatcher : Matcher
         // The size of a range is known only once it is collected. That is tried until another part is known to be smaller.
         RangeMatcher[] ranges = [.. parts.OfType<RangeMatcher>()];
         long smallest = parts.Except(ranges).Select(static part => part.Estimate).DefaultIfEmpty(long.MaxValue).Min();
-        for (long collected = 0, step = FirstRangeDocuments; ranges.Length > 0 && collected <= smallest; collected += step, step *= 2)
+        for (long collected = 0, step = FirstRangeDocuments; ranges.Length > 0 && Math.Max(collected, RangeMatcher.ProbesPerScan) <= smallest; collected += step, step *= 2)
         {
             smallest = Array.Exists(ranges, range => range.Collect(step)) ? -1 : smallest;
         }

@@ -49,12 +49,16 @@ internal class SetMatcher(QueryBudget budget, string kind, string label = "") : 
 /// so a wide range beside a selective condition costs little.</summary>
 internal sealed class RangeMatcher(IndexReader reader, RangeNode node) : SetMatcher(reader.Budget, node.Field.Type == FieldType.Geo ? "GEO" : "NUMERIC", node.Label)
 {
+    /// <summary>Testing so many documents costs about as much as beginning to collect.</summary>
+    public const int ProbesPerScan = 32;
+
     /// <summary>Collecting so many documents costs about as much as testing one.</summary>
     private const int DocumentsPerProbe = 4;
 
     private readonly IEnumerator<ulong> _uncollected = List(reader, node).GetEnumerator();
     private readonly ColumnReader _column = new(reader, node.Field);
     private bool _isComplete;
+    private long _probes;
 
     public override long Estimate => _isComplete ? base.Estimate : reader.Index.Documents;
 
@@ -80,7 +84,7 @@ internal sealed class RangeMatcher(IndexReader reader, RangeNode node) : SetMatc
         return base.Seek(target);
     }
 
-    protected override bool Probe(ulong document) => Collect(DocumentsPerProbe)
+    protected override bool Probe(ulong document) => Collect(++_probes > ProbesPerScan ? DocumentsPerProbe : 0)
         ? base.Probe(document)
         : _column.Values(document)?.SelectMany(value => Term.Of(node.Field, value)).Any(node.Matches) == true;
 

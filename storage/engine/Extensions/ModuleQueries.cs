@@ -22,6 +22,12 @@ internal sealed class ModuleQueries(
     public async Task<KeyListing?> AnswerAsync(KeyQuery query, CancellationToken cancellation)
     {
         await Task.CompletedTask.ConfigureAwait(runsInline ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+        return await AnswerHereAsync(query, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Runs the handler on this thread.</summary>
+    private async Task<KeyListing?> AnswerHereAsync(KeyQuery query, CancellationToken cancellation)
+    {
         data.IsAskedByPeer = true;
         string name = query.Module!.Handler;
         if (handlers.FirstOrDefault(one => one.Name == name) is not { } handler)
@@ -69,7 +75,7 @@ internal sealed class ModuleQueries(
             Module = new ModuleQuery(handler, request, either.Token) { Node = node },
         };
         Task<KeyListing?> gathering = context.Cluster.Leases is { } cluster ? ScatterAsync(cluster, query)
-            : (node ?? context.Origin.Node) == context.Origin.Node ? AnswerAsync(query, either.Token)
+            : (node ?? context.Origin.Node) == context.Origin.Node ? Thread.CurrentThread.IsThreadPoolThread ? AnswerHereAsync(query, either.Token) : AnswerAsync(query, either.Token)
             : throw QueryErrors.Unavailable;
         KeyListing? result = await gathering.WaitAsync(either.Token).ConfigureAwait(false);
         either.Token.ThrowIfCancellationRequested();

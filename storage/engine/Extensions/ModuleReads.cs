@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Hosting;
 using Marekvs.Abstractions.Records;
@@ -15,6 +16,7 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
 {
     private const int PageBytes = 64 * 1024;
 
+    private readonly ConcurrentBag<KeyCall> _spareCalls = [];
     private int _running;
     private volatile bool _isClosed;
 
@@ -66,15 +68,15 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
     {
         T result = default!;
         bool isSwapped = false;
-        var command = new CommandSpec("READKEY", 2, CommandFlags.ReadOnly | CommandFlags.NoTouch, KeySpec.One, (in CommandCall call) =>
+        CommandHandler handler = (in call) =>
         {
             isSwapped = data.Databases.SpaceOf(call.Database) != space;
             result = isSwapped ? result : read(call.Open(call.Args[1]));
             return Reply.None;
-        });
+        };
         do
         {
-            await RunAsync(command, name, new NodeSession { Database = DatabaseOf(space) }, cancellation).ConfigureAwait(false);
+            await RunAsync(handler, name, DatabaseOf(space), cancellation).ConfigureAwait(false);
         }
         while (isSwapped);
 
@@ -89,13 +91,15 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
         SpinWait.SpinUntil(() => Volatile.Read(ref _running) == 0);
     }
 
-    private async ValueTask RunAsync(CommandSpec command, byte[] name, NodeSession session, CancellationToken cancellation)
+    private async ValueTask RunAsync(CommandHandler handler, byte[] name, int database, CancellationToken cancellation)
     {
-        var ticket = new CallTicket();
-        var reply = new RespWriter(capacity: 16);
+        KeyCall call = _spareCalls.TryTake(out KeyCall? spare) ? spare : new KeyCall();
+        (call.Handler, call.Session.Database) = (handler, database);
+        (CallTicket ticket, RespWriter reply, bool hasWaited) = (call.Ticket, call.Reply, false);
         ArgumentRange[] ranges = [default, new ArgumentRange(0, name.Length)];
-        while (Guarded(() => runner.Execute(command, new CommandArgs(name, ranges), session, reply, ticket)) == ExecuteOutcome.Parked)
+        while (Guarded(() => runner.Execute(call.Command, new CommandArgs(name, ranges), call.Session, reply, ticket)) == ExecuteOutcome.Parked)
         {
+            hasWaited = true;
             try
             {
                 await ticket.WhenReady().AsTask().WaitAsync(cancellation).ConfigureAwait(false);
@@ -114,6 +118,12 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
         {
             throw new QueryException(RespValue.Parse(reply.Written.ToArray()).Text!);
         }
+
+        if (!hasWaited)
+        {
+            call.Handler = null;
+            _spareCalls.Add(call);
+        }
     }
 
     private T Guarded<T>(Func<T> read)
@@ -127,5 +137,21 @@ internal sealed class ModuleReads(KeyspaceData data, IStore store, KeyReader key
         {
             Interlocked.Decrement(ref _running);
         }
+    }
+
+    /// <summary>What one read of a key needs. Making it anew costs as much as reading a small key.</summary>
+    private sealed class KeyCall
+    {
+        public KeyCall() => Command = new CommandSpec("READKEY", 2, CommandFlags.ReadOnly | CommandFlags.NoTouch, KeySpec.One, (in call) => Handler!(call));
+
+        public CommandSpec Command { get; }
+
+        public CommandHandler? Handler { get; set; }
+
+        public NodeSession Session { get; } = new();
+
+        public CallTicket Ticket { get; } = new();
+
+        public RespWriter Reply { get; } = new(capacity: 16);
     }
 }

@@ -12,7 +12,7 @@ namespace Marekvs.Storage.Engine.Extensions;
 internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscription subscription, ChangePump pump, ModuleReads reads) : INodeIndex
 {
     /// <summary>Many scans only look for their first row, so pages start small and grow.</summary>
-    private const int FirstPageRows = 4;
+    private const int FirstPageRows = 16;
     private const int PageRowsMax = 1024;
 
     private readonly byte[] _prefix = subscription.Keys.AllNodeRows.From;
