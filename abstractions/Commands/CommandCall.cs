@@ -173,9 +173,10 @@ public interface ISession : IPushTarget
     bool MayReadEveryKey => true;
 
     /// <summary>The glob patterns of the keys that its user may read, or write, for commands that find keys themselves.</summary>
+    /// <param name="database">In which they lie.</param>
     /// <param name="forWriting">Which of the two.</param>
     /// <returns>Null for all keys.</returns>
-    IReadOnlyList<byte[]>? AllowedKeys(bool forWriting) => MayReadEveryKey && !forWriting ? null : [];
+    IReadOnlyList<byte[]>? AllowedKeys(int database, bool forWriting) => MayReadEveryKey && !forWriting ? null : [];
 
     /// <summary>The database it has selected.</summary>
     int Database => 0;

@@ -55,9 +55,9 @@ internal sealed class AclRules
     public bool ReadsEveryKey => _selectors.Exists(selector => selector.ReadsEveryKey);
 
     /// <summary>The patterns of the keys on which some selector gives a right; null for all keys.</summary>
-    public IReadOnlyList<byte[]>? AllowedKeys(KeyRights right)
+    public IReadOnlyList<byte[]>? AllowedKeys(int database, KeyRights right)
     {
-        string[] patterns = [.. _selectors.SelectMany(selector => selector.PatternsWith(right))];
+        string[] patterns = [.. _selectors.SelectMany(selector => selector.PatternsWith(database, right))];
         return patterns.Contains("*") ? null : [.. patterns.Select(System.Text.Encoding.Latin1.GetBytes)];
     }
 

@@ -50,8 +50,9 @@ internal sealed class AclSelector
         _allKeys || _keys.Exists(pattern => pattern.Pattern == "*" && (pattern.Rights & KeyRights.Read) != 0);
 
     /// <summary>The patterns of the keys on which it gives a right.</summary>
-    public IEnumerable<string> PatternsWith(KeyRights right) =>
-        _allKeys ? ["*"] : _keys.Where(pattern => (pattern.Rights & right) != 0).Select(static pattern => pattern.Pattern);
+    public IEnumerable<string> PatternsWith(int database, KeyRights right) =>
+        _databases?.Contains(database) == false ? []
+        : _allKeys ? ["*"] : _keys.Where(pattern => (pattern.Rights & right) != 0).Select(static pattern => pattern.Pattern);
 
     /// <summary>The rules about commands.</summary>
     public string Commands => _commands.ToString();

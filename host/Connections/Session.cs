@@ -82,7 +82,7 @@ internal sealed class Session : IRoutedSession, IClientSession, IThreadPoolWorkI
     public bool MayReadEveryKey => User.Rules.ReadsEveryKey;
 
     /// <inheritdoc/>
-    public IReadOnlyList<byte[]>? AllowedKeys(bool forWriting) => User.Rules.AllowedKeys(forWriting ? KeyRights.Write : KeyRights.Read);
+    public IReadOnlyList<byte[]>? AllowedKeys(int database, bool forWriting) => User.Rules.AllowedKeys(database, forWriting ? KeyRights.Write : KeyRights.Read);
 
     /// <inheritdoc/>
     public Subscriptions Subscriptions { get; } = new();

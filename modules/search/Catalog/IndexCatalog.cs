@@ -78,10 +78,15 @@ internal sealed class IndexCatalog
     }
 
     /// <param name="args">Those of FT.CREATE.</param>
-    public Task Create(string[] args) => Change((catalog, changes) => changes[new CatalogEntry(CatalogEntry.Index, args[0])] =
-        catalog.Indexes.ContainsKey(args[0]) ? throw Errors.IndexExists
-        : catalog.Indexes.Count >= Limits.SearchIndexesMax ? throw Errors.TooMany("indexes", Limits.SearchIndexesMax)
-        : _parser.Create(args, BinaryPrimitives.ReadInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(long))), Now).Encoded);
+    /// <param name="check">May refuse the definition.</param>
+    public Task Create(string[] args, Action<IndexDefinition>? check = null) => Change((catalog, changes) =>
+    {
+        IndexDefinition index = catalog.Indexes.ContainsKey(args[0]) ? throw Errors.IndexExists
+            : catalog.Indexes.Count >= Limits.SearchIndexesMax ? throw Errors.TooMany("indexes", Limits.SearchIndexesMax)
+            : _parser.Create(args, BinaryPrimitives.ReadInt64LittleEndian(RandomNumberGenerator.GetBytes(sizeof(long))), Now);
+        check?.Invoke(index);
+        changes[new CatalogEntry(CatalogEntry.Index, index.Name)] = index.Encoded;
+    });
 
     /// <param name="args">Those of FT.ALTER.</param>
     public Task Alter(string[] args) => Change((catalog, changes) =>

@@ -26,11 +26,23 @@ internal sealed class IndexCommands(IndexCatalog catalog, IndexAccess access, Co
     /// <summary>For the forms that a Redis master sends, which do nothing where the plain command fails for the state that it finds.</summary>
     public static CommandHandler Unless(Func<string[], bool> isDone, CommandHandler handler) => (in call) => isDone(Arguments.Copy(call.Args)) ? Reply.Ok : handler(call);
 
-    public Reply Create(in CommandCall call) => call.Database == 0
-        ? Shared(call, Task.WhenAll(catalog.Create(Arguments.Copy(call.Args)), access.WaitBrieflyAsync(ByteText.Of(call.Args[1]))))
-        : throw Errors.Of("Cannot create index on db != 0");
+    /// <summary>The counts of an index tell something about all its keys, and a temporary one deletes them.</summary>
+    public Reply Create(in CommandCall call)
+    {
+        ISession session = call.Database == 0 ? call.Session : throw Errors.Of("Cannot create index on db != 0");
+        Task created = catalog.Create(Arguments.Copy(call.Args), index =>
+        {
+            KeyAccess.Of(session, forWriting: false).RequireAllOf(index);
+            (index.TemporarySeconds > 0 ? KeyAccess.Of(session, forWriting: true) : KeyAccess.All).RequireAllOf(index);
+        });
+        return Shared(call, Task.WhenAll(created, access.WaitBrieflyAsync(ByteText.Of(call.Args[1]))));
+    }
 
-    public Reply Alter(in CommandCall call) => Shared(call, catalog.Alter(Arguments.Copy(call.Args)));
+    public Reply Alter(in CommandCall call)
+    {
+        KeyAccess.Of(call.Session, forWriting: false).RequireAllOf(catalog.Current.Find(ByteText.Of(call.Args[1])) ?? throw Errors.NoIndexToDescribe);
+        return Shared(call, catalog.Alter(Arguments.Copy(call.Args)));
+    }
 
     /// <param name="call">FT.DROPINDEX, or the older FT.DROP.</param>
     /// <param name="deletesByDefault">Which of the two.</param>
@@ -43,12 +55,12 @@ internal sealed class IndexCommands(IndexCatalog catalog, IndexAccess access, Co
         // Older versions of redis-py send an empty argument in place of none.
         args.Accept("");
         args.ExpectEnd();
+        KeyAccess.Of(call.Session, forWriting: deletes).RequireAllOf(index);
         if (!deletes)
         {
             return Shared(call, catalog.Drop(index));
         }
 
-        KeyAccess.Of(call.Session, forWriting: true).RequireAllOf(index);
         return call.ReplyLater(async (reply, cancellation) =>
         {
             await DropWithDocumentsAsync(index, cancellation);

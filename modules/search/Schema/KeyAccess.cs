@@ -4,7 +4,7 @@ using Marekvs.Modules.Search.Values;
 
 namespace Marekvs.Modules.Search.Schema;
 
-/// <summary>The keys that an ACL user may use.</summary>
+/// <summary>The keys of the indexed database that an ACL user may use.</summary>
 /// <param name="Patterns">Glob patterns; null for all keys.</param>
 internal sealed record KeyAccess(string[]? Patterns)
 {
@@ -13,7 +13,7 @@ internal sealed record KeyAccess(string[]? Patterns)
     public static KeyAccess All { get; } = new(Patterns: null);
 
     public static KeyAccess Of(ISession session, bool forWriting) =>
-        session.AllowedKeys(forWriting) is { } patterns ? new([.. patterns.Select(static pattern => ByteText.Of(pattern))]) : All;
+        session.AllowedKeys(database: 0, forWriting) is { } patterns ? new([.. patterns.Select(static pattern => ByteText.Of(pattern))]) : All;
 
     public bool IsSameAs(KeyAccess other) => Patterns is null ? other.Patterns is null : other.Patterns?.SequenceEqual(Patterns) == true;
 

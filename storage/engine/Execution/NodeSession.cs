@@ -31,6 +31,9 @@ public sealed class NodeSession : ISession
     public int ProtocolVersion => 2;
 
     /// <inheritdoc/>
+    public IReadOnlyList<byte[]>? AllowedKeys(int database, bool forWriting) => null;
+
+    /// <inheritdoc/>
     public bool Push(ReadOnlySpan<byte> bytes) => false;
 
     /// <inheritdoc/>

@@ -101,10 +101,16 @@ public sealed class SearchIndexTests : IAsyncDisposable
         Assert.AreEqual(("mine:1 mine:2", "[2]"), (_client.Find("*"), _client.Ask("FT.SEARCH i @t:{x} LIMIT 0 0")));
         Assert.AreEqual("[1, [n, 2]]", _client.Ask("FT.AGGREGATE i * GROUPBY 0 REDUCE COUNT 0 AS n"));
         Assert.StartsWith("(error) Cursor not found", _client.Ask($"FT.CURSOR READ i {cursor}"));
-        foreach (string command in (string[])["FT.TAGVALS i t", "FT.SPELLCHECK i x", "FT.DROPINDEX i DD", "FT.PROFILE i SEARCH QUERY *"])
-        {
-            Assert.StartsWith("(error) NOPERM", _client.Ask(command), command);
-        }
+        string[] refused =
+        [
+            "FT.TAGVALS i t", "FT.SPELLCHECK i x", "FT.DROPINDEX i", "FT.PROFILE i SEARCH QUERY *", "FT.ALTER i SCHEMA ADD u TAG", "FT.CREATE j SCHEMA t TAG",
+            "FT.CREATE j PREFIX 1 mine: TEMPORARY 1 SCHEMA t TAG", "FT.DROPINDEX own DD",
+        ];
+        _client.Do("FT.CREATE own PREFIX 1 mine: SCHEMA t TAG");
+        Array.ForEach(refused, command => Assert.StartsWith("(error) NOPERM", _client.Ask(command), command));
+
+        _client.Do("ACL SETUSER elsewhere on nopass ~* db=1 +@all", "AUTH elsewhere any", "SELECT 1");
+        Assert.AreEqual("[0]", _client.Ask("FT.SEARCH i *"));
     }
 
     [TestMethod]
