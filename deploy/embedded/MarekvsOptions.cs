@@ -33,7 +33,7 @@ public sealed class MarekvsOptions
     public MarekvsServer? Seed { get; set; }
 
     /// <summary>The names of the modules to load; by default all built-in ones.</summary>
-    public IList<string> Modules { get; } = [.. BuiltinPlugins.All.Where(static plugin => plugin.Kind == "modules").Select(static plugin => plugin.Name)];
+    public IList<string> Modules { get; } = [.. BuiltinPlugins.All.Where(static plugin => plugin.Kind == "modules").Select(static plugin => plugin.Name).Distinct()];
 
     /// <summary>Any other setting or redis.conf directive, by its name on the command line: <c>memory.max</c>, <c>requirepass</c>,
     /// <c>cluster.settings.replicas</c>. These override the properties.</summary>
