@@ -24,6 +24,7 @@ internal sealed class RowTransaction(INodeIndex store)
         if (!IsEmpty)
         {
             store.Write(_writes);
+            _writes.Clear();
         }
     }
 }
