@@ -14,8 +14,8 @@ internal static class EntryTypes
             return types.Single;
         }
 
-        // Any independent element tells of its type, not only those that are counted: of a stream deleted on one node and added to on
-        // another, entries are left without a head.
+        // Any independent element determines the type, not only the counted ones: a stream that is deleted on one node and
+        // appended to on another keeps entries without a head.
         KeyType? first = null;
         for (int i = 0; i < entry.Elements?.Counts.Kinds; i++)
         {
