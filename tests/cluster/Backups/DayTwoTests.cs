@@ -68,7 +68,10 @@ public sealed class DayTwoTests
             acknowledged = load.Acknowledged;
         }
 
-        PairWriters.Check(client, acknowledged);
+        await PairWriters.WaitForAsync(client, acknowledged);
+        using RespClient other = copy.Nodes[1].Connect();
+        other.Call("AUTH", "changed");
+        await PairWriters.WaitForAsync(other, acknowledged);
     }
 
     private static RespClient LogIn(NodeProcess node)

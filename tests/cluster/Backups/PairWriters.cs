@@ -27,16 +27,19 @@ internal sealed class PairWriters : IAsyncDisposable
     /// <summary>Fails if a pair is torn, or older or newer than it may be.</summary>
     /// <param name="client">Reads them.</param>
     /// <param name="least">What was acknowledged before the moment.</param>
-    /// <param name="most">What was acknowledged after it; one more write of each pair may have been on its way. Null for no bound.</param>
-    public static void Check(RespClient client, long[] least, long[]? most = null)
+    /// <param name="most">What was acknowledged after it; one more write of each pair may have been on its way.</param>
+    public static void Check(RespClient client, long[] least, long[] most)
     {
         for (int pair = 0; pair < least.Length; pair++)
         {
-            long[] values = [.. client.Call("MGET", $"left:{pair}", $"right:{pair}").Items.Select(value => long.Parse(value.TextOrNull ?? "0", CultureInfo.InvariantCulture))];
-            Assert.AreEqual(values[0], values[1], $"pair {pair} is torn");
-            Assert.IsInRange(least[pair], most is null ? long.MaxValue : most[pair] + PairsPerWriter, values[0], $"pair {pair}");
+            Assert.IsInRange(least[pair], most[pair] + PairsPerWriter, Read(client, pair), $"pair {pair}");
         }
     }
+
+    /// <summary>Fails if a pair is torn, or if an acknowledged write never reaches the client's node. Replication is asynchronous,
+    /// so a write that another node has just acknowledged may still be on its way.</summary>
+    public static Task WaitForAsync(RespClient client, long[] acknowledged) => Eventually.HoldsAsync(
+        "every acknowledged write is replicated", () => acknowledged.Index().All(pair => Read(client, pair.Index) >= pair.Item));
 
     /// <summary>Waits until there were twice as many more writes as there are pairs.</summary>
     public Task AdvanceAsync()
@@ -49,6 +52,13 @@ internal sealed class PairWriters : IAsyncDisposable
     {
         _isStopping = true;
         await Task.WhenAll(_writers);
+    }
+
+    private static long Read(RespClient client, int pair)
+    {
+        long[] values = [.. client.Call("MGET", $"left:{pair}", $"right:{pair}").Items.Select(value => long.Parse(value.TextOrNull ?? "0", CultureInfo.InvariantCulture))];
+        Assert.AreEqual(values[0], values[1], $"pair {pair} is torn");
+        return values[0];
     }
 
     /// <summary>A write that fails is sent again with the same number.</summary>
