@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Keys;
 using Marekvs.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -61,5 +62,42 @@ public sealed class QuietCollectionTests
 
         Assert.HasCount(collections, rowsAtCollections);
         Assert.IsTrue(rowsAtCollections.TrueForAll(rows => rows >= elements), "A checkpoint was still to come.");
+    }
+
+    [TestMethod]
+    public async Task MassDelete_OnABusyNode_IsCollectedInTheBackgroundBeforeTheCompaction()
+    {
+        using var directory = new TemporaryDirectory();
+        var modules = new ModuleTable([new BagModule(), new KeysModule()]);
+        var time = new FakeTimeProvider();
+        List<string> collections = [];
+        var options = new KeyspaceOptions
+        {
+            JournalDirectory = directory.Path,
+            SegmentBytes = 8 * 1024 * 1024,
+            RunsInline = true,
+            Room = new HeapRoom(1L << 30, () => 0, () => collections.Add("compaction"), time) { CollectInBackground = () => collections.Add("background") },
+        };
+        await using Keyspace keyspace = Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
+        var client = new KeyspaceConnection(1, keyspace, modules);
+        for (int i = 0; i < 5_000; i++)
+        {
+            client.Run($"BAG.PUT b n{i} {new string('v', 4000)}");
+        }
+
+        KeepBusy(ticks: 10);
+        Assert.AreEqual(":1\r\n", client.Run("DEL b"));
+        KeepBusy(ticks: 600);
+
+        Assert.AreEqual("background compaction", string.Join(' ', collections));
+
+        void KeepBusy(int ticks)
+        {
+            for (int tick = 0; tick < ticks; tick++)
+            {
+                time.Advance(TimeSpan.FromMilliseconds(100));
+                client.Run("BAG.COUNT b");
+            }
+        }
     }
 }
