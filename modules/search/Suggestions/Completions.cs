@@ -1,5 +1,6 @@
 using System.Text;
 using Marekvs.Abstractions.Records;
+using Marekvs.Modules.Search.Text;
 
 namespace Marekvs.Modules.Search.Suggestions;
 
@@ -78,27 +79,14 @@ internal sealed class Completions
     /// <param name="hopeless">The length of a beginning that no match can have, or 0.</param>
     private bool IsOneEditAway(ReadOnlySpan<byte> text, out int hopeless)
     {
-        // The distances between what was read of the text and each beginning of the prefix.
         Span<int> distances = stackalloc int[_characters.Length + 1];
-        for (int i = 0; i < distances.Length; i++)
-        {
-            distances[i] = i;
-        }
-
+        Levenshtein.Start(distances);
         hopeless = 0;
         for (int read = 0; distances[^1] > 1 && read < text.Length;)
         {
             Rune.DecodeFromUtf8(text[read..], out Rune character, out int bytes);
             read += bytes;
-            int diagonal = distances[0]++;
-            for (int i = 1; i < distances.Length; i++)
-            {
-                int replaced = diagonal + (character == _characters[i - 1] ? 0 : 1);
-                diagonal = distances[i];
-                distances[i] = Math.Min(replaced, 1 + Math.Min(distances[i], distances[i - 1]));
-            }
-
-            if (!distances.ContainsAnyInRange(0, 1))
+            if (Levenshtein.Append(distances, _characters, character) > 1)
             {
                 hopeless = read;
                 return false;

@@ -35,7 +35,6 @@ internal sealed record TermPattern(string Label, string Start, string Part, Func
 
     private static string Checked(string pattern) => pattern.Length <= LengthMax ? pattern : throw Errors.TooMany("bytes in a pattern", LengthMax);
 
-    /// <summary>Levenshtein distance, one row at a time.</summary>
     private static bool IsWithinDistance(string word, string term, int distance)
     {
         if (Math.Abs(word.Length - term.Length) > distance)
@@ -44,22 +43,10 @@ internal sealed record TermPattern(string Label, string Start, string Part, Func
         }
 
         Span<int> row = stackalloc int[word.Length + 1];
-        for (int i = 0; i < row.Length; i++)
-        {
-            row[i] = i;
-        }
-
+        Levenshtein.Start(row);
         foreach (char letter in term)
         {
-            int diagonal = row[0]++;
-            int best = row[0];
-            for (int i = 1; i < row.Length; i++)
-            {
-                (row[i], diagonal) = (Math.Min(diagonal + (word[i - 1] == letter ? 0 : 1), Math.Min(row[i], row[i - 1]) + 1), row[i]);
-                best = Math.Min(best, row[i]);
-            }
-
-            if (best > distance)
+            if (Levenshtein.Append(row, word.AsSpan(), letter) > distance)
             {
                 return false;
             }
