@@ -223,6 +223,48 @@ public static class Limits
     /// <summary>Characters of the prefix that suggestions complete, as in Redis.</summary>
     public const int SuggestionPrefixCharactersMax = 100;
 
+    /// <summary>The capacity that a Bloom or cuckoo filter is created with, as in Redis.</summary>
+    public const int FilterCapacityMax = 1 << 30;
+
+    /// <summary>The size of such a filter in Redis's layout, with all sub-filters.</summary>
+    public const long FilterBytesMax = 16L * 1024 * 1024 * 1024;
+
+    /// <summary>Sub-filters of such a filter.</summary>
+    public const int SubFiltersMax = 1024;
+
+    /// <summary>The bytes that one SCANDUMP returns.</summary>
+    public const int FilterChunkBytes = 1024 * 1024;
+
+    /// <summary>Bits that an item sets in a Bloom filter, which allows error rates down to about 1e-76.</summary>
+    public const int BloomHashesMax = 256;
+
+    /// <summary>Fingerprints that one insert into a cuckoo filter relocates, whatever its MAXITERATIONS.</summary>
+    public const int CuckooRelocationsMax = 1024;
+
+    /// <summary>Sub-filters to which one node grows a cuckoo filter, as in Redis by default.</summary>
+    public const int CuckooExpansionsMax = 32;
+
+    /// <summary>The size of the counters of a count-min or top-k sketch.</summary>
+    public const int SketchBytesMax = 256 * 1024 * 1024;
+
+    /// <summary>Rows of such a sketch. An update writes one page in each.</summary>
+    public const int SketchDepthMax = 1024;
+
+    /// <summary>Incarnations of one node whose updates of a sketch are kept apart. A further one continues those of the oldest.</summary>
+    public const int SketchPartsPerNodeMax = 4;
+
+    /// <summary>The k of a top-k sketch.</summary>
+    public const int TopKItemsMax = 100_000;
+
+    /// <summary>Bytes of one of its items.</summary>
+    public const int TopKItemBytesMax = 64 * 1024;
+
+    /// <summary>The compression of a t-digest.</summary>
+    public const int DigestCompressionMax = 100_000;
+
+    /// <summary>Keys without an RDB encoding that one export names; further ones are only counted.</summary>
+    public const int NamedLeftOutKeysMax = 1000;
+
     /// <summary>Dimensions of a vector in a vector set, as in Redis.</summary>
     public const int VectorDimensionsMax = 65_536;
 

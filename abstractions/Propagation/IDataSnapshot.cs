@@ -8,7 +8,7 @@ public interface IDataSnapshot : IDisposable
     /// <summary>The number of keys that were written.</summary>
     long Keys { get; }
 
-    /// <summary>The number of keys without an RDB encoding, by type.</summary>
+    /// <summary>The number of keys without an RDB encoding, by type. If other values of the type have one, the key is named after the type.</summary>
     IReadOnlyDictionary<string, long> LeftOut { get; }
 
     /// <summary>Writes the keys.</summary>

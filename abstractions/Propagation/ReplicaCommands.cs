@@ -1,4 +1,5 @@
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 
@@ -70,6 +71,24 @@ public sealed class ReplicaCommands(ReadOnlyMemory<byte> placeholder = default)
         {
             Begin("PEXPIREAT", key).Add(key.Deadline);
         }
+    }
+
+    /// <summary>Writes the commands that replace a key as a whole, or that delete it if the RDB format cannot hold it.</summary>
+    /// <param name="key">An existing key whose type has an <see cref="KeyType.Rdb"/>.</param>
+    /// <returns>False if only a file can hold it.</returns>
+    public bool TryRestore(Key key)
+    {
+        RdbForm form = key.Type!.Rdb!;
+        if (form.DescribeObstacle(key, isStreamed: false) is not null)
+        {
+            Begin("DEL", key);
+            return form.DescribeObstacle(key, isStreamed: true) is not null;
+        }
+
+        var dump = new RdbWriter();
+        form.Write(key, dump);
+        Begin("RESTORE", key).Add(0).Add(RdbPayload.Seal(dump)).Add("REPLACE"u8).Expire(key);
+        return true;
     }
 
     /// <summary>Ends the last command.</summary>

@@ -1,3 +1,4 @@
+using System.Text;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
 
@@ -27,6 +28,12 @@ public delegate void RdbFieldsWriter(Key key, RdbModuleWriter writer);
 /// <param name="key">Receives the value.</param>
 public delegate void RdbFieldsReader(ref RdbModuleReader reader, Key key);
 
+/// <summary>Tells why the RDB format cannot hold the value of an existing key.</summary>
+/// <param name="key">The key.</param>
+/// <param name="isStreamed">Whether the value would go into a file. Otherwise it is one payload, as for DUMP.</param>
+/// <returns>The reason, or null if it can be written.</returns>
+public delegate string? RdbObstacleFinder(Key key, bool isStreamed);
+
 /// <summary>How a type's values look in Redis's RDB format, in which DUMP writes and RESTORE reads them.</summary>
 /// <param name="write">Writes a value, in the encoding that Redis would choose.</param>
 /// <param name="read">Reads a value.</param>
@@ -44,6 +51,8 @@ public sealed class RdbForm(RdbValueWriter write, RdbValueReader read, params by
 
     /// <summary>The Redis module type, for a form made by <see cref="OfModule"/>.</summary>
     public RdbModuleType? ModuleType { get; private init; }
+
+    private RdbObstacleFinder? FindObstacle { get; init; }
 
     /// <summary>The form of a Redis module's values. All share one value type, and differ in their ID.</summary>
     /// <param name="type">Unique on a node.</param>
@@ -68,6 +77,27 @@ public sealed class RdbForm(RdbValueWriter write, RdbValueReader read, params by
     {
         ModuleType = type,
     };
+
+    /// <summary>The same form for a type of which some values have no encoding. DUMP and MIGRATE refuse those, a file leaves them out, and
+    /// Redis replicas lose the key. <see cref="Write"/> is still called for them where its output is only hashed or measured.</summary>
+    /// <param name="findObstacle">Finds such values.</param>
+    public RdbForm Unless(RdbObstacleFinder findObstacle) => new(Write, Read, [.. ValueTypes]) { ModuleType = ModuleType, FindObstacle = findObstacle };
+
+    /// <summary>Names a key whose value cannot be written, and the reason, on one line.</summary>
+    /// <param name="key">An existing key of the type.</param>
+    /// <param name="isStreamed">See <see cref="RdbObstacleFinder"/>.</param>
+    /// <returns>Null if it can be written.</returns>
+    public string? DescribeObstacle(Key key, bool isStreamed)
+    {
+        const int ShownBytes = 200;
+        if (FindObstacle?.Invoke(key, isStreamed) is not { } reason)
+        {
+            return null;
+        }
+
+        string name = Encoding.UTF8.GetString(key.Name[..Math.Min(key.Name.Length, ShownBytes)]);
+        return $"'{string.Concat(name.Select(static letter => char.IsControl(letter) ? '?' : letter))}': {reason}";
+    }
 
     /// <summary>Whether this form reads a value.</summary>
     /// <param name="valueType">Its encoding.</param>

@@ -1,6 +1,13 @@
 using System.Buffers.Binary;
+using Marekvs.Abstractions.Records;
 
 namespace Marekvs.Abstractions.Rdb;
+
+/// <summary>Supplies a part of a long string.</summary>
+/// <param name="key">The key that is written.</param>
+/// <param name="offset">The position of the part.</param>
+/// <param name="part">Receives it, and is filled with zeros before.</param>
+public delegate void RdbPartSource(Key key, long offset, Span<byte> part);
 
 /// <summary>Writes the typed fields of a module's value or auxiliary data.</summary>
 public sealed class RdbModuleWriter
@@ -50,6 +57,17 @@ public sealed class RdbModuleWriter
     {
         Begin(RdbField.String);
         _writer.WriteString(value);
+    }
+
+    /// <summary>Writes a string that may exceed memory.</summary>
+    /// <param name="key">Is passed to the source.</param>
+    /// <param name="length">Its length.</param>
+    /// <param name="source">Is asked for each part twice, because the packed length comes first.</param>
+    public void WriteString(Key key, long length, RdbPartSource source)
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        Begin(RdbField.String);
+        _writer.WriteString(key, length, source);
     }
 
     internal void End() => Begin(RdbField.End);

@@ -161,6 +161,39 @@ public sealed class RdbWriter
         }
     }
 
+    /// <summary>See <see cref="RdbModuleWriter.WriteString(Key, long, RdbPartSource)"/>.</summary>
+    internal void WriteString(Key key, long length, RdbPartSource source)
+    {
+        byte[] part = new byte[Math.Min(length, PartBytes / 2)];
+        byte[] buffer = new byte[2 * Math.Max(part.Length, UnpackedMax)];
+        long packedLength = 0;
+        for (long offset = 0; offset < length; offset += part.Length)
+        {
+            packedLength += Lzf.PackPart(Read(key, offset), buffer).Length;
+        }
+
+        bool isPacked = length > UnpackedMax && packedLength < length;
+        if (isPacked)
+        {
+            _bytes.WriteByte(0xC3);
+            WriteLength((ulong)packedLength);
+        }
+
+        WriteLength((ulong)length);
+        for (long offset = 0; offset < length; offset += part.Length)
+        {
+            WriteBytes(isPacked ? Lzf.PackPart(Read(key, offset), buffer) : Read(key, offset));
+        }
+
+        ReadOnlySpan<byte> Read(Key from, long offset)
+        {
+            Span<byte> bytes = part.AsSpan(0, (int)Math.Min(part.Length, length - offset));
+            bytes.Clear();
+            source(from, offset, bytes);
+            return bytes;
+        }
+    }
+
     /// <summary>Hands on what was written of a file.</summary>
     internal void Drain()
     {

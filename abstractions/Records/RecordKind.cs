@@ -83,6 +83,10 @@ public sealed class RecordKind
     /// a long collection takes less memory, and longer to read at random.</summary>
     public bool IsQueued { get; init; }
 
+    /// <summary>Whether a key has few records of this kind, and nearly every command scans them. A read-only scan from the beginning
+    /// then leaves them in memory, also in a collection that is paged.</summary>
+    public bool IsScannedOften { get; init; }
+
     /// <summary>Tells what the module could have written from what it could not, or null when it writes anything. What
     /// comes from peers is asked before it is taken in; handlers and indexes read only what passed.</summary>
     public RecordTest? Test { get; init; }

@@ -22,6 +22,11 @@ internal static class KeyDumps
             return Reply.Error($"ERR values of type {type.Name} cannot be dumped");
         }
 
+        if (type.Rdb.DescribeObstacle(key, isStreamed: false) is { } obstacle)
+        {
+            return Reply.Error($"ERR cannot dump {obstacle}");
+        }
+
         var writer = new RdbWriter();
         type.Rdb.Write(key, writer);
         return Reply.Bulk(RdbPayload.Seal(writer));

@@ -47,6 +47,10 @@ const string Usage = """
                   --rounds 3             interleaved rounds; the table shows medians
                   --requests 100000      requests per workload; a hundredth of them for the large documents
                   --kvrocks PROGRAM      path of kvrocks, if it is not on PATH
+      bloom     BF.ADD and BF.EXISTS, compared with Kvrocks
+                  --rounds 3             interleaved rounds; the table shows medians
+                  --requests 100000      requests per workload
+                  --kvrocks PROGRAM      path of kvrocks, if it is not on PATH
       budget    peak memory while a node serves mixed types; fails if it exceeds memory.limit
                   --limit 256            memory.limit in MB
                   --data 10240           data in MB
@@ -136,6 +140,9 @@ try
             return 0;
         case "json":
             await JsonRun.RunAsync(options);
+            return 0;
+        case "bloom":
+            await BloomRun.RunAsync(options);
             return 0;
         case "budget":
             return await BudgetRun.RunAsync(options) ? 0 : 1;

@@ -7,6 +7,7 @@ using Marekvs.Modules.HyperLogLogs;
 using Marekvs.Modules.Json;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
+using Marekvs.Modules.Probabilistic;
 using Marekvs.Modules.PubSub;
 using Marekvs.Modules.Scripting;
 using Marekvs.Modules.Search.Suggestions;
@@ -43,6 +44,7 @@ internal static class ModuleSet
             new StreamsModule(),
             new ArraysModule(),
             new JsonModule(),
+            new ProbabilisticModule(),
             new VectorSetsModule(new VectorIndexer(new ModuleServices(), new ModuleServices()), TimeProvider.System),
             new PubSubModule(new MessageHub()),
             new SuggestionsModule(),

@@ -50,6 +50,7 @@ internal static class NodeChecks
             "list" => node.Run("LRANGE", key, "0", "-1"),
             "array" => node.Run("DUMP", key),
             "ReJSON-RL" => node.Run("JSON.GET", key),
+            "MBbloom--" or "MBbloomCF" or "CMSk-TYPE" or "TopK-TYPE" or "TDIS-TYPE" => node.Run("DUMP", key),
             "trietype0" => node.Run("DUMP", key),
             "vectorset" => node.Run("VINFO", key) + string.Concat(
                 Read(node, "VRANGE", key, "-", "+").Texts.Select(name => name + node.Run("VEMB", key, name) + node.Run("VGETATTR", key, name))),

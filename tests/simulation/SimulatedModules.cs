@@ -9,6 +9,7 @@ using Marekvs.Modules.HyperLogLogs;
 using Marekvs.Modules.Json;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
+using Marekvs.Modules.Probabilistic;
 using Marekvs.Modules.Scripting;
 using Marekvs.Modules.Search.Suggestions;
 using Marekvs.Modules.Sets;
@@ -45,7 +46,7 @@ internal static class SimulatedModules
             NullLogger<ScriptingModule>.Instance);
         var table = new ModuleTable(
             new StringsModule(), new KeysModule(), new SetsModule(), new SuggestionsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
-            new StreamsModule(), new ArraysModule(), new JsonModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting,
+            new StreamsModule(), new ArraysModule(), new JsonModule(), new ProbabilisticModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting,
             new VectorSetsModule(new VectorIndexer(new ModuleServices(), new ModuleServices()), new JumpingTimeProvider(DateTimeOffset.UnixEpoch)));
         ((MemorySharedMap)maps.Open("functions")).ReplaceElsewhere(new Dictionary<byte[], byte[]>(BytesComparer.Instance)
         {

@@ -37,6 +37,7 @@ public sealed class SimulationTests
         ["json"] = static seed =>
             SimulationOptions.From(seed) with { Families = Workload.Json, LargeKeyRecords = seed % 3 == 0 ? 1 : null, HasFlushes = seed % 4 == 0 },
         ["vectors"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Vectors },
+        ["sketches"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Sketches, LargeKeyRecords = seed % 3 == 0 ? 1 : null },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
         ["renames"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Renames, LargeKeyRecords = 1, RangeTombstoneElements = 2 },
         ["trims"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Trims, RangeTombstoneElements = 1 },
@@ -68,6 +69,10 @@ public sealed class SimulationTests
 
     [TestMethod]
     public void VectorSets_ManySeeds_Converge() => RunMany((1, FamilySeeds), "vectors");
+
+    [TestMethod]
+    public void Sketches_ManySeeds_LoseNoItemAndCountNothingTwice() =>
+        RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "sketches");
 
     [TestMethod]
     public void SlicedCommands_ManySeeds_Converge() => RunMany((1, FamilySeeds), "slices");

@@ -7,6 +7,7 @@ using Marekvs.Modules.HyperLogLogs;
 using Marekvs.Modules.Json;
 using Marekvs.Modules.Keys;
 using Marekvs.Modules.Lists;
+using Marekvs.Modules.Probabilistic;
 using Marekvs.Modules.PubSub;
 using Marekvs.Modules.Scripting;
 using Marekvs.Modules.Search;
@@ -33,6 +34,7 @@ using Marekvs.Storage.RocksDb;
 [assembly: CompiledIn("modules", "sets", typeof(SetsModule))]
 [assembly: CompiledIn("modules", "streams", typeof(StreamsModule))]
 [assembly: CompiledIn("modules", "strings", typeof(StringsModule))]
+[assembly: CompiledIn("modules", "probabilistic", typeof(ProbabilisticModule))]
 [assembly: CompiledIn("modules", "vectorsets", typeof(VectorSetsModule))]
 [assembly: CompiledIn("modules", "vectorsets", typeof(VectorIndexer))]
 [assembly: CompiledIn("modules", "zsets", typeof(ZsetsModule))]

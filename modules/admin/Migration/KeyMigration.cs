@@ -153,6 +153,10 @@ internal sealed class KeyMigration(MigrateOptions options, ICallSequence calls, 
             {
                 return Reply.Error($"ERR values of type {type.Name} cannot be dumped");
             }
+            else if (type.Rdb.DescribeObstacle(key, isStreamed: false) is { } obstacle)
+            {
+                return Reply.Error($"ERR cannot dump {obstacle}");
+            }
             else if (call.Keyspace.Watch(key) is { } watch)
             {
                 _watches.Add(watch);

@@ -104,7 +104,7 @@ internal sealed class RestoreRun(IToolCall call, IObjectStore store, Manifest ba
         Directory.Delete(directory, recursive: true);
         foreach ((string type, long count) in leftOut)
         {
-            console.Warn($"left out: {count:N0} keys of type {type}, whose module has no RDB form");
+            console.Warn($"left out: {count:N0} keys of type {type}, for which there is no RDB form");
         }
 
         return leftOut.Count == 0;

@@ -36,7 +36,9 @@ internal sealed class PagedCursor : RecordCursor
         (_call, _entry, _tag, _reverse) = (call, entry, tag, reverse);
 
         // A command that removes many elements by name would adopt page after page, and never reach its limit.
-        _isAdopting = isFromEnd && !call.IsReading && !(call.Slicing == Slicing.Elements && call.Direct.IsActive);
+        _isAdopting = isFromEnd && (call.IsReading
+            ? !call.Direct.IsActive && call.KindOf(tag) is { IsScannedOften: true }
+            : !(call.Slicing == Slicing.Elements && call.Direct.IsActive));
         _place = (bound, IsPassed: false);
     }
 

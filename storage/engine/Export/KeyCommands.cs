@@ -2,7 +2,6 @@ using System.Text;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Propagation;
-using Marekvs.Abstractions.Rdb;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Resident;
@@ -70,10 +69,7 @@ internal sealed class KeyCommands(KeyspaceData data, ColdReader reader, EngineCa
     {
         if (type.Propagate is not { } write)
         {
-            var dump = new RdbWriter();
-            type.Rdb!.Write(key, dump);
-            commands.Begin("RESTORE", key).Add(0).Add(RdbPayload.Seal(dump)).Add("REPLACE"u8).Expire(key);
-            return true;
+            return commands.TryRestore(key);
         }
 
         if (type.IsSingle && change.Patches.Count == 0 && (change.IsNew || was.IsValueReplaced))

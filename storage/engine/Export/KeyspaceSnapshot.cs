@@ -53,7 +53,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     /// <summary>Keys written.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>Keys that were not, by the name of their type: it has no RDB form.</summary>
+    /// <summary>See <see cref="IDataSnapshot.LeftOut"/>.</summary>
     public IReadOnlyDictionary<string, long> LeftOut => _leftOut;
 
     /// <summary>Keys with deadlines up to here are not in it.</summary>
@@ -225,9 +225,11 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             return;
         }
 
-        if (type.Rdb is null)
+        string? obstacle = type.Rdb?.DescribeObstacle(key, isStreamed: true);
+        if (type.Rdb is null || obstacle is not null)
         {
-            _leftOut[type.Name] = _leftOut.GetValueOrDefault(type.Name) + 1;
+            string what = obstacle is null || _leftOut.Count >= Limits.NamedLeftOutKeysMax ? type.Name : $"{type.Name} (database {database}, {obstacle})";
+            _leftOut[what] = _leftOut.GetValueOrDefault(what) + 1;
             return;
         }
 

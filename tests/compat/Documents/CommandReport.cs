@@ -45,7 +45,7 @@ internal sealed class CommandReport
 
             The core commands up to Redis 8.10 and Valkey 9.1, and whether this version supports them. DEBUG and internal
             server-to-server commands are not listed. "Since" is the Redis version, or the Valkey version where Redis lacks the command.
-            For the commands of [JSON](json.md) and [search](search.md) it is the version of Redis's module.
+            For the commands of modules, such as [JSON](json.md) and [search](search.md), it is the version of Redis's module.
             `./dev.sh docs` generates this file from a running node's `COMMAND LIST` and from
             `tests/compat/differences.tsv`; a test fails when it is not up to date.
 

@@ -20,7 +20,7 @@ internal sealed partial class Dataset(string name, int count, int width)
         new("small", 8000, 800), new("large", Repeats, 21_000), new("pending", 140_000, 7), new("many", Repeats, 21_000),
         new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
         new("suggestions", 8000, 800), new("indexed", 3000, 2100),
-        new("vectors", 8000, 800),
+        new("vectors", 8000, 800), new("sketches", Repeats, 21_000),
     ];
 
     public string Name => name;
@@ -47,6 +47,7 @@ internal sealed partial class Dataset(string name, int count, int width)
         "indexed" => Enumerable.Range(0, count).Select(number => Arguments($"HSET doc:{number} text #{number} tag t{number % 2} n {number} v aaaa"))
             .Prepend(Arguments("FT.CREATE docs SCHEMA text TEXT tag TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2")).Append(Arguments("FT.INFO docs")),
         "vectors" => Enumerable.Range(0, count).Select(number => Arguments($"VADD vectors VALUES 2 {number} 4000 e{number:D6} NOQUANT M 4 EF 8 SETATTR #{number}")),
+        "sketches" => SketchCommands(),
         _ => AllCommands(),
     };
 
@@ -65,6 +66,14 @@ internal sealed partial class Dataset(string name, int count, int width)
             "XGROUP CREATE stream group% 0", "XREADGROUP GROUP group0 #% STREAMS stream >",
         ]
         select Arguments(line.Replace("%", $"{number}", StringComparison.Ordinal));
+
+    /// <summary>Filters and sketches whose pages are nearly all in use.</summary>
+    private IEnumerable<string[]> SketchCommands() => Enumerable.Range(0, count).SelectMany(number => (string[])
+    [
+        $"BF.LOADCHUNK bloom {((number + 1) * width) + 1} #{number}", $"CF.LOADCHUNK cuckoo {((number + 1) * width / 2) + 1} {_padding[..(width / 2)]}",
+        $"CMS.INCRBY counts {number} 1", $"TOPK.INCRBY top #{number} {number + 1}", $"TDIGEST.ADD digest {number}",
+    ]).Prepend("BF.RESERVE bloom 0.01 4600000").Prepend("CF.RESERVE cuckoo 4000000").Prepend("CMS.INITBYDIM counts 6000 200")
+        .Prepend($"TOPK.RESERVE top {count} 10000 2 0.9").Prepend("TDIGEST.CREATE digest").Select(Arguments);
 
     /// <summary>Only a document, with a long array and a large object.</summary>
     private IEnumerable<string[]> JsonCommands() => Enumerable.Range(0, count).SelectMany(number => (string[][])

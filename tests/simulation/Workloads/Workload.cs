@@ -115,6 +115,22 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "COPY K L REPLACE", "RENAME K L", "PEXPIRE K T"),
     ];
 
+    /// <summary>Filters and sketches that are created with different parameters, grow, and are deleted, merged and copied.</summary>
+    public static IReadOnlyList<Family> Sketches() =>
+    [
+        new FilterFamily("bloom", "BF", "CAPACITY 3 ERROR 0.0001", "CAPACITY 5000", "CAPACITY 4 EXPANSION 1"),
+        new FilterFamily("cuckoo", "CF", "CAPACITY 8", "CAPACITY 300"),
+        new TallyFamily(
+            "countmin", ["CMS.INITBYDIM K 100 3", "CMS.INITBYDIM K 7 2"], static amount => $"CMS.INCRBY K c {amount}", "CMS.MERGE K 1 K WEIGHTS 0", ("CMS.QUERY K c", 0)),
+        new TallyFamily("topk", ["TOPK.RESERVE K 2", "TOPK.RESERVE K 20 30 2 0.5"], static amount => $"TOPK.INCRBY K c {amount}", "DEL K", ("TOPK.COUNT K c", 0)),
+        new TallyFamily(
+            "tdigest", ["TDIGEST.CREATE K COMPRESSION 2", "TDIGEST.CREATE K"], static amount => $"TDIGEST.ADD K {string.Join(' ', Enumerable.Range(0, amount))}",
+            "TDIGEST.RESET K", ("TDIGEST.INFO K", 13)),
+        new MixedFamily("{b}mixed", "BF.MADD K U T", "CF.ADD K U", "CF.DEL K U", "COPY K L REPLACE", "RENAME K L", "PEXPIRE K T", "DEL K"),
+        new MixedFamily("{m}mixed", "CMS.INITBYDIM K 50 2", "CMS.INCRBY K U T", "CMS.MERGE K 2 K L", "CMS.MERGE K 1 L", "COPY K L REPLACE", "RENAME K L", "DEL K"),
+        new MixedFamily("{d}mixed", "TDIGEST.CREATE K", "TDIGEST.ADD K T", "TDIGEST.MERGE K 1 L", "TDIGEST.MERGE K 1 L OVERRIDE", "COPY K L REPLACE", "PEXPIRE K T"),
+    ];
+
     /// <summary>Collections that are trimmed often. A member's score is unique, so the oracle knows what a range removes.</summary>
     public static IReadOnlyList<Family> Trims() =>
     [
