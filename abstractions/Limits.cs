@@ -541,6 +541,36 @@ public static class Limits
     /// <summary>The share of the memory for keys that modules may reserve.</summary>
     public const int ModuleMemoryPercent = 50;
 
+    /// <summary>The capacity of a budget, and so any amount. Lua and JavaScript hold such numbers exactly.</summary>
+    public const long BudgetCapacityMax = (1L << 53) - 1;
+
+    /// <summary>The lifetime of a budget's token, and the length of its window: 366 days.</summary>
+    public const long BudgetMillisecondsMax = 366L * 24 * 60 * 60 * 1000;
+
+    /// <summary>The default lifetime of a token.</summary>
+    public const long BudgetTokenMilliseconds = 30_000;
+
+    /// <summary>Open tokens of one budget at one node. After a restart, one call rewrites them all.</summary>
+    public const int BudgetTokensMax = 16_384;
+
+    /// <summary>A request ID, and any other argument after a budget's key.</summary>
+    public const int BudgetRequestIdBytesMax = 255;
+
+    /// <summary>Node IDs that can ever have a share of one budget. Further nodes forward their commands.</summary>
+    public const int BudgetAccountsMax = 256;
+
+    /// <summary>Earlier starts with budgets in use that a node remembers. A share that none of them has used is in doubt.</summary>
+    public const int BudgetRunsKept = 4096;
+
+    /// <summary>The wait for one answer of another node about a budget.</summary>
+    public const int BudgetPeerMillisecondsMax = 2000;
+
+    /// <summary>The time after which a budget command makes no further attempt.</summary>
+    public const int BudgetWaitMillisecondsMax = 6000;
+
+    /// <summary>Budgets for which a node fetches shares in the background at a time.</summary>
+    public const int BudgetBackgroundTransfersMax = 256;
+
     /// <summary>Keys in one batch of a change subscriber.</summary>
     public const int ChangeBatchKeys = 256;
 

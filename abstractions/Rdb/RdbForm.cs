@@ -52,6 +52,9 @@ public sealed class RdbForm(RdbValueWriter write, RdbValueReader read, params by
     /// <summary>The Redis module type, for a form made by <see cref="OfModule"/>.</summary>
     public RdbModuleType? ModuleType { get; private init; }
 
+    /// <summary>See <see cref="AsPrivate"/>.</summary>
+    public bool IsPrivate { get; private init; }
+
     private RdbObstacleFinder? FindObstacle { get; init; }
 
     /// <summary>The form of a Redis module's values. All share one value type, and differ in their ID.</summary>
@@ -81,23 +84,20 @@ public sealed class RdbForm(RdbValueWriter write, RdbValueReader read, params by
     /// <summary>The same form for a type of which some values have no encoding. DUMP and MIGRATE refuse those, a file leaves them out, and
     /// Redis replicas lose the key. <see cref="Write"/> is still called for them where its output is only hashed or measured.</summary>
     /// <param name="findObstacle">Finds such values.</param>
-    public RdbForm Unless(RdbObstacleFinder findObstacle) => new(Write, Read, [.. ValueTypes]) { ModuleType = ModuleType, FindObstacle = findObstacle };
+    public RdbForm Unless(RdbObstacleFinder findObstacle) => new(Write, Read, [.. ValueTypes]) { ModuleType = ModuleType, IsPrivate = IsPrivate, FindObstacle = findObstacle };
+
+    /// <summary>The same form for a type that Redis cannot load. It serves DUMP, MIGRATE and backups. RDB files and Redis replicas lack the keys.</summary>
+    public RdbForm AsPrivate() => new(Write, Read, [.. ValueTypes]) { ModuleType = ModuleType, IsPrivate = true, FindObstacle = FindObstacle };
 
     /// <summary>Names a key whose value cannot be written, and the reason, on one line.</summary>
     /// <param name="key">An existing key of the type.</param>
     /// <param name="isStreamed">See <see cref="RdbObstacleFinder"/>.</param>
     /// <returns>Null if it can be written.</returns>
-    public string? DescribeObstacle(Key key, bool isStreamed)
-    {
-        const int ShownBytes = 200;
-        if (FindObstacle?.Invoke(key, isStreamed) is not { } reason)
-        {
-            return null;
-        }
+    public string? DescribeObstacle(Key key, bool isStreamed) => FindObstacle?.Invoke(key, isStreamed) is { } reason ? Describe(key, reason) : null;
 
-        string name = Encoding.UTF8.GetString(key.Name[..Math.Min(key.Name.Length, ShownBytes)]);
-        return $"'{string.Concat(name.Select(static letter => char.IsControl(letter) ? '?' : letter))}': {reason}";
-    }
+    /// <summary>The same for a file that Redis must be able to load.</summary>
+    /// <param name="key">An existing key of the type.</param>
+    public string? DescribeObstacleForRedis(Key key) => IsPrivate ? Describe(key, "Redis has no such type") : DescribeObstacle(key, isStreamed: true);
 
     /// <summary>Whether this form reads a value.</summary>
     /// <param name="valueType">Its encoding.</param>
@@ -105,4 +105,11 @@ public sealed class RdbForm(RdbValueWriter write, RdbValueReader read, params by
     /// <exception cref="RecordFormatException">A module's value has no ID.</exception>
     public bool Reads(byte valueType, ReadOnlySpan<byte> value) =>
         ValueTypes.Contains(valueType) && ModuleType?.Reads(new RdbModuleReader(value).Id) != false;
+
+    private static string Describe(Key key, string reason)
+    {
+        const int ShownBytes = 200;
+        string name = Encoding.UTF8.GetString(key.Name[..Math.Min(key.Name.Length, ShownBytes)]);
+        return $"'{string.Concat(name.Select(static letter => char.IsControl(letter) ? '?' : letter))}': {reason}";
+    }
 }

@@ -352,12 +352,24 @@ public abstract class KeyspaceCall
     /// <param name="destination">Another key.</param>
     public virtual bool TryRename(Key source, Key destination) => false;
 
+    /// <summary>Tells a <see cref="RecordKind.Copy"/> that the same call deletes the source. False in a command that runs in slices.</summary>
+    public bool IsMoving { get; private set; }
+
     /// <summary>See <see cref="Key.MoveTo"/>.</summary>
     /// <param name="source">The key to move.</param>
     /// <param name="destination">Another key, without content.</param>
     public virtual void Move(Key source, Key destination)
     {
-        Copy(source, destination);
+        IsMoving = true;
+        try
+        {
+            Copy(source, destination);
+        }
+        finally
+        {
+            IsMoving = false;
+        }
+
         Delete(source);
     }
 
@@ -517,6 +529,9 @@ public abstract class KeyspaceCall
     /// in a call without keys.</summary>
     /// <param name="effect">Neither blocks nor uses the keyspace.</param>
     public abstract void AfterCommit(Action effect);
+
+    /// <summary>Holds the reply until the call's writes are synced, as <c>journal.sync=always</c> does for all. Peers can get the writes earlier.</summary>
+    public virtual void SyncBeforeReply() => throw new InvariantException("only a call with keys has writes to sync");
 
     /// <summary>Undoes something outside the keyspace if what the call has done so far is taken back. For what cannot wait
     /// for <see cref="AfterCommit"/>, because the rest of the call has to find it.</summary>

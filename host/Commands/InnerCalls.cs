@@ -57,6 +57,12 @@ internal sealed class InnerCalls(Keyspace keyspace) : ICallSequence
         {
         }
 
+        if (_ticket.RequiresSync)
+        {
+            _ticket.RequiresSync = false;
+            await keyspace.WhenSynced(_ticket.JournalPosition).ConfigureAwait(false);
+        }
+
         return _writer.Written.ToArray();
     }
 }

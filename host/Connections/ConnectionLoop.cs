@@ -515,8 +515,8 @@ internal sealed class ConnectionLoop
             return !_session.IsKilled;
         }
 
-        bool isSafe = _session.Ticket.JournalPosition <= _syncedPosition ||
-            _dispatcher.Keyspace is not { SyncBeforeReply: true } keyspace || await TrySyncAsync(keyspace);
+        bool isSafe = _session.Ticket.JournalPosition <= _syncedPosition || _dispatcher.Keyspace is not { } keyspace ||
+            !(keyspace.SyncBeforeReply || _session.Ticket.RequiresSync) || await TrySyncAsync(keyspace);
         do
         {
             if (!SendReplies() || (_session.Ticket.IsStreaming && _output.IsFull && !await WaitForClientAsync()))
@@ -544,7 +544,7 @@ internal sealed class ConnectionLoop
         try
         {
             await keyspace.WhenSynced(position);
-            _syncedPosition = position;
+            (_syncedPosition, _session.Ticket.RequiresSync) = (position, false);
             return true;
         }
         catch (IOException)

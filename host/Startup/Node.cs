@@ -270,6 +270,7 @@ internal sealed class Node : IAsyncDisposable
             blueprint.Addresses.Ports.Announce((ushort)settings.Get(SettingTable.NodeId));
             blueprint.Shared.Connect(peers);
             blueprint.Lookups.Connect(peers);
+            blueprint.Requests.Connect(peers);
         }
 
         blueprint.Cluster.Current = cluster;

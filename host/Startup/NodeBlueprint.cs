@@ -62,6 +62,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             Opening = new KeyspaceOpening(time, Lifetime.StopRequested) { Databases = settings.Get(SettingTable.Databases) },
         };
         Cluster = new NodeCluster(settings, Clients, time);
+        Requests = new PeerRequests(() => Cluster.Current.View, () => Data.Keyspace.JournalPositions.End, time);
         Admission = new ClientAdmission(Clients, Data, Cluster, Lifetime, Extensions);
         scripts.RefusalChanged = Admission.FollowScripts;
         Lifetime.StopRequested.Register(() => scripts.Stop());
@@ -142,6 +143,8 @@ internal sealed class NodeBlueprint : IAsyncDisposable
 
     /// <summary>Lets modules ask those of other nodes.</summary>
     public PeerLookups Lookups { get; } = new();
+
+    public PeerRequests Requests { get; }
 
     /// <summary>What the keyspace offers to the modules' Extensions.</summary>
     public ModuleServices ModuleServices { get; } = new();
@@ -254,6 +257,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
         .AddSingleton<ISharedMaps>(Shared)
         .AddSingleton<INestedCommands>(_nested)
         .AddSingleton<IPeerLookups>(Lookups)
+        .AddSingleton<IPeerRequests>(Requests)
         .AddSingleton<INodeCommands>(Commands)
         .AddSingleton<IMemoryReservations>(ModuleServices)
         .AddSingleton<IDerivedStorage>(ModuleServices)
@@ -278,6 +282,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             .AddSingleton<IMemoryBudget>(new BudgetService(Memory, Live))
             .AddSingleton<ICheckpoints>(new CheckpointService(Data, Sampler))
             .AddSingleton<IWriteProgress>(new WriteProgressService(Data, Cluster, Time))
+            .AddSingleton<INodeJournal>(new JournalService(Data))
             .AddSingleton<IDatabaseSwaps>(Swapped)
             .AddSingleton<IClusterTopology>(new TopologyService(Cluster, Addresses.Ports))
             .AddSingleton<IClusterMaintenance>(new MaintenanceService(Cluster))

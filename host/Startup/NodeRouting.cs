@@ -21,7 +21,7 @@ internal static class NodeRouting
         });
         var host = new RoutingHost(blueprint.Table, blueprint.Clients, () => blueprint.Extensions.Replication?.Acknowledgements is not null);
         var context = new RoutingContext(keyspace, host, rules, blueprint.Time, blueprint.Logs.CreateLogger("routing"));
-        return new PeerExecutor(context, blueprint.Shared, blueprint.Lookups);
+        return new PeerExecutor(context, blueprint.Shared, blueprint.Lookups, blueprint.Requests);
     }
 
     /// <returns>Null if the cluster provider does not route.</returns>

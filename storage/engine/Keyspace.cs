@@ -359,6 +359,9 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
     public void FollowMaster(bool hasMaster, bool isReadOnly) =>
         (_context.HasMaster, _refusals.IsReadOnly) = (hasMaster, hasMaster && isReadOnly);
 
+    /// <summary>Where the journal ended when it was opened, how far it is synced, and where it ends.</summary>
+    public (long Recovered, long Synced, long End) JournalPositions => (_incarnations.EndAtOpen, _journal.Synced, _journal.End);
+
     /// <summary>Whether replies to writes must wait for <see cref="WhenSynced"/>.</summary>
     public bool SyncBeforeReply => _sync == SyncMode.Always;
 

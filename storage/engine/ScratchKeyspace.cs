@@ -83,6 +83,7 @@ public sealed class ScratchKeyspace(IStore store, string directory, PartitionSet
         _keyspace = Keyspace.Open(options, store, types, time, new Random((int)_state.HashSeed), NullLogger.Instance);
         _keyspace.MapDatabases(() => spaces);
         using KeyspaceSnapshot snapshot = _keyspace.Export.TakeSnapshot(atMoment: null, CancellationToken.None)!;
+        snapshot.IncludesPrivateTypes = true;
         snapshot.WriteTo(file, _keyspace.Data.Scratch!.Create, CancellationToken.None);
         return snapshot.LeftOut;
     }

@@ -4,6 +4,7 @@ using Marekvs.Abstractions.Modules;
 using Marekvs.Abstractions.Scripts;
 using Marekvs.Cluster.Coordination;
 using Marekvs.Modules.Arrays;
+using Marekvs.Modules.Budgets.Records;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
 using Marekvs.Modules.Json;
@@ -48,6 +49,9 @@ internal static class SimulatedModules
             new StringsModule(), new KeysModule(), new SetsModule(), new SuggestionsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
             new StreamsModule(), new ArraysModule(), new JsonModule(), new ProbabilisticModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting,
             new VectorSetsModule(new VectorIndexer(new ModuleServices(), new ModuleServices()), new JumpingTimeProvider(DateTimeOffset.UnixEpoch)));
+
+        // Budgets have state for each node, so their commands go through a BudgetHost.
+        table.AddKeyType(BudgetRecords.Type);
         ((MemorySharedMap)maps.Open("functions")).ReplaceElsewhere(new Dictionary<byte[], byte[]>(BytesComparer.Instance)
         {
             [Encoding.ASCII.GetBytes(Library)] = Encoding.ASCII.GetBytes(

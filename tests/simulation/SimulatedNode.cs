@@ -26,7 +26,7 @@ internal sealed class SimulatedNode : IDisposable
     private int _rootsOf;
     private TemporaryDirectory _directory = TemporaryDirectory.InMemory();
     private SortedStore _store = new();
-    private (TemporaryDirectory Directory, SortedStore Store, ushort[] Members)? _backup;
+    private (TemporaryDirectory Directory, SortedStore Store, ushort[] Members, byte[]? RunFile)? _backup;
     private Keyspace? _keyspace;
     private long _tickAt;
     private long _syncAt;
@@ -83,6 +83,9 @@ internal sealed class SimulatedNode : IDisposable
 
     /// <summary>Whether the disk was replaced since the last start.</summary>
     public bool HasOldDisk { get; set; }
+
+    /// <summary>The run history of budgets, a file that is synced whenever it is written.</summary>
+    public byte[]? RunFile { get; set; }
 
     public SortedStore Store => _store;
 
@@ -265,29 +268,31 @@ internal sealed class SimulatedNode : IDisposable
         _lacksPast = true;
         _directory.Dispose();
         (_directory, _store) = (TemporaryDirectory.InMemory(), new SortedStore());
+        RunFile = null;
         Members.Restore([]);
     }
 
     /// <summary>Copies the disk.</summary>
-    public void BackUp()
+    /// <param name="isSnapshot">Whether it copies all files, unlike a node backup.</param>
+    public void BackUp(bool isSnapshot = false)
     {
         _backup?.Directory.Dispose();
-        Sync();
-        _backup = (CopyJournal(long.MaxValue), _store.Clone(), Members.Memory);
+        _keyspace?.SyncJournal();
+        _backup = (CopyJournal(long.MaxValue), _store.Clone(), Members.Memory, isSnapshot ? RunFile : null);
     }
 
     /// <summary>Puts the copy of the disk in place; the node is down.</summary>
     /// <returns>False when there is none.</returns>
     public bool Restore()
     {
-        if (_backup is not var (directory, store, members))
+        if (_backup is not var (directory, store, members, runFile))
         {
             return false;
         }
 
         _lacksPast = HasOldDisk = true;
         _directory.Dispose();
-        (_directory, _store) = (directory, store);
+        (_directory, _store, RunFile) = (directory, store, runFile);
         Members.Restore(members);
         _backup = null;
         return true;

@@ -22,7 +22,9 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
     {
         _traffic = new RoutedTraffic(node.Number, this, node.Replicator, outbox, wake: static () => { });
         var context = new RoutingContext(node.Keyspace, this, new RoutingRules(options.Routing), node.Time, NullLogger.Instance);
-        _executor = new PeerExecutor(context);
+        Requests = new PeerRequests(() => node.View, () => node.Keyspace.JournalPositions.End, node.Time);
+        Requests.Connect(_traffic);
+        _executor = new PeerExecutor(context, Requests);
         _router = new(() =>
         {
             node.Keyspace.Context.Cluster.Leads = partition => Protocol.Owners.Of(partition) == node.Number;
@@ -31,6 +33,8 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
     }
 
     public RoutingProtocol Protocol => _traffic.Protocol;
+
+    public PeerRequests Requests { get; }
 
     public CallRouter Router => _router.Value;
 

@@ -256,7 +256,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
         while (await Ticket.WritePartAsync(_writer));
 
         await (_heldUntil ?? Task.CompletedTask);
-        if (Keyspace.SyncBeforeReply && !LeavesSync && HasWritten)
+        if (((Keyspace.SyncBeforeReply && !LeavesSync) || Ticket.RequiresSync) && HasWritten)
         {
             await Keyspace.WhenSynced(Ticket.JournalPosition);
         }

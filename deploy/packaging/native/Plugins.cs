@@ -2,6 +2,7 @@ using Marekvs.Cluster.Gossip;
 using Marekvs.Cluster.Standalone;
 using Marekvs.Host.Plugins;
 using Marekvs.Modules.Arrays;
+using Marekvs.Modules.Budgets;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.HyperLogLogs;
 using Marekvs.Modules.Json;
@@ -21,6 +22,7 @@ using Marekvs.Storage.Memory;
 using Marekvs.Storage.RocksDb;
 
 [assembly: CompiledIn("modules", "arrays", typeof(ArraysModule))]
+[assembly: CompiledIn("modules", "budgets", typeof(BudgetsModule))]
 [assembly: CompiledIn("modules", "hashes", typeof(HashesModule))]
 [assembly: CompiledIn("modules", "hyperloglog", typeof(HyperLogLogModule))]
 [assembly: CompiledIn("modules", "json", typeof(JsonModule))]

@@ -58,6 +58,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>Position of the session's newest write in the journal, 0 for none.</summary>
     public long JournalPosition { get; set; }
 
+    /// <summary>Whether a call has asked for <see cref="KeyspaceCall.SyncBeforeReply"/>. The session resets it once that is done.</summary>
+    public bool RequiresSync { get; set; }
+
     /// <summary>Whether its calls are those of a master that the node follows. The master has decided about them: they
     /// write where clients may only read, nothing has expired for them, and nothing is evicted for them.</summary>
     public bool IsOfMaster { get; init; }

@@ -1045,6 +1045,8 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override void AfterCommit(Action effect) => Notices.Add(effect);
 
+    public override void SyncBeforeReply() => _ticket!.RequiresSync = true;
+
     public override void OnTakeBack(Action undo) => _undos.Add(undo);
 
     public override long IdleMilliseconds(Key key) =>

@@ -127,7 +127,7 @@ internal sealed class ChangeCommands(KeyspaceData data, PartitionSet partitions,
     }
 
     /// <summary>A replica may lack a key that has expired, or whose type cannot be sent.</summary>
-    private static bool IsSent(KeyType? type, long deadline, long passed) => deadline > passed && type is not (null or { Rdb: null, Propagate: null });
+    private static bool IsSent(KeyType? type, long deadline, long passed) => deadline > passed && type is not (null or { Rdb: null or { IsPrivate: true }, Propagate: null });
 
     private static ILookup<KeyEntry, int> StepsByKey(CallEffects effects) =>
         Enumerable.Range(0, effects.Steps.Count).ToLookup(step => effects.Steps[step].Entry);

@@ -25,7 +25,7 @@ internal sealed class KeyCommands(KeyspaceData data, ColdReader reader, EngineCa
     {
         var key = new Key(call, StoredName.ForClients(entry.Name), entry);
         KeyType? type = data.Types.TypeOf(entry);
-        if (type is null or { Rdb: null, Propagate: null })
+        if (type is null or { Rdb: null or { IsPrivate: true }, Propagate: null })
         {
             return was.Existed ? commands.Begin("DEL", key) : commands;
         }

@@ -56,6 +56,9 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
     /// <summary>See <see cref="IDataSnapshot.LeftOut"/>.</summary>
     public IReadOnlyDictionary<string, long> LeftOut => _leftOut;
 
+    /// <summary>Whether only Marekvs reads the file; see <see cref="RdbForm.AsPrivate"/>.</summary>
+    internal bool IncludesPrivateTypes { get; set; }
+
     /// <summary>Keys with deadlines up to here are not in it.</summary>
     internal long Passed { get; }
 
@@ -225,7 +228,7 @@ public sealed class KeyspaceSnapshot : IDataSnapshot
             return;
         }
 
-        string? obstacle = type.Rdb?.DescribeObstacle(key, isStreamed: true);
+        string? obstacle = IncludesPrivateTypes ? type.Rdb?.DescribeObstacle(key, isStreamed: true) : type.Rdb?.DescribeObstacleForRedis(key);
         if (type.Rdb is null || obstacle is not null)
         {
             string what = obstacle is null || _leftOut.Count >= Limits.NamedLeftOutKeysMax ? type.Name : $"{type.Name} (database {database}, {obstacle})";

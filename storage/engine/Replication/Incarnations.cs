@@ -11,13 +11,15 @@ internal sealed class Incarnations(
     CausalContext context, ShardLocks locks, JournalLog journal, IncarnationStarts starts, CopyStamps copies)
 {
     private Stamp _closedAtOpen;
-    private long _endAtOpen;
+
+    /// <summary>Where the journal ended when the node was opened.</summary>
+    public long EndAtOpen { get; private set; }
 
     /// <summary>The node is open: what it writes next is new.</summary>
     public void Open()
     {
         _closedAtOpen = context.Applied.BaseOf(context.Origin);
-        _endAtOpen = Math.Max(journal.End, JournalSegment.HeaderBytes);
+        EndAtOpen = Math.Max(journal.End, JournalSegment.HeaderBytes);
         context.Applied.BeginOwn(context.Origin, context.Clock.Last);
     }
 
@@ -63,7 +65,7 @@ internal sealed class Incarnations(
     /// <summary>Notes what this node wrote since it was opened as beyond the vector.</summary>
     private void MentionOwn()
     {
-        journal.Read(_endAtOpen, (entry, _) =>
+        journal.Read(EndAtOpen, (entry, _) =>
         {
             if (JournalEntry.OriginOf(entry) == context.Origin)
             {

@@ -62,6 +62,21 @@ public sealed class RestoreTests : IDisposable
 
     [TestMethod]
     [Timeout(300_000)]
+    public async Task Budget_IsRestored_WithItsShareInDoubt()
+    {
+        using NodeProcess node = await StartNodeAsync("source");
+        using RedisConnection client = Open(node);
+        client.Run("BG.CREATE stock 10");
+        client.Run("BG.RESERVE stock 3");
+        await SucceedAsync("backup", Location, "--from", $"{node.Resp}");
+        Assert.StartsWith("*3", client.Run("BG.RESERVE stock 5"));
+        await SucceedAsync("restore", Location, "--to", $"{node.Resp}", "--scratch", _files.Path, "--replace");
+        Assert.StartsWith("-BUDGETEXHAUSTED", client.Run("BG.RESERVE stock 1"));
+        Assert.AreEqual(":2\r\n", client.Run("BG.RECLAIM stock 1 FORCE 5"));
+    }
+
+    [TestMethod]
+    [Timeout(300_000)]
     public async Task Backup_ThatIsDamagedOrIncomplete_IsRefusedBeforeTheTargetChanges()
     {
         using NodeProcess node = await StartNodeAsync("source");

@@ -41,6 +41,23 @@ public sealed class StackExchangeTests
 
     [TestMethod]
     [DynamicData(nameof(Matrix))]
+    public async Task Budgets_WorkThroughExecute(string storage, RedisProtocol protocol)
+    {
+        await using ConnectionMultiplexer connection = await ConnectAsync(storage, protocol);
+        IDatabase db = connection.GetDatabase();
+        RedisKey key = "stock";
+        await db.KeyDeleteAsync(key);
+
+        Assert.AreEqual("OK", (string?)await db.ExecuteAsync("BG.CREATE", key, 10));
+        RedisResult reservation = await db.ExecuteAsync("BG.RESERVE", key, 7);
+        Assert.AreEqual(7, (long)reservation[1]);
+        Assert.StartsWith("BUDGETEXHAUSTED", (await Assert.ThrowsExactlyAsync<RedisServerException>(() => db.ExecuteAsync("BG.RESERVE", key, 4))).Message);
+        Assert.AreEqual(2, (long)await db.ExecuteAsync("BG.COMMIT", key, (string)reservation[0]!, 5));
+        Assert.AreEqual(5, (long)(await db.ExecuteAsync("BG.INFO", key)).ToDictionary()["available"]);
+    }
+
+    [TestMethod]
+    [DynamicData(nameof(Matrix))]
     public async Task Strings_ReadAndWrite(string storage, RedisProtocol protocol)
     {
         await using ConnectionMultiplexer connection = await ConnectAsync(storage, protocol);
