@@ -300,13 +300,14 @@ internal sealed class EntryApplier(
         }
     }
 
-    /// <summary>Joins a record that a peer has seen with whose partition this node's is being compared.</summary>
+    /// <summary>Joins a record that a peer has seen with whose partition this node's is being compared. If nothing live is left,
+    /// there is nothing that the peer may have seen deleted.</summary>
     private void JoinWatched(KeyEntry key, in JournalEntry.RecordEnumerator record, Dot dot)
     {
         byte[] suffix = _joins.SuffixOf(record);
         byte[] before = Digested(key, suffix);
         _joins.Join(key, record, dot.Stamp, isReplay: false);
-        if (!Digested(key, suffix).AsSpan().SequenceEqual(before))
+        if (Digested(key, suffix) is [_, ..] after && !after.AsSpan().SequenceEqual(before))
         {
             watches.Note(record.Partition, dot, key.Name, suffix);
         }

@@ -121,7 +121,7 @@ internal sealed class PartitionWatches
 
         public void Forget(in KeyChunk chunk)
         {
-            for (int i = _noted.Count - 1; i >= 0; i--)
+            for (int i = _noted.Count - 1; i >= 0 && !IsFull; i--)
             {
                 if (chunk.Name.SequenceEqual(_noted[i].Name) && chunk.Covers(_noted[i].Suffix))
                 {

@@ -92,6 +92,21 @@ public sealed class StoredResetTests : IAsyncDisposable
         Assert.AreEqual(Resp.Bulk("1") + ":1\r\n", B.Run("ZSCORE z 7000") + B.Run("ZCARD z"));
     }
 
+    /// <summary>A comparison that has to start again sends all resets again.</summary>
+    [TestMethod]
+    [DataRow("DEL z", false)]
+    [DataRow("ZINCRBY z 1 7", true)]
+    public async Task StreamDuringARepair_RestartsIt_OnlyIfItBringsLiveData(string write, bool restarts)
+    {
+        await FillAsync(member => $"ZINCRBY z 10 {member}", count: 100);
+        A.Run(write);
+        using IPartitionWatch watch = Sites.Of(B).Partitions.Watch(Partition, Sites.Of(A).Partitions.AppliedIn(Partition));
+
+        await PullAsync(B, A);
+
+        Assert.AreEqual(restarts, watch.IsDisturbed);
+    }
+
     [TestMethod]
     public async Task Rows_OutliveAFailedCheckpoint_AndGoOnceEveryReplicaHasThem()
     {
