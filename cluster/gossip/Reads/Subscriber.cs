@@ -339,7 +339,7 @@ internal sealed class Subscriber(
             return;
         }
 
-        if (fetch is { Pieces: 0, Asked.SkipsLarge: true } && replica.Copies.IsLarge(fetch.Asked.Key))
+        if (fetch.Value is { IsRefused: true } || (fetch is { Pieces: 0, Asked.SkipsLarge: true } && replica.Copies.IsLarge(fetch.Asked.Key)))
         {
             fetch.Release();
             Answer(MessageKind.TooLarge, fetch.Asked.Id);

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
@@ -7,6 +8,8 @@ namespace Marekvs.Storage.Engine.Execution;
 /// <summary>Decides whether a call in a cluster moves a key instead of copying it, and writes the <see cref="ClusterRename"/>.</summary>
 internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalContext context, CallDeltas deltas, CallEffects effects, ColdNeeds needs)
 {
+    private static readonly Refused OutOfOrder = new([.. "TRYAGAIN this node has to catch up before it can change this large string"u8]);
+
     private CallTicket? _ticket;
     private bool _runsCommands;
 
@@ -47,9 +50,18 @@ internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalCo
     /// <returns>False if the value has to be written whole.</returns>
     public bool TryTakeOver(KeyEntry entry)
     {
-        if (context.Cluster.IsAlone || !MayWriteMore || !CanMove(entry, entry.Name, entry))
+        if (context.Cluster.IsAlone || !MayWriteMore)
         {
             return false;
+        }
+
+        if (!CanMove(entry, entry.Name, entry))
+        {
+            // A master does not repeat its commands.
+            bool isRefused = !LargeKeyLimits.MayLoadWhole(entry.Value, data.Memory.BytesMax) && !call.IsOfMaster &&
+                context.Presence.IsHeld(entry.Partition) && !deltas.IsTidy(entry);
+            needs.Obstacle ??= isRefused ? OutOfOrder : null;
+            return isRefused;
         }
 
         if (TryAnnounce(entry))
@@ -132,5 +144,10 @@ internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalCo
         }
 
         return digest;
+    }
+
+    private sealed record Refused(byte[]? Refusal) : ICallObstacle
+    {
+        public void Park(IKeyWaiter call) => throw new InvariantException("a refused call does not wait");
     }
 }

@@ -662,7 +662,7 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
         return IsSingle(kind) && Seen(key) is { } entry && _patches.TryPatch(entry, kind, offset, bytes, meaning);
     }
 
-    public override bool NeedsParts(Key key, RecordKind kind, int length) => ValuePatches.NeedsParts(_data, _presence, key, kind, length);
+    public override bool NeedsParts(Key key, RecordKind kind, int length) => ValuePatches.NeedsParts(_data, kind, length);
 
     /// <summary>Patches the value that a write has put, unless that has been replaced or removed since.</summary>
     public void PatchWrite(Key key, RecordKind kind, Dot write, int offset, ReadOnlySpan<byte> bytes)

@@ -16,10 +16,10 @@ internal sealed class ValuePatches(
     /// <summary>So it is when more than this part of the value changes.</summary>
     private const int PatchedPartMax = 4;
 
-    /// <summary>See <see cref="Key.NeedsParts"/>. A node that only caches the key would hold all parts anyway.</summary>
-    public static bool NeedsParts(KeyspaceData data, Presence presence, Key key, RecordKind kind, int length) =>
+    /// <summary>See <see cref="Key.NeedsParts"/>.</summary>
+    public static bool NeedsParts(KeyspaceData data, RecordKind kind, int length) =>
         data.LargeKeys.IsLarge(length, data.Memory.BytesMax) && kind == data.Types.Single?.Kind && kind is { Merge: null, Test: null, Copy: null } &&
-        data.Kinds.RefusalOf(KindsInUse.PatchTag) is null && presence.IsHere(KeyspaceData.PartitionOf(key.Name));
+        data.Kinds.RefusalOf(KindsInUse.PatchTag) is null;
 
     /// <returns>False when the whole has to be written.</returns>
     public bool TryPatch(KeyEntry entry, RecordKind kind, int offset, ReadOnlySpan<byte> bytes, PatchKind meaning)

@@ -30,8 +30,7 @@ internal class SlicedCall(SliceServices services, SliceRunner slices, int[] spac
         return true;
     }
 
-    public override bool NeedsParts(Key key, RecordKind kind, int length) =>
-        ValuePatches.NeedsParts(Services.Data, Services.Context.Presence, key, kind, length);
+    public override bool NeedsParts(Key key, RecordKind kind, int length) => ValuePatches.NeedsParts(Services.Data, kind, length);
 
     public override void PutPart(Key key, RecordKind kind, int offset, ReadOnlySpan<byte> part, int length)
     {

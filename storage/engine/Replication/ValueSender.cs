@@ -1,5 +1,6 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -7,7 +8,8 @@ namespace Marekvs.Storage.Engine.Replication;
 /// <summary>Sends the large value of one key for repair: its parts, a chunk each, and then its summary. It pins nothing in between.</summary>
 internal sealed class ValueSender(KeyspaceData data)
 {
-    /// <summary>A value that is replaced so often while it is being sent is sent whole, or its partition would never be repaired.</summary>
+    /// <summary>A value that is replaced so often while it is being sent is sent whole. If it is too large for that, the repair of
+    /// its partition fails, and a later round starts again.</summary>
     private const int ReplacementsMax = 8;
 
     /// <summary>The values that have been sent to their end, with their length at that time.</summary>
@@ -37,7 +39,7 @@ internal sealed class ValueSender(KeyspaceData data)
 
     /// <summary>Loads the pages of the next part of a pinned key; no lock is held.</summary>
     /// <returns>False if its value is sent whole.</returns>
-    /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
+    /// <exception cref="StorageException">The store failed, or the value keeps being replaced.</exception>
     public bool TryLoadPart(KeyEntry entry)
     {
         ColdValue pages;
@@ -116,7 +118,9 @@ internal sealed class ValueSender(KeyspaceData data)
         {
             _replacements += _current != default || _sent.Count >= dots.Count ? 1 : 0;
             (_current, _next) = (dot.Dot, 0);
-            return SendsParts(entry.Value) ? dot : null;
+            return SendsParts(entry.Value) ? dot
+                : LargeKeyLimits.MayLoadWhole(entry.Value, data.Memory.BytesMax) ? null
+                : throw new StorageException("a large string keeps being replaced while it is sent");
         }
 
         return null;

@@ -8,7 +8,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// moment, so any change starts the parts again.</summary>
 internal sealed class ValueTransfer(KeyspaceData data, ColdReader reader, KeyName key, Action arrived) : IValueTransfer
 {
-    /// <summary>A value that changes more often is sent whole, or the call that needs it would never run.</summary>
+    /// <summary>A value that changes more often is sent whole, or refused if it is too large for that.</summary>
     private const int RestartsMax = 8;
 
     private readonly RecordWriter _part = new();
@@ -23,22 +23,24 @@ internal sealed class ValueTransfer(KeyspaceData data, ColdReader reader, KeyNam
 
     public bool IsAbandoned { get; private set; }
 
-    /// <summary>Returns a key that is in memory, if it can be sent this way. Its shard is locked.</summary>
+    public bool IsRefused { get; private set; }
+
+    /// <summary>Returns a key that is in memory, if it has a large value. Its shard is locked.</summary>
     public static KeyEntry? FindLarge(KeyspaceData data, KeyName key) =>
-        data.ShardOf(key.Partition).Table.Find(data.HashOf(key.Name), key.Name) is { Elements: not { IsPaged: true } } entry &&
-        LargeValueRecord.IsNeeded(data, entry.Value) ? entry : null;
+        data.ShardOf(key.Partition).Table.Find(data.HashOf(key.Name), key.Name) is { } entry && LargeValueRecord.IsNeeded(data, entry.Value) ? entry : null;
 
     public bool TryWrite(RecordWriter chunk, int bytesMax, out byte[]? rest)
     {
         rest = [];
-        if (_isReading || IsAbandoned)
+        if (_isReading || IsAbandoned || IsRefused)
         {
             return false;
         }
 
-        if (_hasFailed || FindLarge(data, key) is not { } entry || Follow(entry) is not { } sender)
+        KeyEntry? entry = FindLarge(data, key);
+        if (_hasFailed || entry is null or { Elements.IsPaged: true } || Follow(entry) is not { } sender)
         {
-            IsAbandoned = true;
+            GiveUp(entry);
             return false;
         }
 
@@ -54,10 +56,23 @@ internal sealed class ValueTransfer(KeyspaceData data, ColdReader reader, KeyNam
         if (!hasPart)
         {
             List<StoredElement> records = new KeyRange(data, reader).Read(entry, from: [], bytesMax, out rest);
+            if (rest is not null && KeyRange.HasValueFrom(data.Types, rest))
+            {
+                // Elements fill the chunk, and a later one would have the whole value.
+                GiveUp(entry);
+                return false;
+            }
+
             KeyChunk.Write(chunk, key.Name, from: [], rest, data.RangeSweeps.Filter(key.Name, records), sender.WriteRecord);
         }
 
         return true;
+    }
+
+    private void GiveUp(KeyEntry? entry)
+    {
+        IsRefused = entry is not null && !LargeKeyLimits.MayLoadWhole(entry.Value, data.Memory.BytesMax);
+        IsAbandoned = !IsRefused;
     }
 
     /// <summary>Starts again if the value has changed.</summary>

@@ -12,6 +12,14 @@ internal readonly struct LargeKeyLimits(int? records, int? sentWholeBytes = null
 
     private const int SlicesPerLargeKey = 16;
     private const int SlicesInWorkingMemory = 4;
+    private const int WholeValueCopies = 4;
+
+    /// <summary>The memory that a call needs to write every record of a collection.</summary>
+    public static long CostOf(Collection elements) => (elements.Counts.Total * RecordCost) + elements.PayloadBytes;
+
+    /// <summary>Whether a value that cannot be handled in parts may be loaded instead. Sending or rewriting it takes about four copies.</summary>
+    public static bool MayLoadWhole(in RecordState value, long memoryMax) =>
+        Math.Max(value.PagedBytes, value.Length) <= Math.Max(Limits.LargeKeyBytes, memoryMax / WholeValueCopies);
 
     public int SliceBytes(long memoryMax) =>
         (int)Math.Min(((records * RecordCost) ?? Limits.LargeKeyBytes) / SlicesPerLargeKey, Limits.WorkingBytes(memoryMax) / SlicesInWorkingMemory);

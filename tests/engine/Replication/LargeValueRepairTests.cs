@@ -2,6 +2,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Replication;
 using Marekvs.Testing;
 
@@ -118,6 +119,40 @@ public sealed class LargeValueRepairTests : IAsyncDisposable
         string expected = change[0] == 'A' ? Large + "tail" : Large[..3_000_000] + "patch" + Large[3_000_005..];
         Assert.IsTrue(Resp.Bulk(expected) == A.Run("GET k"));
         Assert.AreEqual(Resp.Integer(1000), A.Run("TTL k"));
+    }
+
+    [TestMethod]
+    public async Task TextThatCameEarly_IsNotLoaded_AndCanBeChangedAfterTheRepair()
+    {
+        await WriteAsync(A, Large);
+        VersionVector theirs = Sites.Of(A).Partitions.AppliedIn(Partition);
+        Array.ForEach([.. Read(B, A)], chunk => Sites.Of(B).Partitions.Join(Partition, chunk, theirs));
+        await UnloadAsync();
+
+        Assert.StartsWith("-TRYAGAIN", AssertSmall(() => B.Run("APPEND k tail")));
+
+        Assert.IsTrue(Sites.Of(B).Partitions.Adopt([Partition], theirs));
+        Assert.AreEqual(Resp.Integer(Length + 4), AssertSmall(() => B.Run("APPEND k tail")));
+    }
+
+    [TestMethod]
+    public async Task ValueThatKeepsBeingReplaced_IsLeftToALaterRepair()
+    {
+        await WriteAsync(A, Large);
+
+        Assert.Throws<StorageException>(() =>
+        {
+            foreach (byte[] chunk in Read(B, A))
+            {
+                Assert.IsLessThan(2 * Limits.ValuePartBytes, chunk.Length);
+                A.Run("SET k short");
+                A.Run($"SETRANGE k {Length} end");
+            }
+        });
+
+        await A.Keyspace.ReloadAsync();
+        await RepairAsync(B, A);
+        AssertEqual(A, B);
     }
 
     [TestMethod]

@@ -85,6 +85,50 @@ public sealed class LargeStringTests : IDisposable
         }
     }
 
+    [TestMethod]
+    public void Script_OnAValueThatKeepsChanging_IsRefused_UntilItRests()
+    {
+        SimulatedNode owner = _timed.CoordinatorOf(_key, _client.Node);
+        Cluster.Nodes.ForEach(static node => node.Keyspace.MemoryMax = 2 * Limits.LargeKeyBytes);
+        Cluster.Run(owner, "SET", _key, "small");
+        Cluster.Run(owner, "SETRANGE", _key, $"{Limits.LargeKeyBytes}", "end");
+        Cluster.Run(500);
+        int longest = 0;
+        Cluster.Network.Holds = (_, _, message) => (longest = Math.Max(longest, message.Length)) < 0;
+        string[] script = ["EVAL", "return redis.call('GETRANGE', ARGV[1], -3, -1)", "0", _key];
+
+        _client.SendWords([script]);
+        Cluster.Await(() => Cluster.Run(owner, "SETRANGE", _key, "0", $"{Cluster.Now}").IsError || _client.IsIdle);
+        Assert.StartsWith("-TRYAGAIN", _client.Reply.Text);
+
+        _client.SendWords([script]);
+        Cluster.Await(() => _client.IsIdle);
+        Assert.AreEqual("end", _client.Reply.Text);
+        Assert.IsLessThan(2 * Limits.ValuePartBytes, longest);
+    }
+
+    /// <summary>The command runs at an owner of the source.</summary>
+    [TestMethod]
+    [DataRow("COPY K D", ":1")]
+    [DataRow("RENAME K D", "OK")]
+    [DataRow("BITOP OR D K", ":41943040")]
+    public void Copy_ToAKeyOfOtherOwners_LoadsTheValueNowhere(string command, string expected)
+    {
+        SimulatedNode owner = _timed.CoordinatorOf(_key, _client.Node);
+        string destination = Cluster.Keys("copy").First(key => !MovingCluster.Holds(owner, key));
+        Cluster.Run(owner, "SET", _key, "small");
+        Cluster.Run(owner, "SETRANGE", _key, $"{Length - 3}", "end");
+        Cluster.Run(500);
+        _client.Send($"STRLEN {_key}");
+        Cluster.Await(() => _client.IsIdle);
+        Cluster.Network.Traffic.Clear();
+
+        Assert.AreEqual(expected, Run(command.Replace(" D", $" {destination}", StringComparison.Ordinal)));
+
+        Assert.IsLessThan(Length / 10, Cluster.Network.Traffic.Bytes(static _ => true));
+        Assert.AreEqual("small end", Run($"GETRANGE {destination} 0 4; GETRANGE {destination} -3 -1"));
+    }
+
     private string Run(string call)
     {
         _timed.Time(_client, call.Split("; ").Select(line => line.Replace(" K", $" {_key}", StringComparison.Ordinal)));

@@ -65,6 +65,17 @@ internal sealed class SteppedClient(SimulatedNode node)
         return _execute is null;
     }
 
+    /// <summary>The same, but a command that runs in slices is left to the node's ticks.</summary>
+    public bool GoOnUntilSliced()
+    {
+        while (_execute is not null && !Ticket.IsSliced && TryEnd(Ticket.WhenReady()))
+        {
+            Execute();
+        }
+
+        return _execute is null || Ticket.IsSliced;
+    }
+
     /// <summary>Runs the call once more; it must be ready.</summary>
     public void Step()
     {

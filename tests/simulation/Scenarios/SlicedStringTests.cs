@@ -81,4 +81,57 @@ public sealed class SlicedStringTests
         Array.ForEach(cluster.OwnersOf(source), owner => Assert.AreEqual(0, cluster.Run(owner, $"EXISTS {source}").Number));
         Array.ForEach(cluster.OwnersOf(destination), owner => Assert.IsTrue(Text == cluster.Run(owner, $"GET {destination}").Text));
     }
+
+    [TestMethod]
+    [DataRow("none")]
+    [DataRow("power loss")]
+    [DataRow("owner lost")]
+    [DataRow("cut off")]
+    [DataRow("lease ends")]
+    [DataRow("replaced")]
+    public void ShardedNode_WritesARemoteDestinationInSlices(string fault)
+    {
+        using var cluster = new ShardedCluster(nodes: 4, adjust: options => options with
+        {
+            SegmentBytes = 1024 * 1024,
+            LargeKeyRecords = 64,
+            Reads = fault == "lease ends" ? options.Reads! with { LeaseMilliseconds = 400, RenewBeforeMilliseconds = 100 } : options.Reads,
+        });
+        (MovingCluster moving, SimulatedNode node) = (cluster.Cluster, cluster.Nodes[0]);
+        (string source, string destination) = (moving.Keys("a").First(key => MovingCluster.Holds(node, key)), cluster.Keys(1, "b", node)[0]);
+        SimulatedNode owner = cluster.OwnersOf(destination)[0];
+        cluster.Run(node, $"SET {source} {Text} EX 1000");
+        cluster.Run(owner, $"SET {destination} old{Text}");
+        moving.Run(500);
+
+        SteppedClient client = new SteppedClient(node).Send($"RENAME {source} {destination}");
+        moving.Await(client.GoOnUntilSliced);
+        moving.Await(() => moving.Run(owner, "GETRANGE", destination, "0", "9").Text == Text[..10]);
+        Assert.AreNotEqual(Text[^10..], moving.Run(owner, "GETRANGE", destination, "-10", "-1").Text);
+        switch (fault)
+        {
+            case "power loss":
+                moving.Kill(node, backAfter: 500, losesPower: true);
+                break;
+            case "owner lost":
+                moving.Kill(owner);
+                break;
+            case "cut off":
+                moving.CutOff(node);
+                moving.Run(5000);
+                moving.Heal();
+                break;
+            case "replaced":
+                cluster.Run(owner, $"SET {destination} new");
+                break;
+        }
+
+        moving.Await(() => node.IsUp && node.Keyspace.Data.Reservations.All.Length == 0);
+        moving.Settle(withCopies: true);
+        foreach (SimulatedNode reader in moving.Active)
+        {
+            Assert.AreEqual(0, cluster.Run(reader, $"EXISTS {source}").Number);
+            Assert.IsTrue((fault == "replaced" ? "new" : Text) == cluster.Run(reader, $"GET {destination}").Text, $"at {reader}");
+        }
+    }
 }
