@@ -162,12 +162,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var renames = new RenameGate(_data, _context);
         var appliers = new Pool<EntryApplier>(() => new EntryApplier(
             _data, _context, locks, journal, _reader, _tombstones, _changes, watches, _waits.Memory, applyLock, renames, logger));
+        void checkpoint() => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
+        var deletes = new DeleteSweep(_data, _context, locks, _reader, _tombstones, _changes, _waits.Memory, applyLock, checkpoint);
         _streams = new StreamTarget(_context, journal, renames, new BatchServices(
-            _context, applyLock, cursors, overtaken, appliers, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together));
+            _context, applyLock, cursors, overtaken, appliers, deletes, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together));
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
-            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock,
-            () => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult());
+            _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock, deletes, checkpoint);
         _copies = new KeyCopies(
             _data, _context, journal, _reader, chunks, _tombstones, _changes, _copyStamps, _notifications.Peers, overtaken, applyLock);
         var partitions = new PartitionSweeper(_data, _context, _remembered.Held, _reader, _tombstones, _changes, new SweepPace(_data, journal));

@@ -250,7 +250,16 @@ internal sealed class CausalContext
         }
 
         bool isKnown = Presence.IsSeen(entry);
-        cell.Prune(_ => isKnown, StableIn(entry.Partition), origin => Cluster.IsActive(entry.Partition, origin));
+        if (isKnown && cell.Slots.Count > 0)
+        {
+            // Increments reach a cached key only through an owner, which has joined them with the resets.
+            cell.Prune(static _ => true, Stamp.Latest);
+        }
+        else
+        {
+            cell.Prune(_ => isKnown, StableIn(entry.Partition), origin => Cluster.IsActive(entry.Partition, origin));
+        }
+
         if (isKnown)
         {
             Presence.NoteDropped(entry);

@@ -9,8 +9,8 @@ namespace Marekvs.Storage.Engine.Execution;
 /// Deletes a collection as one vector, whatever its size. First it removes by name what the applied vector cannot say: counters,
 /// and what came here before the writes of its origin that precede it.
 /// </summary>
-/// <remarks>Of a copy the applied vector says nothing. So the vector of a large one reaches the newest element of each origin, and
-/// takes with it what that origin wrote to the key before, seen or not.</remarks>
+/// <remarks>The applied vector says nothing of a cached key, nor of elements that came out of order. If those may be too many to name,
+/// the vector reaches the newest element of each origin, and takes with it what that origin wrote to the key before, seen or not.</remarks>
 internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context, CallDeltas deltas, CallEffects effects)
 {
     /// <param name="entry">The key.</param>
@@ -20,9 +20,11 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
     public void Delete(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call, bool readsDirectly)
     {
         Collection elements = entry.Elements!;
-        if (!context.Presence.IsHeld(entry.Partition) && elements.Counts.Total > data.NamedRemovalsMax)
+        if (context.Presence.IsHeld(entry.Partition)
+            ? LargeKeyLimits.CostOf(elements) > call.WorkingBytes && !deltas.IsTidy(entry)
+            : elements.Counts.Total > data.NamedRemovalsMax)
         {
-            ClearLargeCopy(entry, all, call);
+            ClearThroughNewest(entry, all, call);
         }
         else if (elements.HasCounters && (elements.IsPaged || elements.Counts.Total > data.NamedRemovalsMax || readsDirectly) &&
             context.Cluster.IsAlone && deltas.IsTidy(entry))
@@ -51,7 +53,7 @@ internal sealed class CollectionDeletes(KeyspaceData data, CausalContext context
         call.AfterCommit(() => context.Remember(clear));
     }
 
-    private void ClearLargeCopy(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call)
+    private void ClearThroughNewest(KeyEntry entry, IEnumerable<StoredElement> all, KeyspaceCall call)
     {
         var newest = new VersionVector();
         foreach (Dot dot in all.SelectMany(static element => element.State.LiveDots()).Concat(entry.Elements!.Register.LiveDots()))

@@ -8,31 +8,36 @@ namespace Marekvs.Storage.Engine.Redo;
 /// <summary>Applies a committed redo file, one frame per journal entry.</summary>
 /// <remarks>Reservations do not hold up peers. If one has changed a key since its delete was recorded, the delete is replaced by
 /// a sweep that removes only the observed records. So is a delete that would have to name every counter in one entry.</remarks>
-internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
+internal sealed class RedoApplier(RedoFile file, SliceRunner slices, ResetBackpressure resets)
 {
     private long _position = file.FirstFrame;
     private (int Key, long End)? _sweep;
     private bool _needsSweep;
+    private bool _awaitsOwners;
 
     // The write that later parts of a long value belong to.
     private Dot _lastPut;
 
     public bool IsDone => _position == file.Length;
 
-    /// <returns>False if the ticket is parked.</returns>
-    public bool TryStep()
+    public SliceOutcome Step()
     {
         RedoFrame frame = file.Read(_position);
         bool isDue = _sweep is { } sweep ? frame.Kind == RedoFrameKind.Observed && frame.Key == sweep.Key : frame.Kind != RedoFrameKind.Observed;
-        _needsSweep = false;
+        _needsSweep = _awaitsOwners = false;
         if (isDue && !file.IsDeleted(frame.Key) && !slices.TryWrite(file.Keys[frame.Key], (call, key) => Apply(frame, call, key)))
         {
-            return false;
+            return SliceOutcome.Parked;
+        }
+
+        if (_awaitsOwners)
+        {
+            return SliceOutcome.Stalled;
         }
 
         _sweep = _needsSweep ? (frame.Key, frame.End) : _sweep?.End == frame.End ? null : _sweep;
         _position = _needsSweep ? file.FirstFrame : frame.End;
-        return true;
+        return SliceOutcome.Applied;
     }
 
     private void Apply(RedoFrame frame, EngineCall call, Key key)
@@ -43,7 +48,11 @@ internal sealed class RedoApplier(RedoFile file, SliceRunner slices)
             return;
         }
 
-        if (frame.Kind != RedoFrameKind.Delete)
+        if (resets.Pauses(EngineCall.Find(key)))
+        {
+            _awaitsOwners = true;
+        }
+        else if (frame.Kind != RedoFrameKind.Delete)
         {
             RedoOperations.Apply(frame.Content.Span, call, key, ref _lastPut);
         }

@@ -157,13 +157,13 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
                 return SliceOutcome.Stalled;
             }
 
-            if (!_applier.TryStep())
+            SliceOutcome outcome = _applier.Step();
+            if (outcome != SliceOutcome.Parked)
             {
-                return SliceOutcome.Parked;
+                reservation.Refusal = null;
             }
 
-            reservation.Refusal = null;
-            return SliceOutcome.Applied;
+            return outcome;
         }
 #pragma warning disable CA1031 // The command is committed: whatever fails is tried again.
         catch (Exception e)
@@ -287,7 +287,7 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
     {
         reservation.Written = [.. file.Keys];
         reservation.Deleted = MarkDeleted;
-        _applier = new RedoApplier(file, _slices);
+        _applier = new RedoApplier(file, _slices, new ResetBackpressure(services.Data, services.Context.Presence));
     }
 
     private void MarkDeleted(int key)

@@ -19,6 +19,9 @@ internal sealed class ApplyLock
 
     public bool IsScanning => Volatile.Read(ref _scans) > 0;
 
+    /// <summary>Whether this thread holds it.</summary>
+    public bool IsHeld => _lock.IsReadLockHeld || _lock.IsWriteLockHeld;
+
     /// <param name="mayWait">False to give up after a millisecond.</param>
     public bool TryEnterShared(bool mayWait) => _lock.TryEnterReadLock(mayWait ? Timeout.Infinite : PollMilliseconds);
 

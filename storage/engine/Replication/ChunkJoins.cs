@@ -15,7 +15,7 @@ namespace Marekvs.Storage.Engine.Replication;
 /// entry for each. The locks are released in between, and <c>checkpoint</c> runs if memory is short.</remarks>
 internal sealed class ChunkJoins(
     KeyspaceData data, CausalContext context, ShardLocks locks, JournalLog journal, ColdReader reader, Tombstones tombstones,
-    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, Action checkpoint)
+    ChangeCommit commit, PartitionWatches watches, MemoryWaits waits, ApplyLock applyLock, DeleteSweep deletes, Action checkpoint)
 {
     /// <summary>Where this node has more than this in the range of a peer's chunk, it reads the store under the lock.</summary>
     private const int PreloadBytesMax = 4 * 1024 * 1024;
@@ -109,6 +109,7 @@ internal sealed class ChunkJoins(
                 }
 
                 Preload.Load();
+                deletes.Run(Preload);
             }
 
             return outcome;
@@ -326,7 +327,7 @@ internal sealed class ChunkJoins(
 
         // No further than what is here: a delete is remembered until all that it covers has come.
         var gone = new VersionVector();
-        (int count, int counters) = (0, 0);
+        (int count, int survivors) = (0, 0);
         foreach ((_, RecordState state) in _ranges.ElementsOf(entry))
         {
             foreach (Dot dot in state.LiveDots().Where(seen.Covers))
@@ -335,8 +336,9 @@ internal sealed class ChunkJoins(
                 count++;
             }
 
-            // Counters survive such a delete, and if they are many it would remove all other elements one by one, in one step.
-            if (state.HasCounter && ++counters > data.ResidentElementsMax)
+            // If many elements survive such a delete, as counters do, it would remove all others one by one, in one step.
+            bool survives = state.HasCounter || (_maySplit && elements.IsPaged && !state.Cleared(seen).IsEmpty);
+            if (survives && ++survivors > data.ResidentElementsMax)
             {
                 return null;
             }

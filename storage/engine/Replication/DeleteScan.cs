@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Storage.Engine.Resident;
 
@@ -10,6 +11,8 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
 {
     public KeyEntry Entry => request.Entry;
 
+    public VersionVector Delete => delete;
+
     public bool IsRead { get; private set; }
 
     /// <summary>Null if they are too many to keep.</summary>
@@ -18,30 +21,31 @@ internal sealed class DeleteScan(ElementPageRequest request, VersionVector delet
     /// <summary>The number of the other stored elements.</summary>
     public long Covered { get; private set; }
 
+    /// <summary>The memory that it takes to remove those one by one. Without <see cref="Survivors"/>, it is counted up to the working memory.</summary>
+    public long CoveredBytes { get; private set; }
+
     public void Read(KeyRange ranges, KeyspaceData data)
     {
-        if (IsRead)
-        {
-            return;
-        }
-
-        List<StoredElement> survivors = [];
+        List<StoredElement>? survivors = [];
         long bytes = 0;
         using IEnumerator<StoredElement> rows = ranges.WalkStored(request);
-        while (!data.NeedsPaging(survivors.Count, bytes) && rows.MoveNext())
+        while ((survivors is not null || CoveredBytes <= Limits.WorkingBytes(data.Memory.BytesMax)) && rows.MoveNext())
         {
+            long cost = rows.Current.Suffix.Length + rows.Current.State.Cost;
             if (rows.Current.State.Cleared(delete).IsEmpty)
             {
                 Covered++;
+                CoveredBytes += LargeKeyLimits.RecordCost + cost;
             }
-            else
+            else if (survivors is not null)
             {
                 survivors.Add(rows.Current);
-                bytes += rows.Current.Suffix.Length + rows.Current.State.Cost;
+                bytes += cost;
+                survivors = data.NeedsPaging(survivors.Count, bytes) ? null : survivors;
             }
         }
 
-        (IsRead, Survivors) = (true, !data.NeedsPaging(survivors.Count, bytes) ? new StoredRange(request, survivors, to: null) : null);
+        (IsRead, Survivors) = (true, survivors is null ? null : new StoredRange(request, survivors, to: null));
     }
 
     /// <summary>Whether a delete may use the result in place of the store; the key is locked.</summary>

@@ -67,6 +67,8 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
             ? kind
             : throw new RecordFormatException("a blind write names an element of an unknown kind");
 
+    private static bool IsNewer(in RecordState state, Stamp stamp) => state.Cell is null && state.FirstDot.Stamp > stamp;
+
     private void ReplaceKey(KeyEntry entry, in OverwriteRecord overwrite)
     {
         if (data.Types.Single is { } single)
@@ -80,7 +82,8 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
         }
 
         joins.ClearKey(entry, Settled(context, entry.Partition, overwrite));
-        foreach ((byte[] suffix, RecordState state) in _ranges.ElementsOf(entry).ToList())
+        Stamp stamp = overwrite.Stamp;
+        foreach ((byte[] suffix, RecordState state) in _ranges.ElementsOf(entry).Where(record => !IsNewer(record.State, stamp)).ToList())
         {
             if (!entry.Elements.Knows(suffix))
             {
@@ -95,7 +98,7 @@ internal sealed class OverwriteJoins(KeyspaceData data, CausalContext context, C
 
     private void Replace(KeyEntry entry, ReadOnlySpan<byte> suffix, RecordState state, in OverwriteRecord overwrite)
     {
-        if (state.IsEmpty || (state.Cell is null && state.FirstDot.Stamp > overwrite.Stamp))
+        if (state.IsEmpty || IsNewer(state, overwrite.Stamp))
         {
             return;
         }

@@ -29,6 +29,9 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
     /// <summary>About how much memory the loaded data takes.</summary>
     public long LoadedBytes { get; private set; }
 
+    /// <summary>The scans that the last <see cref="Load"/> has made.</summary>
+    public IReadOnlyList<DeleteScan> NewScans { get; private set; } = [];
+
     private CallSupplies Supplies => _supplies ??= new CallSupplies();
 
     /// <returns>The key, or null if it is absent or has to be loaded.</returns>
@@ -161,7 +164,8 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
             LoadedBytes += _loaded[^1].Bytes;
         }
 
-        foreach (DeleteScan scan in _deletes)
+        NewScans = _deletes.Count == 0 ? Array.Empty<DeleteScan>() : _deletes.FindAll(static scan => !scan.IsRead);
+        foreach (DeleteScan scan in NewScans)
         {
             scan.Read(_reads, data);
         }
@@ -181,7 +185,7 @@ internal sealed class Preload(KeyspaceData data, ColdReader reader)
         _loaded.Clear();
         _deletes.Clear();
         _supplies?.Release();
-        (_supplies, Loads, LoadedBytes) = (null, 0, 0);
+        (_supplies, Loads, LoadedBytes, NewScans) = (null, 0, 0, []);
         ClearNeeds();
     }
 

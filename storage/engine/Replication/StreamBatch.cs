@@ -32,6 +32,7 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
         if (_applier is { Preload.IsComplete: false })
         {
             _applier.Preload.Load();
+            services.Deletes.Run(_applier.Preload);
         }
         else if (_outcome is null)
         {
@@ -142,9 +143,11 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
 /// <param name="Cursors">The positions of completed batches.</param>
 /// <param name="Overtaken">Is notified of entries that repair had already brought.</param>
 /// <param name="Appliers">One for each batch in progress.</param>
+/// <param name="Deletes">Prepares large deletes.</param>
 /// <param name="EntriesPerStep">The number of entries that an exclusive holder of the lock may have to wait for.</param>
 internal sealed record BatchServices(
-    CausalContext Context, ApplyLock Lock, StreamCursors Cursors, OvertakenStreams Overtaken, Pool<EntryApplier> Appliers, int EntriesPerStep);
+    CausalContext Context, ApplyLock Lock, StreamCursors Cursors, OvertakenStreams Overtaken, Pool<EntryApplier> Appliers, DeleteSweep Deletes,
+    int EntriesPerStep);
 
 /// <summary>A peer's stream, from one start to the next.</summary>
 internal sealed class IncomingStream(JournalCursor start)

@@ -14,7 +14,7 @@ internal sealed class StoredResets(
     long hashSeed, int residentElementsMax)
 {
     /// <summary>About the memory of a tombstone with a short name.</summary>
-    private const int TombstoneBytes = 512;
+    public const int TombstoneBytes = 512;
 
     private const int UnsavedBytesMax = 16 * 1024 * 1024;
 

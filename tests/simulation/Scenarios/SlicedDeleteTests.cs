@@ -1,3 +1,4 @@
+using Marekvs.Simulation.Tests.Ownership;
 using Marekvs.Simulation.Tests.Reads;
 using Marekvs.Storage.Engine;
 
@@ -133,6 +134,50 @@ public sealed class SlicedDeleteTests
         Finish(cluster, losesPower);
         cluster.Expect("ZRANGE z 0 -1", "591 new 598 599 590");
         cluster.Check();
+    }
+
+    /// <summary>A node that is down keeps the resets from becoming stable. The command outlasts its lease.</summary>
+    [TestMethod]
+    [DataRow("DEL K", true)]
+    [DataRow("RENAME K other", false)]
+    public void Delete_AtANodeThatOnlyCachesTheKey_KeepsFewTombstones(string command, bool isNodeDown)
+    {
+        const int Counters = 2000;
+        using var cluster = new ShardedCluster(nodes: 4, adjust: static options => options with
+        {
+            SegmentBytes = 1024 * 1024,
+            Reads = options.Reads! with { LeaseMilliseconds = 2000, RenewBeforeMilliseconds = 500 },
+        });
+        (MovingCluster moving, SimulatedNode node) = (cluster.Cluster, cluster.Nodes[0]);
+        string key = cluster.Keys(1, "z", node)[0];
+        SimulatedNode[] owners = cluster.OwnersOf(key);
+        Enumerable.Range(0, Counters).ToList().ForEach(member => cluster.Run(owners[0], $"ZINCRBY {key} 10 {member}"));
+        if (isNodeDown)
+        {
+            moving.Kill(cluster.Nodes.Except(owners).Last());
+        }
+
+        moving.Run(3000);
+        moving.Active.ToList().ForEach(static member => member.Keyspace.MemoryMax = 2 * 1024 * 1024);
+
+        // As in a real cluster. A renewal of the lease brings the resets that the owner has in memory.
+        Array.ForEach(owners, static owner => owner.Keyspace.Data.Resets.MayStore = static _ => true);
+        int peak = 0;
+        moving.Stepped = () => peak = Math.Max(peak, node.Keyspace.Data.Tombstones.Count);
+
+        cluster.Run(node, command.Replace("K", key, StringComparison.Ordinal).Replace("other", $"{{{key}}}other", StringComparison.Ordinal));
+        moving.Run(500);
+
+        Assert.IsLessThan(Counters / 2, peak);
+        cluster.Run(node, $"DEL {key}");
+        cluster.Run(node, $"ZINCRBY {key} 1 7");
+        moving.Run(500);
+        cluster.Run(owners[0], $"ZINCRBY {key} 1 8");
+        moving.Run(500);
+        foreach (SimulatedNode reader in owners.Append(node))
+        {
+            Assert.AreEqual((2, 2), (cluster.Run(reader, $"ZCARD {key}").Number, cluster.Run(reader, $"ZCOUNT {key} 1 1").Number));
+        }
     }
 
     private static ScenarioCluster WithCounters()

@@ -1,0 +1,126 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests.Replication;
+
+/// <summary>Deleting a collection of several times the budget takes bounded memory, also beside concurrent or reordered writes.</summary>
+[TestClass]
+public sealed class ConcurrentDeleteTests : IAsyncDisposable
+{
+    private const int Budget = 1024 * 1024;
+    private const int Members = 8000;
+    private const int Added = 1500;
+
+    private static readonly ushort Partition = KeyAddress.PartitionOf("z"u8);
+
+    private readonly Sites _sites = new(2, new RunnerSettings(Shards: 1, MemoryMax: Budget, ResidentElementsMax: 1024));
+
+    public ConcurrentDeleteTests()
+    {
+        // So that no checkpoint truncates its journal.
+        A.Keyspace.MemoryMax = 1L << 30;
+        Add(A, "old", Members);
+    }
+
+    private KeyspaceRunner A => _sites.A;
+
+    private KeyspaceRunner B => _sites.B;
+
+    public ValueTask DisposeAsync() => _sites.DisposeAsync();
+
+    [TestMethod]
+    [DataRow("DEL z", true)]
+    [DataRow("ZUNIONSTORE z 1 none", false)]
+    public async Task Delete_OfElementsThatCameEarly_IsOneRecord(string command, bool crashes)
+    {
+        Join(B, A, new VersionVector());
+        await B.Keyspace.ReloadAsync();
+        Sites.Pull(A, B);
+        A.Run("ZADD z 1 later");
+        long before = Sites.Of(B).Copies.End;
+
+        Assert.DoesNotStartWith("-", B.Run(command));
+
+        Assert.IsLessThan(Members, Sites.Of(B).Copies.End - before, "bytes in the journal");
+        Assert.AreEqual(0, B.Keyspace.Data.Tombstones.Count);
+        await (crashes ? CrashAsync(B) : B.Keyspace.TickAsync());
+        _sites.PullAll();
+        _sites.AssertAll("*1\r\n" + Resp.Bulk("later"), "ZRANGE z 0 -1");
+        _sites.AssertSame();
+        await B.Keyspace.TickAsync();
+        Assert.IsTrue(B.Keyspace.Context.Clears.IsEmpty);
+    }
+
+    [TestMethod]
+    [DataRow("stream", true)]
+    [DataRow("repair", false)]
+    public async Task Delete_OnAPeerWithManyConcurrentElements_StaysWithinTheBudget(string way, bool crashes)
+    {
+        Sites.Pull(B, A);
+        Add(B, "new", Added);
+        await B.Keyspace.ReloadAsync();
+        A.Run("DEL z");
+        long peak = 0;
+        ((SortedStore)B.Store).AfterCommit = () => peak = Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes);
+
+        if (way == "stream")
+        {
+            ApplyStream(B, A);
+        }
+        else
+        {
+            Join(B, A, Sites.Of(A).Partitions.AppliedIn(Partition));
+        }
+
+        ((SortedStore)B.Store).AfterCommit = null;
+        await (crashes ? CrashAsync(B) : Task.CompletedTask);
+        Assert.IsLessThan(3 * Budget, Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes));
+        Assert.AreEqual(Resp.Integer(Added), B.Run("ZCARD z"));
+        Join(A, B, Sites.Of(B).Partitions.AppliedIn(Partition));
+        _sites.AssertAll(Resp.Integer(Added), "ZCOUNT z -inf +inf");
+        _sites.AssertSame();
+    }
+
+    private static void Add(KeyspaceRunner site, string prefix, int count)
+    {
+        foreach (int[] some in Enumerable.Range(0, count).Chunk(20))
+        {
+            site.Run($"ZADD z {string.Join(' ', some.Select(member => $"{member} {prefix}{member:D400}"))}");
+        }
+    }
+
+    private static async Task CrashAsync(KeyspaceRunner site)
+    {
+        await site.CrashAsync();
+        (site.Cluster.IsAlone, site.Cluster.StableThrough) = (false, static (_, _) => Stamp.Zero);
+    }
+
+    /// <summary>Joins the key as repair does, but adopts no vector.</summary>
+    private static void Join(KeyspaceRunner to, KeyspaceRunner from, VersionVector theirs)
+    {
+        var chunk = new RecordWriter();
+        for (byte[]? next = []; next is not null; chunk.Clear())
+        {
+            next = Sites.Of(from).Partitions.ReadChunk(Partition, "z"u8, next, Limits.ValuePartBytes, chunk);
+            Assert.AreEqual(ApplyOutcome.Applied, Sites.Of(to).Partitions.Join(Partition, chunk.Written, theirs));
+        }
+    }
+
+    /// <summary>Applies the rest of a journal as an apply thread does.</summary>
+    private static void ApplyStream(KeyspaceRunner to, KeyspaceRunner from)
+    {
+        (IReplica target, IReplica source) = (Sites.Of(to), Sites.Of(from));
+        var entries = new RecordWriter();
+        JournalRange range = source.Journal.Read(source.Journal.Resume(target.Streams.CursorOf(source.Origin.Node)), Budget, PartitionSet.All, entries);
+        using IPendingBatch batch = target.Streams.Receive(source.Origin, range, entries.WrittenMemory);
+        for (bool isDone = false; !isDone;)
+        {
+            isDone = batch.ApplySome();
+        }
+
+        Assert.AreEqual(ApplyOutcome.Applied, batch.Complete());
+    }
+}
