@@ -265,6 +265,24 @@ public static class Limits
     /// <summary>Keys without an RDB encoding that one export names; further ones are only counted.</summary>
     public const int NamedLeftOutKeysMax = 1000;
 
+    /// <summary>Labels of one time series.</summary>
+    public const int TimeSeriesLabelsMax = 1024;
+
+    /// <summary>Their names and values together.</summary>
+    public const int TimeSeriesLabelBytesMax = 256 * 1024;
+
+    /// <summary>Compaction rules of one time series.</summary>
+    public const int TimeSeriesRulesMax = 128;
+
+    /// <summary>The rows up to which <c>EMPTY</c> may fill the result for one time series.</summary>
+    public const int TimeSeriesFilledRowsMax = 1_000_000;
+
+    /// <summary>Keys in one <c>TS.NRANGE</c>, timestamps in one <c>FILTER_BY_TS</c>, and names in one <c>SELECTED_LABELS</c>.</summary>
+    public const int TimeSeriesListMax = 1024;
+
+    /// <summary>Aggregators for one time series in one query, as in Redis.</summary>
+    public const int TimeSeriesAggregatorsMax = 16;
+
     /// <summary>Dimensions of a vector in a vector set, as in Redis.</summary>
     public const int VectorDimensionsMax = 65_536;
 

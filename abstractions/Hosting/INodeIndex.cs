@@ -34,6 +34,13 @@ public interface INodeIndex
     /// <returns>Their names; null if that may be any element, or this node does not hold the key.</returns>
     HashSet<byte[]>? PendingElements(Key key);
 
+    /// <summary>For a query in a transaction or script: the keys of the call's database in which an element of the
+    /// <see cref="IChangeSubscriber.FollowedKind"/> may have changed since the subscriber saw them. Call it before reading the rows.</summary>
+    /// <param name="call">The running call.</param>
+    /// <param name="space">The space that the database stands for in this call.</param>
+    /// <returns>Their names. Null if the handler must return at once: it runs again when the subscriber has caught up with a reset.</returns>
+    HashSet<byte[]>? PendingKeys(KeyspaceCall call, out int space);
+
     /// <summary>Lists the keys of a held partition. One that exists throughout is listed.</summary>
     /// <param name="space">The space.</param>
     /// <param name="partition">The partition.</param>

@@ -8,6 +8,11 @@ namespace Marekvs.Abstractions.Records;
 /// <returns>Redis's name for an encoding a key of this shape would have.</returns>
 public delegate string EncodingFunction(Key key);
 
+/// <summary>Updates other keys that refer to a key by name. See <see cref="KeyspaceCall.TryOpenUnnamed"/>.</summary>
+/// <param name="key">The key, still under its old name; to be read only.</param>
+/// <param name="newName">Its new name.</param>
+public delegate void RenameObserver(Key key, ReadOnlySpan<byte> newName);
+
 /// <summary>What TYPE answers, and which records a key of that type is made of.</summary>
 /// <remarks>
 /// When two nodes create one key with different types at the same time, the type with the lowest
@@ -74,6 +79,9 @@ public sealed class KeyType
 
     /// <summary>Finds garbage in keys that have records of a kind that <see cref="RecordKind.IsDependent"/>, or null.</summary>
     public GarbageFinder? FindGarbage { get; init; }
+
+    /// <summary>Called by RENAME and RENAMENX before they move a key of the type, or null.</summary>
+    public RenameObserver? OnRename { get; init; }
 
     /// <summary>The kind whose elements are counted and make the key exist.</summary>
     public RecordKind Kind => Kinds[0];

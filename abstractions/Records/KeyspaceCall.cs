@@ -176,6 +176,26 @@ public abstract class KeyspaceCall
     /// <param name="name">The key's name.</param>
     public virtual Key OpenToRead(ReadOnlySpan<byte> name) => Open(name);
 
+    /// <summary>Opens a key that only the data of another key names. The command's descriptor must name some key, unless it runs
+    /// in a transaction or script. No ACL rule is checked, and a remote key is fetched.</summary>
+    /// <param name="name">The key's name.</param>
+    /// <param name="key">The key.</param>
+    /// <returns>False if the call has to run again with one more lock, or runs in slices. Treat the key as absent.</returns>
+    public virtual bool TryOpenUnnamed(ReadOnlySpan<byte> name, out Key key)
+    {
+        key = default;
+        return false;
+    }
+
+    /// <summary>Whether this node holds the partition of a key, so that opening it waits for no other node.</summary>
+    /// <param name="name">The key's name.</param>
+    public virtual bool Holds(ReadOnlySpan<byte> name) => true;
+
+    /// <summary>The timestamp up to which the writes to a key are causally stable: every node has applied them, and all writes that
+    /// were concurrent with them have arrived here. Zero while any node is away, and for a key that this node does not hold.</summary>
+    /// <param name="key">An existing key.</param>
+    public virtual Stamp StableThrough(Key key) => Stamp.Zero;
+
     /// <summary>The memory that a handler may hold besides its request and its reply.</summary>
     public virtual long WorkingBytes => long.MaxValue;
 

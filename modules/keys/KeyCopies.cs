@@ -156,6 +156,7 @@ internal static class KeyCopies
         }
 
         (KeyType? before, KeyType? after) = (destination.Type, source.Type);
+        after!.OnRename?.Invoke(source, destination.Name);
         if (!source.TryRename(destination))
         {
             if (NeedsSlices(source, destination) && call.Keyspace.TryRunInSlices())

@@ -11,6 +11,7 @@ using Marekvs.Benchmarks.Micro;
 using Marekvs.Benchmarks.Pauses;
 using Marekvs.Benchmarks.Regions;
 using Marekvs.Benchmarks.Search;
+using Marekvs.Benchmarks.Series;
 using Marekvs.Benchmarks.Size;
 using Marekvs.Benchmarks.Sustained;
 using Marekvs.Benchmarks.Vectors;
@@ -107,6 +108,10 @@ const string Usage = """
                   --seconds 2            duration of each round
                   --data DIRECTORY       the data set, if Debian's dataset-fashion-mnist is not installed
                   --redis PROGRAM        path of redis-server 8, if it is not on PATH
+      series    TS.ADD compared with XADD, disk use per sample, and the time of a range query as the series grows tenfold
+                  --samples 10000000     samples at the end
+                  --requests 200000      requests per round
+                  --rounds 3             interleaved rounds; the table shows medians
       micro     microbenchmarks, with BenchmarkDotNet
                   --filter keyspace      run only classes whose name contains this text
 
@@ -175,6 +180,9 @@ try
             return 0;
         case "vectors":
             await VectorRun.RunAsync(options);
+            return 0;
+        case "series":
+            await SeriesRun.RunAsync(options);
             return 0;
         case "micro":
             MicroBenchmarks.Run(options);

@@ -21,6 +21,9 @@ public sealed class BacklogReplica : IAsyncDisposable
 
     public KeyspaceRunner Runner { get; }
 
+    /// <summary>Whether a command may change nothing, as when the replica has derived the same change itself.</summary>
+    public bool AllowsNoEffect { get; init; }
+
     /// <summary>Runs what the master has sent since the last time. A command that fails or changes nothing fails the test.</summary>
     /// <returns>The commands, each as its words with spaces between.</returns>
     public async Task<List<string>> CatchUpAsync()
@@ -38,7 +41,7 @@ public sealed class BacklogReplica : IAsyncDisposable
         {
             commands.Add(string.Join(' ', words));
             string reply = Runner.Connection.RunArguments(words);
-            Assert.IsFalse(reply[0] == '-' || reply is "$-1\r\n" or ":0\r\n", $"{string.Join(' ', words.Take(3))}: {reply}");
+            Assert.IsFalse(reply[0] == '-' || (!AllowsNoEffect && reply is "$-1\r\n" or ":0\r\n"), $"{string.Join(' ', words.Take(3))}: {reply}");
         }
 
         return commands;

@@ -14,6 +14,8 @@ using Marekvs.Modules.Search.Suggestions;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.TimeSeries;
+using Marekvs.Modules.TimeSeries.Indexing;
 using Marekvs.Modules.VectorSets;
 using Marekvs.Modules.VectorSets.Graphs;
 using Marekvs.Modules.Zsets;
@@ -45,6 +47,7 @@ internal static class ModuleSet
             new ArraysModule(),
             new JsonModule(),
             new ProbabilisticModule(),
+            new TimeSeriesModule(new SeriesIndexer(new ModuleServices()), new ModuleServices()),
             new VectorSetsModule(new VectorIndexer(new ModuleServices(), new ModuleServices()), TimeProvider.System),
             new PubSubModule(new MessageHub()),
             new SuggestionsModule(),

@@ -52,6 +52,7 @@ internal static class NodeChecks
             "ReJSON-RL" => node.Run("JSON.GET", key),
             "MBbloom--" or "MBbloomCF" or "CMSk-TYPE" or "TopK-TYPE" or "TDIS-TYPE" => node.Run("DUMP", key),
             "trietype0" => node.Run("DUMP", key),
+            "TSDB-TYPE" => node.Run("DUMP", key),
             "vectorset" => node.Run("VINFO", key) + string.Concat(
                 Read(node, "VRANGE", key, "-", "+").Texts.Select(name => name + node.Run("VEMB", key, name) + node.Run("VGETATTR", key, name))),
             "stream" => node.Run("XRANGE", key, "-", "+") + ShowGroups(node, key),

@@ -16,6 +16,9 @@ using Marekvs.Modules.Search.Suggestions;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.TimeSeries;
+using Marekvs.Modules.TimeSeries.Indexing;
+using Marekvs.Modules.TimeSeries.Writing;
 using Marekvs.Modules.VectorSets;
 using Marekvs.Modules.VectorSets.Graphs;
 using Marekvs.Modules.Zsets;
@@ -48,7 +51,9 @@ internal static class SimulatedModules
         var table = new ModuleTable(
             new StringsModule(), new KeysModule(), new SetsModule(), new SuggestionsModule(), new HashesModule(), new ZsetsModule(), new ListsModule(),
             new StreamsModule(), new ArraysModule(), new JsonModule(), new ProbabilisticModule(), new HyperLogLogModule(), new FlushModule(), nested, scripting,
+            new TimeSeriesModule(new SeriesIndexer(new ModuleServices()), new ModuleServices()),
             new VectorSetsModule(new VectorIndexer(new ModuleServices(), new ModuleServices()), new JumpingTimeProvider(DateTimeOffset.UnixEpoch)));
+        table.AddCommands(Sealer.Command);
 
         // Budgets have state for each node, so their commands go through a BudgetHost.
         table.AddKeyType(BudgetRecords.Type);

@@ -73,9 +73,9 @@ internal sealed class Simulation : IDisposable
     /// <returns>Null, or what is wrong.</returns>
     public string? Run()
     {
-        for (long end = _cluster.Now + _options.ChaosMilliseconds; _cluster.Now < end;)
+        for (long step = 0, end = _cluster.Now + _options.ChaosMilliseconds; _cluster.Now < end; step++)
         {
-            if (_options.HasChaos)
+            if (_options.HasChaos && step % _options.StepsPerFault == 0)
             {
                 _chaos.Disturb();
             }

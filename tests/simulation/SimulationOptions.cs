@@ -95,6 +95,9 @@ internal sealed record SimulationOptions
     /// <summary>Faults of the network and of disks happen at all.</summary>
     public bool HasChaos { get; init; } = true;
 
+    /// <summary>The steps from one chance of a fault to the next.</summary>
+    public int StepsPerFault { get; init; } = 1;
+
     /// <summary>Disks are lost and nodes come and go, so that streams alone cannot bring everything.</summary>
     public bool LosesDisks { get; init; } = true;
 
@@ -219,6 +222,21 @@ internal sealed record SimulationOptions
     /// <summary>Repair sends every string as it sends a large one: beside patches, in bulk loads, and in the usual mix.</summary>
     public static SimulationOptions WithValueParts(int seed) =>
         (seed % 3 == 0 ? WithPatches(2 * seed) : seed % 3 == 1 ? WithNewcomers(seed) : From(seed)) with { SentWholeBytes = 0 };
+
+    /// <summary>Time series are sealed only when writes become stable, so that happens quickly and between the faults.</summary>
+    public static SimulationOptions WithSeries(int seed)
+    {
+        SimulationOptions options = From(seed);
+        return options with
+        {
+            Families = Workload.Series,
+            RangeTombstoneElements = seed % 2 == 0 ? 2 : 2048,
+            ChaosMilliseconds = 3000,
+            StepsPerFault = 4,
+            ClockSpread = 20,
+            Replication = options.Replication with { BeatMilliseconds = 20, StatusMilliseconds = 30 },
+        };
+    }
 
     /// <summary>Clients change parts of long strings; in every other seed nothing is compared.</summary>
     public static SimulationOptions WithPatches(int seed)

@@ -36,6 +36,7 @@ public sealed class SimulationTests
         ["arrays"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Arrays },
         ["json"] = static seed =>
             SimulationOptions.From(seed) with { Families = Workload.Json, LargeKeyRecords = seed % 3 == 0 ? 1 : null, HasFlushes = seed % 4 == 0 },
+        ["series"] = SimulationOptions.WithSeries,
         ["vectors"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Vectors },
         ["sketches"] = static seed => SimulationOptions.From(seed) with { Families = Workload.Sketches, LargeKeyRecords = seed % 3 == 0 ? 1 : null },
         ["slices"] = static seed => SimulationOptions.From(seed) with { LargeKeyRecords = 1 },
@@ -66,6 +67,9 @@ public sealed class SimulationTests
     [TestMethod]
     public void Json_ManySeeds_Converges() =>
         RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "json");
+
+    [TestMethod]
+    public void TimeSeries_ManySeeds_Converge() => RunMany(Seeds.Parse(Environment.GetEnvironmentVariable(SeedsVariable) ?? $"{FamilySeeds}"), "series");
 
     [TestMethod]
     public void VectorSets_ManySeeds_Converge() => RunMany((1, FamilySeeds), "vectors");

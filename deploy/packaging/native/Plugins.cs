@@ -15,6 +15,9 @@ using Marekvs.Modules.Search;
 using Marekvs.Modules.Sets;
 using Marekvs.Modules.Streams;
 using Marekvs.Modules.Strings;
+using Marekvs.Modules.TimeSeries;
+using Marekvs.Modules.TimeSeries.Indexing;
+using Marekvs.Modules.TimeSeries.Queries;
 using Marekvs.Modules.VectorSets;
 using Marekvs.Modules.VectorSets.Graphs;
 using Marekvs.Modules.Zsets;
@@ -37,6 +40,10 @@ using Marekvs.Storage.RocksDb;
 [assembly: CompiledIn("modules", "streams", typeof(StreamsModule))]
 [assembly: CompiledIn("modules", "strings", typeof(StringsModule))]
 [assembly: CompiledIn("modules", "probabilistic", typeof(ProbabilisticModule))]
+[assembly: CompiledIn("modules", "timeseries", typeof(TimeSeriesModule))]
+[assembly: CompiledIn("modules", "timeseries", typeof(SeriesIndexer))]
+[assembly: CompiledIn("modules", "timeseries", typeof(LabelQueryHandler))]
+[assembly: CompiledIn("modules", "timeseries", typeof(SealingJob))]
 [assembly: CompiledIn("modules", "vectorsets", typeof(VectorSetsModule))]
 [assembly: CompiledIn("modules", "vectorsets", typeof(VectorIndexer))]
 [assembly: CompiledIn("modules", "zsets", typeof(ZsetsModule))]

@@ -271,6 +271,9 @@ internal sealed class CausalContext
     public bool IsActive(ushort partition, Origin origin) =>
         Faults.HasFlag(ReplicationFault.DropRetired) || Cluster.IsActive(partition, origin);
 
+    /// <summary>Whether some node may have writes that <see cref="StableIn"/> does not wait for.</summary>
+    public bool IsAnyNodeAway => !Applied.Base.Entries.All(entry => IsActive(JournalEntry.EveryPartition, entry.Key));
+
     /// <summary>See <see cref="StoredResets.ObsoleteThrough"/>. The owners have those of a partition that has left this node.</summary>
     public Stamp ResetsObsoleteThrough(ushort partition, Origin origin) =>
         !Presence.IsWhole(partition) ? Stamp.Latest : IsActive(partition, origin) ? StableIn(partition) : Stamp.Zero;

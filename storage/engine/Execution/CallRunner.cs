@@ -61,7 +61,7 @@ internal sealed class CallRunner(
         var work = new CommandWork(command, args);
         KeySpec keys = command.Keys;
         if (keys.Finder is null && keys.First > 0 && keys.Last == keys.First && args.Count > keys.First &&
-            !work.RunsCommands && !ticket.TakesLong)
+            !work.RunsCommands && !ticket.TakesLong && ticket.Shards == 0)
         {
             KeyIdentity key = data.Identify(args[keys.First]);
             Shard shard = data.ShardOf(key.Partition);

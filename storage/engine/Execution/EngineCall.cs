@@ -531,6 +531,23 @@ internal sealed class EngineCall : KeyspaceCall, ICursorContext
 
     public override Key OpenToRead(ReadOnlySpan<byte> name) => Open(name, Names.Identify(_space, name), _space, isReadOnly: true);
 
+    public override bool TryOpenUnnamed(ReadOnlySpan<byte> name, out Key key)
+    {
+        ulong missing = _locks.Of(name) & ~Entered;
+        Needs.Shards |= missing;
+        key = missing == 0 ? Open(name) : default;
+        return missing == 0;
+    }
+
+    public override bool Holds(ReadOnlySpan<byte> name) => _presence.IsHere(KeyspaceData.PartitionOf(name));
+
+    public override Stamp StableThrough(Key key)
+    {
+        ushort partition = KeyspaceData.PartitionOf(key.Name);
+        Stamp stable = _context.StableIn(partition);
+        return _presence.IsHeld(partition) && _context.Applied.IsEven(partition, Origin) && !_context.IsAnyNodeAway ? stable : Stamp.Zero;
+    }
+
     public override void RenewDot() => _deltas.Renew();
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -32,6 +32,9 @@ internal sealed class ChangePump(
         }
     }
 
+    /// <summary>The error of the last round, if the subscriber has failed in it.</summary>
+    public QueryException? RoundFailure { get; private set; }
+
     public void Wake()
     {
         subscriptions.CheckVersion(subscription);
@@ -124,6 +127,8 @@ internal sealed class ChangePump(
                 hasFailed |= !isDelivered && !wasReset;
                 wasInterrupted |= wasReset;
             }
+
+            RoundFailure = hasFailed ? Failure() : null;
 
             // A slice that was reset during its delivery comes again in the next round. The stop cancels the waits.
             if ((hasFailed || !wasInterrupted) && !stopping.IsCancellationRequested)

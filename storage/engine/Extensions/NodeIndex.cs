@@ -41,6 +41,23 @@ internal sealed class NodeIndex(ChangeSubscriptions subscriptions, ChangeSubscri
         return names is not null && ElementNotices.TryAddUncommitted(call, entry, kind, names) ? names : null;
     }
 
+    public HashSet<byte[]>? PendingKeys(KeyspaceCall call, out int space)
+    {
+        var running = (EngineCall)call;
+        int own = space = StoredName.SpaceOf(running.NameOf([]));
+        List<byte[]> stored = [.. running.Effects.Touched.Where(entry => StoredName.SpaceOf(entry.Name) == own).Select(static entry => entry.Name)];
+        for (ushort partition = 0; partition < Limits.Partitions; partition++)
+        {
+            if (subscription.Find(space, partition)?.TryAddPendingKeys(stored) == false)
+            {
+                running.Needs.Obstacle ??= new SubscriberCatchUp(pump);
+                return null;
+            }
+        }
+
+        return new(stored.Select(static name => StoredName.ForClients(name).ToArray()), BytesComparer.Instance);
+    }
+
     public IEnumerable<byte[]> ListKeys(int space, ushort partition) =>
         reads.ListKeys(space, partition).Select(static name => StoredName.ForClients(name).ToArray());
 

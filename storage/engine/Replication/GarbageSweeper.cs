@@ -4,7 +4,6 @@ using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
-using Marekvs.Storage.Engine.Journal;
 using Marekvs.Storage.Engine.Resident;
 
 namespace Marekvs.Storage.Engine.Replication;
@@ -27,7 +26,7 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
     private IEnumerator<int>? _current;
 
     /// <summary>A node that is away may be the only one with the record that another depends on.</summary>
-    private bool IsAnyNodeAway => !context.Applied.Base.Entries.All(entry => context.IsActive(JournalEntry.EveryPartition, entry.Key));
+    private bool IsAnyNodeAway => context.IsAnyNodeAway;
 
     /// <summary>One round over the queued keys.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -64,6 +63,10 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
 
     private static bool IsSettled(in RecordState state, long through) => state.LiveDots().All(dot => dot.Stamp.UnixMilliseconds < through);
 
+    /// <summary>Without a finder, only orphans are garbage.</summary>
+    private bool MayHaveGarbage(Collection elements) => data.Types.Types.Any(type => type.Kinds.Any(kind => kind.IsDependent && elements.CountOf(kind.Tag) > 0) &&
+        (type.FindGarbage is not null || type.Kinds.All(kind => kind.IsDependent || elements.CountOf(kind.Tag) == 0)));
+
     private int Step(ColdKey key, ref KeyEntry? copy, ref byte[]? from)
     {
         bool isAnyNodeAway = IsAnyNodeAway;
@@ -75,7 +78,7 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
             {
                 byte[] first = from!;
                 from = null;
-                if (entry is not { IsDropped: false, Doubt: null, Elements.HasDependents: true })
+                if (entry is not { IsDropped: false, Doubt: null, Elements.HasDependents: true } || !MayHaveGarbage(entry.Elements))
                 {
                     return 0;
                 }

@@ -92,6 +92,26 @@ internal sealed class SliceFeed(FeedBacklog backlog, int space, ushort partition
         }
     }
 
+    /// <summary>Adds the keys that are pending or being delivered, except those whose followed elements are unchanged.</summary>
+    /// <returns>False if that may be any key.</returns>
+    public bool TryAddPendingKeys(List<byte[]> storedNames)
+    {
+        void add(Dictionary<byte[], ChangeCauses>? keys, Dictionary<byte[], PendingElements>? elements)
+        {
+            if (keys is not null)
+            {
+                storedNames.AddRange(keys.Keys.Where(name => elements?.GetValueOrDefault(name) is not { Names.Count: 0 }));
+            }
+        }
+
+        lock (_lock)
+        {
+            add(_pending, _elements);
+            add(_delivery?.Keys, _delivery?.Elements);
+            return !IsRebuilding;
+        }
+    }
+
     /// <summary>Drops the rows, and has the slice scanned.</summary>
     public void Reset()
     {

@@ -66,6 +66,9 @@ internal sealed partial class ServerProcess : IDisposable
         }
     }
 
+    /// <summary>The size of a node's table files, which hold its data after a checkpoint.</summary>
+    public long TableBytes => _directory.EnumerateFiles("*.sst", SearchOption.AllDirectories).Sum(static file => file.Length);
+
     /// <summary>The highest resident set size so far.</summary>
     public long PeakBytes
     {

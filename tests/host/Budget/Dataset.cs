@@ -21,6 +21,7 @@ internal sealed partial class Dataset(string name, int count, int width)
         new("small-json", 8000, 800), new("large-json", Repeats, 21_000),
         new("suggestions", 8000, 800), new("indexed", 3000, 2100),
         new("vectors", 8000, 800), new("sketches", Repeats, 21_000),
+        new("series", 400_000, 21_000),
     ];
 
     public string Name => name;
@@ -48,6 +49,7 @@ internal sealed partial class Dataset(string name, int count, int width)
             .Prepend(Arguments("FT.CREATE docs SCHEMA text TEXT tag TAG n NUMERIC v VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2")).Append(Arguments("FT.INFO docs")),
         "vectors" => Enumerable.Range(0, count).Select(number => Arguments($"VADD vectors VALUES 2 {number} 4000 e{number:D6} NOQUANT M 4 EF 8 SETATTR #{number}")),
         "sketches" => SketchCommands(),
+        "series" => SeriesCommands(),
         _ => AllCommands(),
     };
 
@@ -80,6 +82,12 @@ internal sealed partial class Dataset(string name, int count, int width)
     [
         ["JSON.ARRAPPEND", "doc", "list", $"\"{Pad($"#{number}")}\""], ["JSON.SET", "doc", $"map.m{number}", $"\"{Pad($"#{number}")}\""],
     ]).Prepend(["JSON.SET", "doc", "$", """{"list":[],"map":{},"n":1,"b":true,"s":"a"}"""]);
+
+    /// <summary>A time series whose values do not compress, and many small ones whose labels exceed the bound only together.</summary>
+    private IEnumerable<string[]> SeriesCommands() => Enumerable.Range(0, count).Chunk(1000)
+        .Select(static times => (string[])["TS.MADD", .. times.SelectMany(static time => (string[])["series", $"{time}", $"{Math.Sin(time)}"])])
+        .Prepend(Arguments("TS.CREATE series LABELS size large"))
+        .Concat(Enumerable.Range(0, Repeats).Select(number => Arguments($"TS.ADD small{number} 1 1 LABELS size small number {number} text #{number}")));
 
     private IEnumerable<string[]> AllCommands()
     {

@@ -57,6 +57,11 @@ public sealed class LayerTests
         Assembly.LoadFrom(Path.Combine(PluginRoot.HostPlugins, "modules/search/Marekvs.Modules.Search.dll")), "modules/search",
         [["Values"], ["Text", "Expressions"], ["Schema"], ["Catalog"], ["Indexing"], ["Queries"], ["Matching", "Aggregation"], ["Planning"], ["Distribution"], ["Commands", "Suggestions"], ["", "Rdb"]]);
 
+    [TestMethod]
+    public void TimeSeries_Folders_ReferToLowerOnesAlone() => AssertLayers(
+        Assembly.LoadFrom(Path.Combine(PluginRoot.HostPlugins, "modules/timeseries/Marekvs.Modules.TimeSeries.dll")), "modules/timeseries",
+        [["Samples"], ["Records"], ["Ranges"], ["Writing"], ["Indexing"], ["Queries"], ["Commands", "Exchange"], [""]]);
+
     /// <summary>To understand one type of a cycle is to understand all.</summary>
     [TestMethod]
     public void LargestCycleOfTypes_IsSmall()

@@ -365,7 +365,25 @@ public sealed class ScenarioTests
         },
     ];
 
-    private static readonly Scenario[] All = [.. Vectors, .. Strings, .. Collections, .. Lists, .. Arrays, .. Json, .. Streams];
+    private static readonly Scenario[] Series =
+    [
+        new("samples unite, and those of one timestamp follow their policies in the order of time")
+        {
+            Before = ["TS.ADD t 1 1 DUPLICATE_POLICY SUM"], A = ["3*TS.ADD t 1 10", "TS.ADD t 2 1 ON_DUPLICATE BLOCK", "TS.ADD t 3 1", "TS.ADD t 4 9"],
+            B = ["TS.ADD t 1 100", "TS.ADD t 2 2 ON_DUPLICATE BLOCK", "TS.ADD t 3 2 ON_DUPLICATE LAST"], C = ["TS.ADD t 4 3 ON_DUPLICATE MAX", "TS.ADD t 5 1"],
+            After = [("TS.RANGE t - +", "1 131 2 1 3 2 4 9 5 1")],
+        },
+        new("a deleted range keeps concurrent samples and addends")
+        {
+            Before = ["TS.ADD t 1 1 DUPLICATE_POLICY SUM", "TS.ADD t 3 1"], A = ["TS.DEL t - +"], B = ["TS.ADD t 1 10", "TS.ADD t 2 2"], After = [("TS.RANGE t - +", "1 10 2 2")],
+        },
+        new("a series that is created implicitly takes the options of a concurrent TS.CREATE")
+        {
+            A = ["TS.CREATE t RETENTION 10", "TS.ADD t 1 1", "TS.ADD t 11 1"], B = ["TS.ADD t 20 2"], After = [("TS.RANGE t - +", "11 1 20 2")],
+        },
+    ];
+
+    private static readonly Scenario[] All = [.. Series, .. Vectors, .. Strings, .. Collections, .. Lists, .. Arrays, .. Json, .. Streams];
 
     public static IEnumerable<object[]> Plays =>
         from scenario in All

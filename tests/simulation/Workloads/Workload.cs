@@ -106,6 +106,16 @@ internal sealed class Workload(Random random, Oracle oracle, Action<string> trac
             "JSON.CLEAR K $.o", "JSON.DEL K", "COPY K L REPLACE", "RENAME K L", "PEXPIRE K T"),
     ];
 
+    /// <summary>Time series with an oracle, and others with duplicates, retention, rules and copies.</summary>
+    public static IReadOnlyList<Family> Series() =>
+    [
+        new SeriesFamily(),
+        new MixedFamily(
+            "meter", "TS.ADD K T U ON_DUPLICATE SUM", "TS.ADD K 5 T ON_DUPLICATE MAX", "TS.ADD K U 1 DUPLICATE_POLICY LAST", "TS.MADD K U 1 L T 2 K 5 3", "TS.INCRBY K 1 TIMESTAMP U",
+            "TS.DEL K 5 T", "TS.ALTER K RETENTION T LABELS a U", "TS.CREATERULE K L AGGREGATION avg 100", "TS.DELETERULE K L", "TS.SEAL K", "TS.SEAL K", "TS.SEAL K",
+            "TS.SEAL K", "DEL K", "COPY K L REPLACE", "RENAME K L", "PEXPIRE K T"),
+    ];
+
     /// <summary>Vector sets that are created with different shapes, while elements and attributes come and go.</summary>
     public static IReadOnlyList<Family> Vectors() =>
     [

@@ -1,0 +1,51 @@
+using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Hosting;
+using Marekvs.Abstractions.Records;
+using Marekvs.Modules.TimeSeries.Indexing;
+using Marekvs.Modules.TimeSeries.Ranges;
+
+namespace Marekvs.Modules.TimeSeries.Queries;
+
+/// <summary>Answers a node's share of a label query, one page at a time.</summary>
+public sealed class LabelQueryHandler(SeriesIndexer indexer) : IQueryHandler
+{
+    internal const string QueryName = "timeseries-1";
+
+    private const int PageBytes = 64 * 1024;
+
+    /// <inheritdoc/>
+    public string Name => QueryName;
+
+    internal static QueryException NotOpen => new("LOADING the label index is not open");
+
+    /// <inheritdoc/>
+    public async Task<byte[]> AnswerAsync(PartitionQuery query, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        (LabelQuery labels, QueryCursor? cursor) = QueryMessages.ReadRequest(query.Request.Span);
+        INodeIndex index = indexer.Index ?? throw NotOpen;
+        if (cursor is null)
+        {
+            await index.CatchUpAsync(cancellation);
+        }
+
+        int space = cursor?.Space ?? query.Space;
+        var rows = new IndexRows(index, space);
+        IEnumerable<byte[]> names = labels.Filter?.Candidates(rows, cursor?.Name) ?? rows.Series(cursor?.Name);
+        (var page, RangePosition? resumed) = (new RecordWriter(), cursor?.Rest);
+        foreach (byte[] name in (resumed is null ? names : names.Prepend(cursor!.Name)).Where(name => query.Share.Contains(KeyAddress.PartitionOf(name))))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            SeriesResult? result = await index.ReadKeyAsync(space, name, key => SeriesResult.Of(labels, key, resumed, PageBytes), cancellation);
+            result?.Write(page);
+            if (page.Length >= PageBytes)
+            {
+                return QueryMessages.Write(new QueryCursor(query.Node, query.Share, space, name, result!.Rest), page.Written);
+            }
+
+            resumed = null;
+        }
+
+        return QueryMessages.Write(cursor: null, page.Written);
+    }
+}
