@@ -167,7 +167,7 @@ internal static class BloomCommands
             return Reply.Error("ERR invalid chunk - Too big for current filter"u8);
         }
 
-        if (new WriteMeter(call.Keyspace).TryAdd(chunk.Length, chunk.Length / BloomFilter.PageBytes))
+        if (new WriteMeter(call.Keyspace).TryAdd(chunk.Length, chunk.Length / filter.SubFilters[index].PageBytes))
         {
             SetBits(key, filter.SubFilters[index], offset, chunk);
         }
@@ -178,7 +178,7 @@ internal static class BloomCommands
     /// <summary>Pages are joined with what is there, so a chunk never clears a bit.</summary>
     private static void SetBits(Key key, SubFilter target, long offset, ReadOnlySpan<byte> chunk)
     {
-        byte[] page = new byte[BloomFilter.PageBytes];
+        byte[] page = new byte[target.PageBytes];
         while (!chunk.IsEmpty)
         {
             (long index, long at) = Math.DivRem(offset, page.Length);

@@ -1,3 +1,4 @@
+using System.Numerics;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
@@ -9,25 +10,20 @@ namespace Marekvs.Modules.Probabilistic.Bloom;
 /// <summary>A scalable Bloom filter (Almeida et al., 2007), opened for one command.</summary>
 internal sealed class BloomFilter
 {
-    public const int PageBytes = 128;
-
     /// <summary>Each sub-filter has this share of the error rate of the one before.</summary>
     public const double Tightening = 0.5;
 
     /// <summary>The room that is left in a sub-filter for the items that other nodes are adding at the same time.</summary>
     private const int ConcurrentItems = 1024;
 
-    private const int PageBits = 8 * PageBytes;
     private const ulong WideSeed = 0xC6A4A7935BD1E995;
     private const uint NarrowSeed = 0x9747B28C;
 
-    private readonly PageBuffer _pages = new(Pages, PageBytes);
+    private readonly PageBuffer _pages = new(Pages);
 
-    public static RecordKind Pages { get; } = SketchRecords.Pages(40, "Bloom page", static (_, page) => page.Length is > 0 and <= PageBytes, Unite);
+    public static RecordKind Pages { get; } = SketchRecords.Pages(40, "Bloom page", static (_, page) => page.Length is > 0 and <= SubFilter.SinglePageBytesMax, Unite);
 
     public static RecordKind Parts { get; } = SketchRecords.Parts(41, "Bloom sub-filter", SubFilter.Read);
-
-    public static PageArrays Arrays { get; } = new(Pages, PageBytes);
 
     /// <summary>In the order of their growth, which is the same on all nodes.</summary>
     public List<SubFilter> SubFilters { get; } = [];
@@ -39,7 +35,7 @@ internal sealed class BloomFilter
 
     public long Items => SubFilters.Sum(static filter => filter.Items);
 
-    public FilterImage Image => new(Arrays, [.. SubFilters.Select(static filter => (filter.Id, filter.Bytes))]);
+    public FilterImage Image => new([.. SubFilters.Select(static filter => (filter.Pages, filter.Id, filter.Bytes))]);
 
     /// <param name="key">The key.</param>
     /// <param name="self">This node, if the command writes.</param>
@@ -132,9 +128,15 @@ internal sealed class BloomFilter
         ReadOnlySpan<byte> shorter = left.Length < right.Length ? left : right;
         Span<byte> bits = joined.Reserve(Math.Max(left.Length, right.Length));
         (left.Length < right.Length ? right : left).CopyTo(bits);
-        for (int i = 0; i < shorter.Length; i++)
+        int at = 0;
+        for (; at + Vector<byte>.Count <= shorter.Length; at += Vector<byte>.Count)
         {
-            bits[i] |= shorter[i];
+            (new Vector<byte>(bits[at..]) | new Vector<byte>(shorter[at..])).CopyTo(bits[at..]);
+        }
+
+        for (; at < shorter.Length; at++)
+        {
+            bits[at] |= shorter[at];
         }
     }
 
@@ -167,12 +169,13 @@ internal sealed class BloomFilter
 
     private bool HasBits(Key key, SubFilter filter, (ulong First, ulong Step) hash)
     {
+        ReadOnlySpan<byte> page = default;
+        long current = -1;
         for (uint i = 0; i < filter.Hashes; i++)
         {
-            ulong bit = (hash.First + (i * hash.Step)) % filter.Modulus;
-            ReadOnlySpan<byte> page = _pages.Read(key, filter.Id, (long)(bit / PageBits));
-            int at = (int)(bit % PageBits / 8);
-            if (at >= page.Length || (page[at] & (1 << (int)(bit % 8))) == 0)
+            (long index, int at, int mask) = filter.Locate(hash.First + (i * hash.Step));
+            page = index == current ? page : _pages.Read(key, filter.Id, current = index);
+            if (at >= page.Length || (page[at] & mask) == 0)
             {
                 return false;
             }
@@ -186,8 +189,8 @@ internal sealed class BloomFilter
         (ulong first, ulong step) = Hash(item, filter.HasWideHash);
         for (uint i = 0; i < filter.Hashes; i++)
         {
-            ulong bit = (first + (i * step)) % filter.Modulus;
-            _pages.Edit(key, filter.Id, (long)(bit / PageBits))[(int)(bit % PageBits / 8)] |= (byte)(1 << (int)(bit % 8));
+            (long index, int at, int mask) = filter.Locate(first + (i * step));
+            _pages.Edit(key, filter.Id, index, filter.PageBytes)[at] |= (byte)mask;
         }
 
         filter.IsTouched = true;

@@ -148,7 +148,7 @@ internal static class BloomFormats
             Require(bits.Length == sub.Bytes, "size of a sub-filter");
             sub.Items = Field(reader.ReadUInt64(), 0, SubFilter.CountMax);
             filter.Append(key, sub);
-            BloomFilter.Arrays.Write(key, sub.Id, bits);
+            sub.Pages.Write(key, sub.Id, bits);
         }
 
         filter.TrySave(key);

@@ -12,7 +12,8 @@ namespace Marekvs.Modules.Probabilistic.Bloom;
 /// One bit array of a Bloom filter. Each node that adds to it repeats its parameters in a part of its own.
 /// <code>
 /// name      ID u64 | node u16
-/// payload   level u16 | options u8 | expansion u16 | capacity u64 | error f64 | bits per item f64 | hashes u16 | bits u64 | power u8 | items u64
+/// payload   level u16 | options u8 | expansion u16 | capacity u64 | error f64 | bits per item f64 | hashes u16 | bits u64 | power u8 | items u64 |
+///           page size u16, or nothing for small pages
 /// </code>
 /// </summary>
 internal sealed class SubFilter
@@ -21,6 +22,11 @@ internal sealed class SubFilter
 
     /// <summary>Keeps sums of counts and capacities from overflowing.</summary>
     public const long CountMax = 1L << 48;
+
+    /// <summary>A sub-filter of up to this size is one page, since an add would touch most of its small pages anyway.</summary>
+    public const int SinglePageBytesMax = 2048;
+
+    private const int SmallPageBytes = 128;
 
     // Redis's values of ln 2 and its square, which decide the sizes.
     private const double Ln2 = 0.693147180559945;
@@ -59,11 +65,15 @@ internal sealed class SubFilter
 
     public long Bytes => Bits / 8;
 
+    public int PageBytes { get => field != 0 ? field : Bytes <= SinglePageBytesMax ? (int)Bytes : SmallPageBytes; private init; }
+
+    public PageArrays Pages => new(BloomFilter.Pages, PageBytes);
+
     public bool Scales => (Options & BloomOptions.NoScaling) == 0;
 
     public bool HasWideHash => (Options & BloomOptions.WideHash) != 0;
 
-    public ulong Modulus => Power > 0 ? 1UL << Power : (ulong)Bits;
+    private ulong Modulus => Power > 0 ? 1UL << Power : (ulong)Bits;
 
     /// <returns>Null if it would exceed a limit.</returns>
     public static SubFilter? Size(int level, BloomOptions options, int expansion, double capacity, double error, long bytesMax)
@@ -101,17 +111,27 @@ internal sealed class SubFilter
             Bits = reader.ReadInt64(),
             Power = reader.ReadByte(),
             Items = reader.ReadInt64(),
+            PageBytes = reader.Remaining > 0 ? reader.ReadUInt16() : SmallPageBytes,
         }.Checked();
     }
 
     public static ushort NodeIn(ReadOnlySpan<byte> name) => BinaryPrimitives.ReadUInt16BigEndian(name[SketchRecords.IdBytes..]);
+
+    /// <summary>Where a hash selects a bit.</summary>
+    public (long Page, int Byte, int Mask) Locate(ulong hash)
+    {
+        long bit = (long)(hash % Modulus);
+        (long page, long at) = PageBytes == SmallPageBytes ? Math.DivRem(bit / 8, SmallPageBytes) : (0, bit / 8);
+        return (page, (int)at, 1 << (int)(bit % 8));
+    }
 
     public SubFilter Checked()
     {
         Require(
             Options <= BloomOptions.All && Expansion <= ExpansionMax && Capacity is >= 1 and <= CountMax && Items is >= 0 and <= CountMax &&
             Error is > 0 and < 1 && Hashes is >= 1 and <= Limits.BloomHashesMax && Hashes == Math.Ceiling(Ln2 * BitsPerItem) &&
-            Bits > 0 && Bits % 8 == 0 && Bytes <= Limits.FilterBytesMax && Power < 63 && Modulus <= (ulong)Bits,
+            Bits > 0 && Bits % 8 == 0 && Bytes <= Limits.FilterBytesMax && Power < 63 && Modulus <= (ulong)Bits &&
+            (PageBytes == SmallPageBytes || (PageBytes == Bytes && Bytes <= SinglePageBytesMax)),
             "parameters of a Bloom filter");
         return this;
     }
@@ -121,7 +141,7 @@ internal sealed class SubFilter
         byte[] name = new byte[SketchRecords.IdBytes + sizeof(ushort)];
         BinaryPrimitives.WriteUInt64BigEndian(name, Id);
         BinaryPrimitives.WriteUInt16BigEndian(name.AsSpan(SketchRecords.IdBytes), key.Call.Origin.Node);
-        var payload = new RecordWriter(48);
+        var payload = new RecordWriter(64);
         payload.WriteUInt16((ushort)Level);
         payload.WriteByte((byte)Options);
         payload.WriteUInt16((ushort)Expansion);
@@ -132,6 +152,11 @@ internal sealed class SubFilter
         payload.WriteInt64(Bits);
         payload.WriteByte((byte)Power);
         payload.WriteInt64(OwnItems);
+        if (PageBytes != SmallPageBytes)
+        {
+            payload.WriteUInt16((ushort)PageBytes);
+        }
+
         key.Put(BloomFilter.Parts, name, payload.Written);
     }
 }

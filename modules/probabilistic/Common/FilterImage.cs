@@ -7,7 +7,7 @@ namespace Marekvs.Modules.Probabilistic.Common;
 
 /// <summary>The bytes of a Bloom or cuckoo filter in Redis's layout: one sub-filter after the other.</summary>
 /// <remarks>The iterator of SCANDUMP and LOADCHUNK is the end of a chunk, plus one.</remarks>
-internal sealed class FilterImage(PageArrays pages, (ulong Array, long Bytes)[] subFilters)
+internal sealed class FilterImage((PageArrays Pages, ulong Array, long Bytes)[] subFilters)
 {
     /// <summary>Redis replicas get a filter of up to this size whole after each change.</summary>
     private const int ResentBytesMax = 16 * 1024;
@@ -43,12 +43,12 @@ internal sealed class FilterImage(PageArrays pages, (ulong Array, long Bytes)[] 
         }
 
         byte[] chunk = new byte[Math.Min(Limits.FilterChunkBytes, subFilters[index].Bytes - offset)];
-        pages.Read(key, subFilters[index].Array, offset, chunk);
+        subFilters[index].Pages.Read(key, subFilters[index].Array, offset, chunk);
         return chunk;
     }
 
     public void Save(Key key, int index, RdbModuleWriter writer) =>
-        writer.WriteString(key, subFilters[index].Bytes, (from, offset, part) => pages.Read(from, subFilters[index].Array, offset, part));
+        writer.WriteString(key, subFilters[index].Bytes, (from, offset, part) => subFilters[index].Pages.Read(from, subFilters[index].Array, offset, part));
 
     /// <summary>Sends Redis replicas the changed pages, or the whole filter.</summary>
     /// <param name="key">The filter.</param>
@@ -58,24 +58,24 @@ internal sealed class FilterImage(PageArrays pages, (ulong Array, long Bytes)[] 
     /// <param name="isMinor">Whether the change of a part leaves the layout as it was, and the item count nearly so.</param>
     public bool Propagate(Key key, KeyChange change, ReplicaCommands commands, string loadChunk, Func<ElementChange, bool> isMinor)
     {
-        if (change.IsNew || Bytes <= ResentBytesMax || key.Type!.Rdb!.DescribeObstacle(key, isStreamed: true) is not null ||
-            change.Elements.Any(element => element.IsRemoved || (element.Kind != pages.Kind && (element.PayloadBefore.IsEmpty || !isMinor(element)))))
+        RecordKind pageKind = key.Type!.Kind;
+        if (change.IsNew || Bytes <= ResentBytesMax || key.Type.Rdb!.DescribeObstacle(key, isStreamed: true) is not null ||
+            change.Elements.Any(element => element.IsRemoved || (element.Kind != pageKind && (element.PayloadBefore.IsEmpty || !isMinor(element)))))
         {
             return commands.TryRestore(key);
         }
 
-        Span<byte> chunk = stackalloc byte[pages.Stride];
-        foreach (ElementChange page in change.Elements.Where(element => element.Kind == pages.Kind && element.Name.Length == SketchRecords.PageNameBytes))
+        foreach (ElementChange page in change.Elements.Where(element => element.Kind == pageKind && element.Name.Length == SketchRecords.PageNameBytes))
         {
-            chunk.Clear();
-            page.Payload.Span[..Math.Min(page.Payload.Length, chunk.Length)].CopyTo(chunk);
-            (long start, long offset) = (0, SketchRecords.IndexIn(page.Name) * pages.Stride);
-            foreach ((ulong array, long bytes) in subFilters)
+            long start = 0;
+            foreach ((PageArrays pages, ulong array, long bytes) in subFilters)
             {
+                long offset = SketchRecords.IndexIn(page.Name) * pages.Stride;
                 if (array == SketchRecords.IdIn(page.Name) && offset < bytes)
                 {
-                    int length = (int)Math.Min(chunk.Length, bytes - offset);
-                    commands.Begin(loadChunk, key).Add(start + offset + length + 1).Add(chunk[..length]);
+                    byte[] chunk = new byte[Math.Min(pages.Stride, bytes - offset)];
+                    page.Payload.Span[..Math.Min(page.Payload.Length, chunk.Length)].CopyTo(chunk);
+                    commands.Begin(loadChunk, key).Add(start + offset + chunk.Length + 1).Add(chunk);
                 }
 
                 start += bytes;

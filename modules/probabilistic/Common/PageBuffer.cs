@@ -4,10 +4,11 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Modules.Probabilistic.Common;
 
 /// <summary>The pages of one key as a command sees them. It collects the changed ones, so that each is journaled once.</summary>
-internal sealed class PageBuffer(RecordKind kind, int pageBytes)
+internal sealed class PageBuffer(RecordKind kind)
 {
     private readonly byte[] _name = new byte[SketchRecords.PageNameBytes];
     private Dictionary<(ulong Array, long Index), byte[]>? _changed;
+    private long _bytes;
 
     /// <summary>A number in a page, which may end before it or within it.</summary>
     public static uint UInt32In(ReadOnlySpan<byte> page, int at)
@@ -31,7 +32,7 @@ internal sealed class PageBuffer(RecordKind kind, int pageBytes)
         _changed is not null && _changed.TryGetValue((array, index), out byte[]? page) ? page : ReadStored(key, array, index);
 
     /// <summary>A whole page, which will be written.</summary>
-    public Span<byte> Edit(Key key, ulong array, long index)
+    public Span<byte> Edit(Key key, ulong array, long index, int pageBytes)
     {
         if (_changed is null || !_changed.TryGetValue((array, index), out byte[]? page))
         {
@@ -44,13 +45,16 @@ internal sealed class PageBuffer(RecordKind kind, int pageBytes)
         return page;
     }
 
-    public void Replace(ulong array, long index, byte[] page) => (_changed ??= new(capacity: 8))[(array, index)] = page;
+    public void Replace(ulong array, long index, byte[] page)
+    {
+        (_changed ??= new(capacity: 8))[(array, index)] = page;
+        _bytes += page.Length;
+    }
 
     /// <returns>False if the pages exceed the working memory: the handler must return, and runs again in slices.</returns>
     public bool TryFlush(Key key)
     {
-        int count = _changed?.Count ?? 0;
-        if (!new WriteMeter(key.Call).TryAdd((long)count * pageBytes, count))
+        if (!new WriteMeter(key.Call).TryAdd(_bytes, _changed?.Count ?? 0))
         {
             return false;
         }
@@ -72,6 +76,7 @@ internal sealed class PageBuffer(RecordKind kind, int pageBytes)
         }
 
         _changed.Clear();
+        _bytes = 0;
     }
 
     private ReadOnlySpan<byte> ReadStored(Key key, ulong array, long index) =>

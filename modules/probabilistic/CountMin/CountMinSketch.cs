@@ -13,7 +13,7 @@ internal sealed class CountMinSketch(List<CountMinPart> parts)
 
     private const string Name = "CMSk-TYPE";
 
-    private readonly PageBuffer _pages = new(Pages, PageBytes);
+    private readonly PageBuffer _pages = new(Pages);
     private CountMinPart? _own;
 
     public static RecordKind Pages { get; } = SketchRecords.Pages(44, "count-min page", static (_, page) => page.Length <= PageBytes);
@@ -66,7 +66,7 @@ internal sealed class CountMinSketch(List<CountMinPart> parts)
         for (int row = 0; row < own.Grid.Depth; row++)
         {
             (long page, long at) = Math.DivRem(own.Grid.CellOf(item, row), CountersPerPage);
-            Span<byte> counter = _pages.Edit(key, own.Id, page)[((int)at * sizeof(uint))..];
+            Span<byte> counter = _pages.Edit(key, own.Id, page, PageBytes)[((int)at * sizeof(uint))..];
             BinaryPrimitives.WriteUInt32LittleEndian(counter, Saturate((long)BinaryPrimitives.ReadUInt32LittleEndian(counter) + Saturate(amount)));
         }
 

@@ -7,7 +7,7 @@ namespace Marekvs.Modules.Probabilistic.Cuckoo;
 /// <summary>A cuckoo filter (Fan et al., 2014), opened for one command.</summary>
 internal sealed class CuckooFilter(List<CuckooPart> parts)
 {
-    private readonly PageBuffer _pages = new(Pages, CuckooSlot.PageBytes);
+    private readonly PageBuffer _pages = new(Pages);
     private CuckooPart? _own;
 
     public static RecordKind Pages { get; } =
@@ -34,7 +34,7 @@ internal sealed class CuckooFilter(List<CuckooPart> parts)
         ? [.. parts.SelectMany(static part => part.Tables).OrderBy(static table => table.Buckets)]
         : [new CuckooTable(Model.Id, 1L << Model.Settings.Power, Model.Settings.BucketSize)];
 
-    public FilterImage Image => new(Arrays, Array.ConvertAll(Layout, static table => (table.Array, table.Slots)));
+    public FilterImage Image => new(Array.ConvertAll(Layout, static table => (Arrays, table.Array, table.Slots)));
 
     private bool HasTables => parts.Exists(static part => part.Powers.Count > 0);
 
@@ -229,7 +229,7 @@ internal sealed class CuckooFilter(List<CuckooPart> parts)
         CuckooSlot.Read(_pages.Read(key, table.Array, slot / CuckooSlot.PerPage), (int)(slot % CuckooSlot.PerPage));
 
     private void Set(Key key, CuckooTable table, long slot, CuckooSlot value) =>
-        value.Write(_pages.Edit(key, table.Array, slot / CuckooSlot.PerPage), (int)(slot % CuckooSlot.PerPage));
+        value.Write(_pages.Edit(key, table.Array, slot / CuckooSlot.PerPage, CuckooSlot.PageBytes), (int)(slot % CuckooSlot.PerPage));
 }
 
 internal enum CuckooOutcome

@@ -95,7 +95,7 @@ internal static class TopKFormat
         Require(buckets.Length == part.Settings.Grid.Cells * TopKPart.BucketBytes && entries.Length == part.Settings.K * EntryBytes, "size of a top-k sketch");
         part.Claim(key);
         TopKSketch.Arrays.Write(key, part.Id, buckets);
-        var pages = new PageBuffer(TopKSketch.Pages, TopKSketch.PageBytes);
+        var pages = new PageBuffer(TopKSketch.Pages);
         var heap = new TopKHeap(pages, part);
         part.LastItem = buckets.ContainsAnyExcept((byte)0) ? 1U : 0;
         for (int i = 0; i < part.Settings.K; i++)

@@ -69,7 +69,7 @@ internal readonly struct TopKHeap(PageBuffer pages, TopKPart part)
 
     public void Set(Key key, int index, Entry entry)
     {
-        Span<byte> bytes = pages.Edit(key, part.Heap, index / EntriesPerPage)[(index % EntriesPerPage * EntryBytes)..];
+        Span<byte> bytes = pages.Edit(key, part.Heap, index / EntriesPerPage, TopKSketch.PageBytes)[(index % EntriesPerPage * EntryBytes)..];
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, entry.Count);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[4..], entry.Fingerprint);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[8..], entry.Item);

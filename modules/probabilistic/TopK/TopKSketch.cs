@@ -14,7 +14,7 @@ internal sealed class TopKSketch(List<TopKPart> parts)
     private const int BucketsPerPage = PageBytes / TopKPart.BucketBytes;
     private const uint FingerprintSeed = 1919;
 
-    private readonly PageBuffer _pages = new(Pages, PageBytes);
+    private readonly PageBuffer _pages = new(Pages);
     private TopKPart? _own;
     private HashSet<byte[]>? _listed;
 
@@ -51,7 +51,7 @@ internal sealed class TopKSketch(List<TopKPart> parts)
                 : Decay.Apply(old, increment, own.Settings.Decay, key.Call.Random);
             if (isOwn || count != old)
             {
-                Span<byte> bucket = _pages.Edit(key, own.Id, cell / BucketsPerPage)[((int)(cell % BucketsPerPage) * TopKPart.BucketBytes)..];
+                Span<byte> bucket = _pages.Edit(key, own.Id, cell / BucketsPerPage, PageBytes)[((int)(cell % BucketsPerPage) * TopKPart.BucketBytes)..];
                 BinaryPrimitives.WriteUInt32LittleEndian(bucket, isOwn ? fingerprint : holder);
                 BinaryPrimitives.WriteUInt32LittleEndian(bucket[sizeof(uint)..], count);
             }

@@ -16,9 +16,19 @@ internal static class MergedPayloads
         return joined.ToArray();
     }
 
-    /// <summary>The payload of a write over a record.</summary>
-    public static ReadOnlySpan<byte> Over(RecordKind kind, scoped in RecordState old, ReadOnlySpan<byte> payload) =>
-        kind.Merge is null || old.Payload is null ? payload : Of(kind, old.Visible, payload);
+    /// <summary>The payload of a write over a record; valid until the scratch buffer, if one is given, is used again.</summary>
+    public static ReadOnlySpan<byte> Over(RecordKind kind, scoped in RecordState old, ReadOnlySpan<byte> payload, RecordWriter? scratch = null)
+    {
+        if (kind.Merge is null || old.Payload is null)
+        {
+            return payload;
+        }
+
+        scratch ??= new RecordWriter(old.Length + payload.Length);
+        scratch.Clear();
+        kind.Merge(old.Visible, payload, scratch);
+        return scratch.Written;
+    }
 
     /// <summary>A record with an amendment joined into what is visible of it; the old one stays as it is.</summary>
     public static RecordState Amend(RecordKind kind, in RecordState old, ReadOnlySpan<byte> amendment) =>

@@ -18,6 +18,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
     private const int DrawsMax = 32;
 
     private readonly RecordWriter _suffix = new(64);
+    private readonly RecordWriter _merged = new(64);
     private readonly TreeCursors _cursors = new(call);
 
     // The memory of the counters that the call has reset by deleting their collections.
@@ -100,7 +101,7 @@ internal sealed class ElementVerbs(EngineCall call, CallDeltas deltas, CallEffec
         }
 
         deltas.RenewStamp(old);
-        payload = MergedPayloads.Over(kind, old, payload);
+        payload = MergedPayloads.Over(kind, old, payload, _merged);
         bool added = !old.IsVisible;
         RecordState state;
         if (deltas.IsPlain(old, options))

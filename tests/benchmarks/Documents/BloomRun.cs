@@ -12,7 +12,9 @@ internal static class BloomRun
 {
     private const int Pipeline = 16;
     private const int CacheMegabytes = 512;
-    private const int SmallFilters = 1000;
+
+    /// <summary>Keys and items are drawn from one range, which may be small.</summary>
+    private const string Drawn = "__rand_int____rand_int____rand_int__";
 
     public static async Task RunAsync(Options options)
     {
@@ -23,13 +25,13 @@ internal static class BloomRun
         await SustainedRun.ReadVersionAsync("redis-benchmark", "install it and put it on PATH");
         using ServerProcess kvrocks = await ServerProcess.StartKvrocksAsync("Kvrocks", program, CacheMegabytes);
         using ServerProcess node = await ServerProcess.StartNodeAsync("Marekvs", ("MAREKVS_MEMORY_MAX", $"{CacheMegabytes}mb"));
-        (string Name, int Filters, int Capacity)[] shapes = [("1,000 filters for 1,000", SmallFilters, 1000), ("one filter for 100,000", 1, 100_000)];
+        (string Name, int Filters, int Capacity)[] shapes = [("1,000 filters for 1,000", 1000, 1000), ("100 filters for 10,000", 100, 10_000), ("one filter for 100,000", 1, 100_000)];
         var table = new SustainedTable(kvrocks.Name);
         for (int round = 0; round < rounds; round++)
         {
             foreach ((string shape, int filters, int capacity) in shapes)
             {
-                // Each round adds to new filters. Items are drawn so that nearly all adds, and nearly all lookups of "item", find nothing.
+                // Each round adds to new filters. Nearly all of its items are new.
                 string prefix = $"{round}:{filters}:";
                 (string key, int range) = filters == 1 ? (prefix + Number(0), int.MaxValue) : (prefix + "__rand_int__", filters);
                 foreach (ServerProcess server in new[] { node, kvrocks })
@@ -39,12 +41,14 @@ internal static class BloomRun
 
                 foreach ((string name, string command, string item) in new[]
                 {
-                    ("ADD", "BF.ADD", "item:__rand_int____rand_int__"), ("EXISTS, absent", "BF.EXISTS", "other:__rand_int____rand_int__"), ("EXISTS, present", "BF.EXISTS", "known"),
+                    ("ADD", "BF.ADD", $"item:{Drawn}"), ("EXISTS, absent", "BF.EXISTS", $"other:{Drawn}"), ("EXISTS, present", "BF.EXISTS", "known"),
                 })
                 {
-                    Task<LoadResult> load(ServerProcess server) => LoadGenerator.RunAsync(server, [command, key, item], Pipeline, requests, range);
-                    LoadResult ofNode = await ColdRun.MeasureAsync(node, requests, load, checkpoint: true);
-                    LoadResult ofKvrocks = await ColdRun.MeasureAsync(kvrocks, requests, load, checkpoint: false);
+                    // Kvrocks rewrites a whole filter for each add, so those to large ones take long.
+                    int count = command == "BF.ADD" && filters == 1 ? requests / 5 : requests;
+                    Task<LoadResult> load(ServerProcess server) => LoadGenerator.RunAsync(server, [command, key, item], Pipeline, count, range);
+                    LoadResult ofNode = await ColdRun.MeasureAsync(node, count, load, checkpoint: true);
+                    LoadResult ofKvrocks = await ColdRun.MeasureAsync(kvrocks, count, load, checkpoint: false);
                     table.Add($"{name}, {shape}", ofNode, ofKvrocks);
                     Console.Error.WriteLine($"{name}, {shape}: Marekvs {ofNode.RequestsPerSecond:N0}/s, Kvrocks {ofKvrocks.RequestsPerSecond:N0}/s");
                 }

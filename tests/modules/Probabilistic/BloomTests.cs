@@ -82,7 +82,7 @@ public sealed class BloomTests : SketchTests
     [TestMethod]
     public void LoadChunk_InPiecesOfAnySize_RebuildsTheFilter()
     {
-        Given("BF.RESERVE k 0.01 300", $"BF.MADD k {Items(0, 1000)}");
+        Given("BF.RESERVE k 0.01 500", $"BF.MADD k {Items(0, 2000)}");
         List<(string Iterator, string Chunk)> chunks = ScanDump("BF", "k");
         Assert.AreEqual(Resp.Ok, Send("BF.LOADCHUNK", "copy", "1", chunks[0].Chunk));
         int end = 1;

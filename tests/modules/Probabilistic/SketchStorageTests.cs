@@ -27,7 +27,7 @@ public sealed class SketchStorageTests : SketchTests
 
     [TestMethod]
     public void BloomPages_MergeAsAJoin() =>
-        MergeLaws.Check(BloomFilter.Pages, random => SketchRecords.Trim(random.GetItems<byte>([0, 1, 6, 128], random.Next(1, 6))).ToArray());
+        MergeLaws.Check(BloomFilter.Pages, random => SketchRecords.Trim(random.GetItems<byte>([0, 1, 6, 128], random.Next(1, 150))).ToArray());
 
     [TestMethod]
     public void CuckooPages_MergeAsAJoin() => MergeLaws.Check(CuckooFilter.Pages, random =>
@@ -68,6 +68,19 @@ public sealed class SketchStorageTests : SketchTests
             await cold.ReopenAsync();
             Expect(cold.Run(line), line);
         }
+    }
+
+    [TestMethod]
+    public async Task RepeatedLookup_InAPagedFilter_ReadsTheStoreOnlyOnce()
+    {
+        await using KeyspaceRunner cold = ModuleSet.Open(RunnerSettings.RowForEach);
+        Fill(cold, "BF.RESERVE k 0.01 100000", "BF.ADD k %");
+        await cold.ReopenAsync();
+        Assert.AreEqual(Resp.Integer(1), cold.Run("BF.EXISTS k 7"));
+        long coldCalls = cold.Keyspace.Statistics.ColdCalls;
+        Assert.AreEqual(Resp.Integer(1), cold.Run("BF.EXISTS k 7"));
+        Assert.IsGreaterThan(0, coldCalls);
+        Assert.AreEqual(coldCalls, cold.Keyspace.Statistics.ColdCalls);
     }
 
     /// <summary>The largest that can be created, where nothing but the touched pages may be written.</summary>
