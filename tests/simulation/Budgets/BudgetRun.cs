@@ -86,7 +86,9 @@ internal sealed class BudgetRun : IDisposable
     private void Step()
     {
         _budgets.Step();
-        _latestWindow = Math.Max(_latestWindow, _cluster.Nodes.Max(static node => node.Time.GetUtcNow().ToUnixTimeMilliseconds()) / WindowMilliseconds);
+
+        // After a clock is set back, the time that commands see runs on ahead of it.
+        _latestWindow = _cluster.Up.Select(static node => node.Keyspace.Context.Times.Read().Now / WindowMilliseconds).Append(_latestWindow).Max();
         foreach (Pending done in _pending.FindAll(static one => one.Reply.IsCompleted || !one.Host.IsRunning))
         {
             _pending.Remove(done);
