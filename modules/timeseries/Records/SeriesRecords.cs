@@ -34,7 +34,7 @@ internal static class SeriesRecords
     private const int DotBytes = 12;
     private const int NameBytes = DotBytes + sizeof(long);
 
-    public static readonly RecordKind Metadata = new((byte)'B', "series metadata") { Test = IsMetadata };
+    public static readonly RecordKind Metadata = new((byte)'B', "series metadata") { IsScannedOften = true, Test = IsMetadata };
 
     public static readonly RecordKind Chunks = new((byte)'C', "series chunk", Chunk.Merge)
     {
