@@ -1,5 +1,6 @@
 using Marekvs.Testing;
 using Marekvs.Testing.Processes;
+using static Marekvs.Cluster.Tests.Processes.BudgetCalls;
 
 namespace Marekvs.Cluster.Tests.Processes;
 
@@ -67,19 +68,6 @@ public sealed class BudgetTests
                 return sold;
             }
         }
-    }
-
-    private static string Reserve(NodeProcess node, int amount)
-    {
-        RespReply reply = Call(node, "BG.RESERVE", "stock", $"{amount}");
-        Assert.IsFalse(reply.IsError, reply.ToString());
-        return reply.Items[0].Text;
-    }
-
-    private static RespReply Call(NodeProcess node, params string[] command)
-    {
-        using RespClient client = node.Connect();
-        return client.Call(command);
     }
 
     private static TemporaryDirectory Snapshot(string directory)
