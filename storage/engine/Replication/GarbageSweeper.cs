@@ -25,9 +25,6 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
     private readonly RecordWriter _suffix = new(64);
     private IEnumerator<int>? _current;
 
-    /// <summary>A node that is away may be the only one with the record that another depends on.</summary>
-    private bool IsAnyNodeAway => context.IsAnyNodeAway;
-
     /// <summary>One round over the queued keys.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
     public void Sweep()
@@ -38,7 +35,7 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
             {
                 left -= _current.Current;
             }
-            else if (!data.Garbage.IsEmpty && !IsAnyNodeAway && data.Garbage.TryTake(context.ReapedThrough, out ColdKey key))
+            else if (!data.Garbage.IsEmpty && !context.IsAnyNodeAway && data.Garbage.TryTake(context.ReapedThrough, out ColdKey key))
             {
                 _current = Sweep(key).GetEnumerator();
             }
@@ -69,7 +66,8 @@ internal sealed class GarbageSweeper(KeyspaceData data, CausalContext context, C
 
     private int Step(ColdKey key, ref KeyEntry? copy, ref byte[]? from)
     {
-        bool isAnyNodeAway = IsAnyNodeAway;
+        // A node that is away may be the only one with the record that another depends on.
+        bool isAnyNodeAway = context.IsAnyNodeAway;
         var supplies = new CallSupplies();
         try
         {
