@@ -12,6 +12,9 @@ public interface ICommandExecutor
 /// <summary>A command of another node's client that runs here.</summary>
 public interface IExecution
 {
+    /// <summary>Whether it does or awaits work whose duration depends on the size of a key, so that its sender must not time out.</summary>
+    bool IsLongRunning => false;
+
     /// <summary>Ends its wait for keys, if it waits or is about to.</summary>
     /// <param name="how">As what.</param>
     void Stop(CallStop how);

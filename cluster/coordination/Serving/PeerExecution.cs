@@ -53,6 +53,8 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
 
     public bool IsFast => _call.IsFast;
 
+    public bool IsLongRunning => Ticket.IsLongRunning;
+
     /// <summary>No connection has this ID.</summary>
     long ISession.Id => 0;
 

@@ -20,6 +20,8 @@ internal sealed class PipelineExecution(
     private volatile IExecution? _current;
     private volatile bool _isStopped;
 
+    public bool IsLongRunning => _current is { IsLongRunning: true };
+
     /// <summary>Nothing of it waits for keys, so this means that nobody wants the replies.</summary>
     public void Stop(CallStop how)
     {

@@ -89,7 +89,7 @@ internal sealed class CopyKeeper(
             // The whole partition is leased, and that longer.
             LookAt(lease, end - options.RenewBeforeMilliseconds);
         }
-        else if ((isValid && IsUsedAgain(lease, grant!)) || replica.Copies.IsAwaited(partition, name))
+        else if ((isValid && IsUsedAgain(lease, grant!)) || lease.Requests > 0 || replica.Copies.IsAwaited(partition, name))
         {
             LookAt(lease, now + options.RenewBeforeMilliseconds);
             renew(lease);

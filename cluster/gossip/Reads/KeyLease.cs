@@ -64,6 +64,9 @@ internal sealed class KeyLease(KeyName key, long now)
     /// <summary>Whether owners are being asked for it.</summary>
     public bool IsFetching { get; set; }
 
+    /// <summary>The unfinished <see cref="BringRequest"/>s that include it.</summary>
+    public int Requests { get; set; }
+
     /// <summary>Whether it was written without a lease since it was last fetched. No earlier lease counts then.</summary>
     public bool HasBlindWrite { get; set; }
 

@@ -204,6 +204,7 @@ internal sealed class LeaseHolder
 
         KeyLease lease = _table.GetOrAdd(key);
         lease.Use(now);
+        request.Retain(lease);
         lease.WantsPermit |= request.Options.Access != KeyAccess.ReadOnly;
         lease.WantsLarge |= !request.Options.SkipsLarge;
         if (!_table.IsValid(lease, now) || (request.Options.Access == KeyAccess.Write && !_table.MayWrite(lease, _replica.History.Clock.Last)))

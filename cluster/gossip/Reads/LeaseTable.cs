@@ -196,17 +196,26 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
 /// <summary>Keys that a call waits for.</summary>
 internal sealed class BringRequest(IReadOnlyList<KeyName> keys, FetchOptions options, Action done)
 {
+    private readonly List<KeyLease> _leases = [];
     private int _left = keys.Count;
 
     public IReadOnlyList<KeyName> Keys => keys;
 
     public FetchOptions Options => options;
 
+    /// <summary>Keeps a key leased until the others have arrived too.</summary>
+    public void Retain(KeyLease lease)
+    {
+        _leases.Add(lease);
+        lease.Requests++;
+    }
+
     /// <summary>One of the keys can be answered from here.</summary>
     public void Brought()
     {
         if (--_left == 0)
         {
+            _leases.ForEach(static lease => lease.Requests--);
             done();
         }
     }

@@ -11,6 +11,9 @@ internal interface IRoutingSink
     /// <summary>Ends the wait of such a command.</summary>
     void Stop(RoutedRun run, CallStop how);
 
+    /// <inheritdoc cref="IExecution.IsLongRunning"/>
+    bool IsLongRunning(RoutedRun run);
+
     /// <summary>Soft owners may have changed.</summary>
     void OwnersChanged(CoordinatorPlacement owners);
 }

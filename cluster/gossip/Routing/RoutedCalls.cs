@@ -8,7 +8,7 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// <summary>
 /// The commands of this node's clients that run at other nodes. A call ends once, whatever happens: with its reply, as
 /// not run, or in doubt when its node was lost in the middle. A reply is held back until what it tells of is here too: a
-/// client must not read what was there before. When that takes too long, the call is in doubt.
+/// client must not read what was there before. A call that makes no progress for too long is in doubt.
 /// </summary>
 internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions options, Action<Outgoing> send)
 {
@@ -48,7 +48,8 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
             streams.Hurry(node);
         }
 
-        var call = new Call(++_lastId, node, caller) { Deadline = now + options.AnswerMilliseconds };
+        var call = new Call(++_lastId, node, caller) { After = command.After };
+        RestartTimeout(call, now);
         _calls.Add(call.Id, call);
         Sent++;
         send(new Outgoing(node, Lane.Prompt, RequestMessage.Write(call.Id, command)));
@@ -88,7 +89,14 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         if (Find(node, id) is { } call)
         {
             call.Waits = true;
-            call.Deadline = long.MaxValue;
+        }
+    }
+
+    public void KeepAlive(ushort node, ulong id, long now)
+    {
+        if (Find(node, id) is { } call)
+        {
+            RestartTimeout(call, now);
         }
     }
 
@@ -147,7 +155,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
                     Early += IsHere(call) ? 0 : 1;
                     End(call, RoutedEnd.Answered);
                 }
-                else if (now >= call.Deadline)
+                else if (HasTimedOut(call, now))
                 {
                     InDoubt++;
                     End(call, RoutedEnd.InDoubt);
@@ -161,7 +169,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         }
 
         _lookAt = now + LookEvery;
-        foreach (Call call in _calls.Values.Where(call => !call.IsComplete && now >= call.Deadline).ToArray())
+        foreach (Call call in _calls.Values.Where(call => !call.IsComplete && !call.Waits && HasTimedOut(call, now)).ToArray())
         {
             send(new Outgoing(call.Node, Lane.Prompt, SignalMessage.Stop(call.Id, CallStop.Abandon)));
             InDoubt++;
@@ -173,7 +181,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
     {
         List<byte> reply = call.Reply!;
         reply.AddRange(bytes);
-        call.Deadline = now + options.AnswerMilliseconds;
+        RestartTimeout(call, now);
         if (!call.IsComplete)
         {
             send(new Outgoing(
@@ -188,6 +196,22 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
             _arrived.Add(call);
         }
     }
+
+    private void RestartTimeout(Call call, long now) => (call.Deadline, call.Lag) = (now + options.AnswerMilliseconds, LagOf(call));
+
+    /// <summary>A large write can take long to replicate, so a shrinking lag counts as progress.</summary>
+    private bool HasTimedOut(Call call, long now)
+    {
+        if (LagOf(call) is > 0 and long lag && lag < call.Lag)
+        {
+            RestartTimeout(call, now);
+        }
+
+        return now >= call.Deadline;
+    }
+
+    /// <summary>The journal bytes that must be replicated before the call can start or, once it has run, be answered.</summary>
+    private long LagOf(Call call) => call.IsComplete ? call.Reach - streams.TakenIn(call.Node) : call.After - streams.AcknowledgedBy(call.Node);
 
     private bool IsHere(Call call) => !streams.Barrier.Lacks(call.Node, call.Reach);
 
@@ -213,7 +237,12 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
 
         public bool Waits { get; set; }
 
+        public long After { get; init; }
+
         public long Deadline { get; set; }
+
+        /// <summary>The lag when the deadline was set.</summary>
+        public long Lag { get; set; }
 
         /// <summary>What has come of the reply; null while nothing has.</summary>
         public List<byte>? Reply { get; set; }

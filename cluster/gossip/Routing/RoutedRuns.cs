@@ -32,6 +32,7 @@ internal sealed class RoutedRuns(
 {
     private readonly Dictionary<ushort, Peer> _peers = [];
     private readonly List<RoutedRun> _behind = [];
+    private long _keepAliveAt;
 
     public int Count => _peers.Values.Sum(peer => peer.Runs.Count);
 
@@ -135,7 +136,7 @@ internal sealed class RoutedRuns(
         }
 
         run.Waits = true;
-        send(new Outgoing(run.Node, Lane.Prompt, SignalMessage.Waits(run.Id)));
+        send(new Outgoing(run.Node, Lane.Prompt, SignalMessage.Write(MessageKind.RoutedWaits, run.Id)));
         LeaveToOthers(run);
     }
 
@@ -179,10 +180,18 @@ internal sealed class RoutedRuns(
         }
     }
 
-    /// <summary>Starts what has waited for its client's writes. Whoever waits for the reply gives up when that takes too long.
-    /// </summary>
-    public void Tick()
+    /// <summary>Sends keep-alives, and starts the commands whose clients' writes have arrived.</summary>
+    public void Tick(long now)
     {
+        if (now >= _keepAliveAt)
+        {
+            _keepAliveAt = now + options.KeepAliveMilliseconds;
+            foreach (RoutedRun run in _peers.Values.SelectMany(peer => peer.Runs.Values).Where(run => !run.Waits && sink.IsLongRunning(run)))
+            {
+                send(new Outgoing(run.Node, Lane.Prompt, SignalMessage.Write(MessageKind.RoutedKeepAlive, run.Id)));
+            }
+        }
+
         if (_behind.Count == 0)
         {
             return;

@@ -131,10 +131,10 @@ internal static class PartMessage
 /// <summary>Waits: <c>kind u8 | id u64</c>. Stop: <c>kind u8 | id u64 | how u8</c>.</summary>
 internal static class SignalMessage
 {
-    public static byte[] Waits(ulong id)
+    public static byte[] Write(MessageKind kind, ulong id)
     {
         var writer = new RecordWriter(16);
-        writer.WriteByte((byte)MessageKind.RoutedWaits);
+        writer.WriteByte((byte)kind);
         writer.WriteUInt64(id);
         return writer.ToArray();
     }

@@ -9,6 +9,9 @@ internal sealed record RoutingOptions
     /// connected.</summary>
     public long AnswerMilliseconds { get; init; } = 10_000;
 
+    /// <summary>The interval at which a long-running command restarts that timeout.</summary>
+    public long KeepAliveMilliseconds { get; init; } = 1000;
+
     /// <summary>The largest command that is sent.</summary>
     public int RequestBytesMax { get; init; } = Limits.EntryBytesMax;
 

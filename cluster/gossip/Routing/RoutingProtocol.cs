@@ -10,6 +10,7 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// <code>
 /// entry -> owner   Request   behind the entry's journal, so that the owner has what the client wrote; also at third nodes
 /// owner -> entry   Waits     it waits for keys: should the owner be lost now, it has had no effect
+/// owner -> entry   KeepAlive it is working on a large key: its timeout starts again
 /// entry -> owner   Stop      the client wants to wait no longer
 /// owner -> entry   Reply     behind the owner's journal; the client gets it when what it tells of is here
 /// entry -> owner   More      the reply is longer than one message
@@ -59,7 +60,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
     /// <summary>Active members that are connected and in step both ways, this node among them.</summary>
     public int MembersInStep { get; private set; }
 
-    public bool Takes(MessageKind kind) => kind is >= MessageKind.RoutedRequest and <= MessageKind.RoutedRequestAfter;
+    public bool Takes(MessageKind kind) => kind is >= MessageKind.RoutedRequest and <= MessageKind.RoutedKeepAlive;
 
     public void Follow(ClusterView view, long now)
     {
@@ -114,6 +115,9 @@ internal sealed class RoutingProtocol : IPeerProtocol
             case MessageKind.RoutedWaits:
                 Calls.TakeWaits(node, reader.ReadUInt64());
                 break;
+            case MessageKind.RoutedKeepAlive:
+                Calls.KeepAlive(node, reader.ReadUInt64(), now);
+                break;
             case MessageKind.RoutedReply:
                 ReplyMessage reply = ReplyMessage.Read(ref reader, out ReadOnlySpan<byte> first);
                 Calls.TakeReply(node, reply, first, now);
@@ -140,7 +144,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
             FallInStep();
         }
 
-        Runs.Tick();
+        Runs.Tick(now);
         Calls.Tick(now);
 
         // Behind the streams, which have put what they have into the outbox by now.

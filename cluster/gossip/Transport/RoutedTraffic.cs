@@ -96,6 +96,8 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
 
     void IRoutingSink.Stop(RoutedRun run, CallStop how) => _executions.GetValueOrDefault(run)?.Stop(how);
 
+    bool IRoutingSink.IsLongRunning(RoutedRun run) => _executions.GetValueOrDefault(run) is { IsLongRunning: true };
+
     void IRoutingSink.OwnersChanged(CoordinatorPlacement owners) => _ownersChanged();
 
     private void Tell(Action<long> action)

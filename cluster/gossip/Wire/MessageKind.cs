@@ -102,6 +102,9 @@ internal enum MessageKind : byte
     /// <summary>A command that the receiver shall run once it has what the client wrote at other nodes.</summary>
     RoutedRequestAfter = 46,
 
+    /// <summary>A forwarded command is still working on a large key.</summary>
+    RoutedKeepAlive = 47,
+
     /// <summary>What the sender's clients listen to, in place of what was said before.</summary>
     Interest = 50,
 

@@ -7,7 +7,7 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 10;
+    public const byte Own = 11;
 
     /// <summary>The version that added the responder's clock to repair records.</summary>
     public const byte RepairClock = 9;
@@ -43,6 +43,7 @@ internal static class MessageVersions
         [MessageKind.Met] = 7,
         [MessageKind.Usage] = 8,
         [MessageKind.ModuleSurvey] = 10,
+        [MessageKind.RoutedKeepAlive] = 11,
     };
 
     /// <summary>The version that brought a kind.</summary>

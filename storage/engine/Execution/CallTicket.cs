@@ -52,6 +52,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     private bool _awaitsOtherType;
     private WaitCondition? _condition;
     private int _runsAgain;
+    private bool _hasMetObstacle;
     private volatile bool _isRevoked;
     private (ColdReader Reader, ElementStream Stream)? _stream;
 
@@ -104,6 +105,10 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     /// <summary>Whether the parked call runs in slices. It must not be refused any more: <see cref="Abandon"/> does not stop it.</summary>
     public bool IsSliced => Sliced is not null;
+
+    /// <summary>Whether the call runs in slices, scans the store, fetches remote keys or has had to wait for background work. Any thread
+    /// may ask.</summary>
+    public bool IsLongRunning => IsSliced || Supplies.ReadsDirectly || HasMissedCopies || _hasMetObstacle;
 
     /// <summary>Whether the parked call is certain to be completed. If it is not after <see cref="Revoke"/>, it has no effect.</summary>
     public bool IsCommitted => Sliced is { IsCommitted: true };
@@ -451,6 +456,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
         // The work may need the call's distributed lock.
         ReleaseResources();
+        _hasMetObstacle = true;
         obstacle.Park(this);
         return ExecuteOutcome.Parked;
     }
@@ -496,7 +502,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         WaitedMilliseconds = 0;
         HasWaitedForMemory = false;
         AvoidsRangeTombstones = CopiesRenamedKeys = false;
-        HasRunInSlices = false;
+        HasRunInSlices = _hasMetObstacle = false;
         ExpiredKey = null;
         HasWaitedForPeers = false;
         WantsBarrier = false;

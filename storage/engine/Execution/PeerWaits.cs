@@ -13,15 +13,12 @@ internal sealed class PeerWaits(IKeyLeases leases, Action resume, TimeProvider t
     /// <summary>A script may discover other keys in each run. After this many locks it locks everything.</summary>
     private const int NarrowLocksMax = 3;
 
-    /// <summary>A key may take longer than the time limit to arrive, and is then refreshed once more.</summary>
-    private const int FetchesLeast = 2;
-
-    private long _since = time.GetTimestamp();
+    private long? _since;
     private volatile Fence? _fence;
     private ushort[] _lockedPartitions = [];
     private HashSet<byte[]>? _lockedKeys;
     private int _locks;
-    private int _fetches;
+    private bool _hasFetched;
     private int _snapshots;
 
     public Fence? Fence => _fence;
@@ -49,9 +46,13 @@ internal sealed class PeerWaits(IKeyLeases leases, Action resume, TimeProvider t
         _lockedKeys?.Contains(key.Name.ToArray()) ?? _lockedPartitions.AsSpan().BinarySearch(key.Partition) >= 0;
 
     /// <summary>Whether the call may wait for keys once more. Each wait is bounded, but one key may be lost again while the next is
-    /// fetched.</summary>
-    public bool TryFetch() =>
-        _fetches++ < FetchesLeast || time.GetElapsedTime(_since).TotalSeconds < Limits.FetchSecondsMax;
+    /// fetched. The first fetch does not count, because its duration depends on the size of the keys.</summary>
+    public bool TryFetch()
+    {
+        bool mayFetch = !_hasFetched || time.GetElapsedTime(_since ??= time.GetTimestamp()).TotalSeconds < Limits.FetchSecondsMax;
+        _hasFetched = true;
+        return mayFetch;
+    }
 
     /// <summary>Resumes the parked call when a listing is complete. Its time does not count against fetching.</summary>
     public void Survey(KeyQuery query)

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Execution;
 using Marekvs.Storage.Engine.Journal;
@@ -387,7 +388,7 @@ internal sealed class KeyCopies(
         return true;
     }
 
-    private static bool IsAwaited(Shard shard, ReadOnlySpan<byte> name) =>
+    private bool IsAwaited(Shard shard, ReadOnlySpan<byte> name) => data.Reservations.Includes(StoredName.ForClients(name)) ||
         (shard.Waiters.Count > 0 && shard.Waiters.Has(name.ToArray())) ||
         (shard.Watches.Count > 0 && shard.Watches.Has(name.ToArray()));
 

@@ -12,6 +12,19 @@ internal sealed class KeyReservations
 
     public Reservation[] All => _all;
 
+    public bool Includes(ReadOnlySpan<byte> name)
+    {
+        foreach (Reservation reservation in _all)
+        {
+            if (reservation.Includes(name))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <returns>The reservation that is in the way, or null on success.</returns>
     public Reservation? TryAdd(Reservation reservation)
     {

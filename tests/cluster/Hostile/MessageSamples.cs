@@ -193,8 +193,8 @@ internal sealed class MessageSamples(Node sender, Node receiver)
                     Partition = Partitions[0],
                     AfterOthers = kind == MessageKind.RoutedRequest ? [] : [(3, 100)],
                 });
-            case MessageKind.RoutedWaits:
-                return SignalMessage.Waits(_call);
+            case MessageKind.RoutedWaits or MessageKind.RoutedKeepAlive:
+                return SignalMessage.Write(kind, _call);
             case MessageKind.RoutedReply:
                 return new ReplyMessage(_call, HasRun: true, Written: 100, Reach: 200, Length: 4).Write("+OK\r"u8);
             case MessageKind.RoutedMore:

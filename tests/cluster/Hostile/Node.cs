@@ -86,6 +86,8 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
         // Commands of peers stay under way here.
     }
 
+    public bool IsLongRunning(RoutedRun run) => false;
+
     public void Stop(RoutedRun run, CallStop how)
     {
     }

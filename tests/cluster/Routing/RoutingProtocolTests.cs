@@ -211,6 +211,37 @@ public sealed class RoutingProtocolTests
     }
 
     [TestMethod]
+    public void Call_DoesNotTimeOut_WhileItOrItsReplicationMakesProgress()
+    {
+        Site[] sites = Site.Cluster(1, 2);
+        Site.Caller caller = sites[1].Send(1, Pop with { After = 105 });
+        long now = 0;
+        void Advance(Action<int> step)
+        {
+            for (int i = 1; i <= 5; i++)
+            {
+                step(i);
+                Site.Run(now += 4000, sites);
+                Assert.IsNull(caller.Reply);
+            }
+        }
+
+        Advance(i =>
+        {
+            sites[0].TakeIn(sites[1], 100 + i);
+            sites[1].Acknowledged(sites[0], 100 + i);
+        });
+        sites[0].LongRunning.Add(sites[0].Started.Single());
+        Advance(static _ => { });
+        sites[0].End = 150;
+        sites[0].Protocol.Runs.End(sites[0].Started[0], [42], written: 140);
+        Advance(i => sites[1].TakeIn(sites[0], 100 + i));
+
+        Site.Run(now + 10_000, sites);
+        Assert.AreEqual(RoutedEnd.InDoubt, caller.Reply!.Value.End);
+    }
+
+    [TestMethod]
     public void Silence_OfAConnectedNode_LeavesACallInDoubt_ButNotOneThatWaits()
     {
         Site[] sites = Site.Cluster(1, 2);
@@ -417,7 +448,7 @@ public sealed class RoutingProtocolTests
         var random = new Random(7);
         byte[][] kinds =
         [
-            request, SignalMessage.Waits(1), SignalMessage.Stop(1, CallStop.Abandon),
+            request, SignalMessage.Write(MessageKind.RoutedWaits, 1), SignalMessage.Stop(1, CallStop.Abandon),
             new ReplyMessage(1, true, 5, 6, 2).Write([1]), PartMessage.Write(MessageKind.RoutedPart, 1, 1, [2]),
             PartMessage.Write(MessageKind.RoutedMore, 1, 0, []),
         ];

@@ -45,6 +45,8 @@ internal sealed class Site : IStreamProgress, IRoutingSink
 
     public List<(RoutedRun Run, CallStop How)> Stopped { get; } = [];
 
+    public List<RoutedRun> LongRunning { get; } = [];
+
     public List<ushort> Hurried { get; } = [];
 
     public int OwnerChanges { get; private set; }
@@ -139,6 +141,8 @@ internal sealed class Site : IStreamProgress, IRoutingSink
     void IRoutingSink.Run(RoutedRun run) => Started.Add(run);
 
     void IRoutingSink.Stop(RoutedRun run, CallStop how) => Stopped.Add((run, how));
+
+    bool IRoutingSink.IsLongRunning(RoutedRun run) => LongRunning.Contains(run);
 
     void IRoutingSink.OwnersChanged(CoordinatorPlacement owners) => OwnerChanges++;
 
