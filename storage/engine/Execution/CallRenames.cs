@@ -108,7 +108,7 @@ internal sealed class CallRenames(KeyspaceCall call, KeyspaceData data, CausalCo
         }
 
         return !needs.IsEmpty || (ClusterRename.CanDelete(data, replaced, context.Origin) && deltas.IsTidy(source) &&
-            ClusterRename.AreReady(data, source.Partition, source.Name, name) &&
+            ClusterRename.AreReady(data, source.Partition, source.Name, name, context.Origin) &&
             !effects.Tombstones.Exists(record => record.Entry == source || record.Entry == replaced));
     }
 

@@ -38,13 +38,30 @@ internal static class ClusterRename
             new AppliedRename(rename, source, destination, firstStep, effects.Steps.Count, restamp) { Type = data.Types.TypeOf(destination) });
     }
 
-    /// <summary>Whether neither key has tombstones or an unfinished sweep. Those belong to a name, and must not move.</summary>
-    public static bool AreReady(KeyspaceData data, ushort partition, byte[] source, byte[] destination) =>
+    /// <summary>Whether neither key has an unfinished sweep, or tombstones that outlive the rename. Those belong to a name, and must not move.
+    /// </summary>
+    public static bool AreReady(KeyspaceData data, ushort partition, byte[] source, byte[] destination, Origin writer) =>
         data.RangeSweeps.Find(source) is null && data.RangeSweeps.Find(destination) is null &&
         !(data.Tombstones.HasIn(partition) && Array.Exists(
             data.Tombstones.In(partition),
             record => (record.Entry.Name.SequenceEqual(source) || record.Entry.Name.SequenceEqual(destination)) &&
-                record is not { Suffix: [StorageKeys.IncomingTag], Entry.Incoming: null }));
+                record is not { Suffix: [StorageKeys.IncomingTag], Entry.Incoming: null } && WithoutResets(record, writer) is null));
+
+    /// <summary>The writer's removed counters need no reset after the rename, just as those that it moves need none.</summary>
+    /// <returns>What is left of an element; null unless such a reset is its only tombstone.</returns>
+    private static RecordState? WithoutResets(Tombstone record, Origin writer)
+    {
+        if (record.Entry.Elements is not { HasCounters: true } elements || !elements.Knows(record.Suffix) ||
+            elements.Get(record.Suffix).Cell is not { Slots: [{ IsPresent: false } reset] } cell || reset.Origin != writer ||
+            cell.Dots.Any(static dot => !dot.IsLive))
+        {
+            return null;
+        }
+
+        cell = cell.Clone();
+        cell.Prune(static _ => false, Stamp.Latest);
+        return RecordState.From(cell) is { IsTombstone: false } left ? left : null;
+    }
 
     /// <returns>Null if there are none.</returns>
     private static Restamp? MoveElements(KeyspaceData data, CallEffects effects, Restamp restamp, KeyEntry source, KeyEntry destination)
@@ -56,6 +73,14 @@ internal static class ClusterRename
         if (source.Elements is not { IsVisible: true })
         {
             return null;
+        }
+
+        foreach (Tombstone record in data.Tombstones.In(source.Partition))
+        {
+            if (record.Entry == source && WithoutResets(record, restamp.Dot.Origin) is { } left)
+            {
+                effects.SetElement(source, record.Suffix, left);
+            }
         }
 
         data.Moves.HasRestampedCounters |= source.Elements.HasCounters;

@@ -130,7 +130,7 @@ internal sealed class RenameGate(KeyspaceData data, CausalContext context)
     private bool HasArrived(RenameRecord rename) =>
         Find(rename.Partition, rename.Destination) is { } key && (key.Elements?.Restamp?.Dot == rename.Dot || key.Value.Dot == rename.Dot);
 
-    private bool IsReady(RenameRecord rename) => ClusterRename.AreReady(data, rename.Partition, rename.Source, rename.Destination);
+    private bool IsReady(RenameRecord rename) => ClusterRename.AreReady(data, rename.Partition, rename.Source, rename.Destination, rename.Dot.Origin);
 
     /// <summary>Whether writes of third nodes are missing that the writer had.</summary>
     private bool IsBehind(RenameRecord rename) =>

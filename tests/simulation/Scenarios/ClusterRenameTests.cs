@@ -435,6 +435,37 @@ public sealed class ClusterRenameTests
         cluster.Check();
     }
 
+    /// <summary>The node that is away keeps the resets from being forgotten.</summary>
+    [TestMethod]
+    [DataRow("ZSCORE {t}a gone", "", false)]
+    [DataRow("ZINCRBY {t}a 1 gone", "gone 1", false)]
+    [DataRow("ZINCRBY {t}a 1 gone", "gone 1", true)]
+    public void Counters_ThatWereJustRemoved_DoNotForceACopy(string concurrent, string source, bool isCold)
+    {
+        using ScenarioCluster cluster = Cluster(isCold);
+        cluster.Run(cluster.A, $"ZADD {{t}}a {Pairs}", "ZINCRBY {t}a 10 gone", "ZINCRBY {t}a 10 set", "ZINCRBY {t}a 10 n");
+        cluster.Run(cluster.A, "ZINCRBY {t}b 100 n", "ZINCRBY {t}b 100 old");
+        cluster.Agree();
+        cluster.Cut(cluster.B);
+        cluster.Run(cluster.A, "ZREM {t}a gone", "ZADD {t}a 7 set", "ZREM {t}b n");
+        cluster.Wait(200);
+        long before = cluster.C.Replica.Journal.End.Position;
+
+        cluster.Run(cluster.A, "RENAME {t}a {t}b");
+        cluster.Wait(200);
+
+        Assert.AreEqual("7 10", ScenarioCluster.Answer(cluster.C, "ZMSCORE {t}b set n"));
+        Assert.IsLessThan(1000, cluster.C.Replica.Journal.End.Position - before);
+        cluster.Run(cluster.B, concurrent);
+        cluster.Meet();
+        cluster.Agree();
+        Restart(cluster, cluster.C);
+        cluster.Expect("ZRANGE {t}a 0 -1 WITHSCORES", source);
+        cluster.Expect("ZMSCORE {t}b set n", "7 10");
+        cluster.Expect("ZCARD {t}b", $"{Size + 2}");
+        cluster.Check();
+    }
+
     /// <summary>Both streams have an entry and a group of the same names. The short one is copied.</summary>
     [TestMethod]
     [DataRow(2)]
