@@ -3,7 +3,7 @@ using System.Runtime;
 namespace Marekvs.Storage.Engine;
 
 /// <summary>Keeps the runtime from compacting the heap on its own during and after a mass delete. The delete fragments the old
-/// generation, so the next full collection would stop all clients. <see cref="QuietCollection"/> compacts once, later.</summary>
+/// generation, so the next full collection would stop all clients. <see cref="QuietCollection"/> returns the memory later.</summary>
 /// <param name="time">The clock.</param>
 /// <param name="duration">How long the deferral outlasts the delete.</param>
 /// <param name="setDeferred">Tells the runtime.</param>

@@ -207,7 +207,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         var tasks = new UpkeepTasks(
             flushes, _waits.Arrivals, _sweeper, garbage, partitions, _learner, reaper, _scrub, new StoreCache(_data, store, _runner), _modules);
         _upkeep = new Upkeep(
-            _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, time), options.RunsInline,
+            _data, _context, journal, _rounds, tasks, new QuietCollection(_data, journal, _rounds, options.Process, time), options.RunsInline,
             logger);
         _sync = options.Sync;
         _syncer = new JournalSyncer(journal, SyncInterval);

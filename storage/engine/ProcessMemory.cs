@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Marekvs.Storage.Engine;
 
-/// <summary>The memory of a process, as the <see cref="MemoryGovernor"/> sees it.</summary>
+/// <summary>The memory of a process, and its garbage collector.</summary>
 internal interface IProcessMemory
 {
     /// <summary>The resident set size (RSS).</summary>
@@ -16,7 +16,10 @@ internal interface IProcessMemory
     /// <summary>The pages of the managed heap at the last collection.</summary>
     long CommittedBytes { get; }
 
-    /// <summary>Collects the youngest generation if this much was allocated since the last collection.</summary>
+    /// <summary>Changes whenever a collection of all generations ends.</summary>
+    long LastFullCollection { get; }
+
+    /// <summary>Collects the youngest generation if this much was allocated since the last collection; always for 0.</summary>
     void CollectYoung(long budgetBytes);
 
     /// <summary>Stops all threads, collects all garbage and returns free pages to the system.</summary>
@@ -56,10 +59,12 @@ internal sealed class ProcessMemory : IProcessMemory
 
     public long CommittedBytes => GC.GetGCMemoryInfo().TotalCommittedBytes;
 
+    public long LastFullCollection => Math.Max(GC.GetGCMemoryInfo(GCKind.Background).Index, GC.GetGCMemoryInfo(GCKind.FullBlocking).Index);
+
     /// <remarks>The runtime derives its own budget from the CPU cache, which may be hundreds of megabytes, and fixes it at startup.</remarks>
     public void CollectYoung(long budgetBytes)
     {
-        if (GC.CollectionCount(0) == _collections && GC.GetTotalAllocatedBytes() - _allocated >= budgetBytes)
+        if (budgetBytes == 0 || (GC.CollectionCount(0) == _collections && GC.GetTotalAllocatedBytes() - _allocated >= budgetBytes))
         {
             GC.Collect(0, GCCollectionMode.Forced, blocking: false);
         }

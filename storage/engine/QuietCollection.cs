@@ -8,13 +8,15 @@ namespace Marekvs.Storage.Engine;
 /// <summary>
 /// Gives the memory back that a load has left as garbage, once the node has nothing to do: .NET collects only when
 /// somebody allocates. Keys at rest lie outside the heap, so what is left of it is small, and the collection takes some
-/// ten milliseconds in which nobody asks for anything. After a mass delete it does so within a minute, idle or not.
+/// ten milliseconds in which nobody asks for anything. After a mass delete it does so within a minute, idle or not, by a
+/// <see cref="HeapRelease"/>.
 /// </summary>
 /// <param name="data">The data.</param>
 /// <param name="journal">Tells whether something is written.</param>
 /// <param name="rounds">The checkpoints.</param>
+/// <param name="process">The garbage collector.</param>
 /// <param name="time">The clock.</param>
-internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, CheckpointRounds rounds, TimeProvider time)
+internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, CheckpointRounds rounds, IProcessMemory process, TimeProvider time)
 {
     /// <summary>New keys that have gone to rest from which on it is worth its while: about 10 MB. What the others left
     /// is room for what is woken next.</summary>
@@ -35,23 +37,24 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     private static readonly TimeSpan QuietFor = TimeSpan.FromMilliseconds(400);
 
     /// <summary>Memory that has not been needed again for this long is returned even by a busy node.</summary>
-    private static readonly TimeSpan ShrunkFor = TimeSpan.FromSeconds(45);
-
-    /// <summary>A background collection runs first. It frees most of the garbage without a pause, which halves that of the compaction.</summary>
-    private static readonly TimeSpan BackgroundAfter = ShrunkFor - TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShrunkFor = TimeSpan.FromSeconds(30);
 
     private readonly CompactionDeferral _deferral = new(time, ShrunkFor);
     private long _packCount;
     private long _entryBytes;
     private long _peakBytes;
     private long _nearPeakAt = time.GetTimestamp();
-    private bool _hasCollectedInBackground;
+    private HeapRelease? _release;
+    private bool _hasShrunk;
+    private bool _hasFreeSpace;
     private long _seen;
     private long _seenAt = time.GetTimestamp();
 
     /// <summary>Whether there is something to collect.</summary>
-    public bool IsDue => IsHeapSmall &&
-        (data.PackCount - _packCount >= PackCountMin || Math.Abs(data.EntryBytes - _entryBytes) >= Math.Max(GrowthBytesMin, data.EntryBytes / 4));
+    public bool IsDue => _hasShrunk || _release is not null || HasGarbage;
+
+    private bool HasGarbage => IsHeapSmall && (_hasFreeSpace ||
+        data.PackCount - _packCount >= PackCountMin || Math.Abs(data.EntryBytes - _entryBytes) >= Math.Max(GrowthBytesMin, data.EntryBytes / 4));
 
     private long ResidentBytes => data.Shards.Sum(static shard => shard.ResidentBytes);
 
@@ -65,49 +68,60 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
 
         long resident = ResidentBytes;
         _peakBytes = Math.Max(_peakBytes, resident);
-        bool hasShrunk = _peakBytes - resident >= Math.Max(ShrinkBytesMin, _peakBytes / 4);
-        _deferral.Look(isDeleting: hasShrunk || !data.RangeSweeps.IsEmpty);
-        if (!hasShrunk)
+        _hasShrunk = _peakBytes - resident >= Math.Max(ShrinkBytesMin, _peakBytes / 4);
+        _deferral.Look(isDeleting: _hasShrunk || !data.RangeSweeps.IsEmpty);
+        if (_release is not null || (_hasShrunk && time.GetElapsedTime(_nearPeakAt) >= ShrunkFor))
         {
-            (_nearPeakAt, _hasCollectedInBackground) = (time.GetTimestamp(), false);
-        }
-        else if (time.GetElapsedTime(_nearPeakAt) >= ShrunkFor)
-        {
-            Collect();
-        }
-        else if (!_hasCollectedInBackground && time.GetElapsedTime(_nearPeakAt) >= BackgroundAfter)
-        {
-            _hasCollectedInBackground = true;
-            data.Room.CollectInBackground();
+            Release(_release ??= new HeapRelease(process));
+            return;
         }
 
+        if (_hasShrunk)
+        {
+            // The runtime may free regions by itself meanwhile; see HeapRelease.
+            process.CollectYoung(budgetBytes: 0);
+            return;
+        }
+
+        _nearPeakAt = time.GetTimestamp();
         long seen = journal.End + data.Reads;
         if (seen != _seen || data.IsAskedByPeer || !rounds.HasCaughtUp)
         {
             (_seen, _seenAt, data.IsAskedByPeer) = (seen, time.GetTimestamp(), false);
         }
-        else if (IsDue && time.GetElapsedTime(_seenAt) >= QuietFor)
+        else if (HasGarbage && time.GetElapsedTime(_seenAt) >= QuietFor)
         {
-            Collect();
+            Compact();
         }
     }
 
     /// <summary>Restores the runtime's settings, for a process that outlives the node.</summary>
     public void End() => _deferral.End();
 
-    private void Collect()
+    private void Release(HeapRelease release)
     {
-        _deferral.End();
-        (_packCount, _entryBytes, _peakBytes) = (data.PackCount, data.EntryBytes, ResidentBytes);
-        if (IsHeapSmall)
+        if (release.Step())
         {
-            data.Room.GiveBack();
+            return;
+        }
+
+        (_release, _peakBytes) = (null, ResidentBytes);
+        if (release.IsFragmented && IsHeapSmall)
+        {
+            Compact();
         }
         else
         {
-            data.Room.CollectInBackground();
+            _hasFreeSpace = true;
+            NativeHeap.Trim();
         }
+    }
 
+    private void Compact()
+    {
+        _deferral.End();
+        (_packCount, _entryBytes, _peakBytes, _hasFreeSpace) = (data.PackCount, data.EntryBytes, ResidentBytes, false);
+        data.Room.GiveBack();
         NativeHeap.Trim();
     }
 }

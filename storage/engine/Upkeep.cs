@@ -101,8 +101,8 @@ internal sealed class Upkeep : IDisposable
     /// <summary>Side by side: a checkpoint under load takes seconds, and what expires meanwhile must go.</summary>
     private void OnTick()
     {
-        SetPace();
         _collection.Look();
+        SetPace();
         _growth.Look(_data.EntryBytes);
         _ = _flushes.RunAsync();
         _ = _upkeep.RunAsync();
@@ -122,6 +122,10 @@ internal sealed class Upkeep : IDisposable
             {
                 Hasten();
             }
+        }
+        else if (Volatile.Read(ref _isQuiet) && _collection.IsDue)
+        {
+            Hasten();
         }
 
         _tickedEnd = end;

@@ -106,6 +106,8 @@ public sealed class MemoryGovernorTests
 
         public long CommittedBytes { get; set; }
 
+        public long LastFullCollection => Compactions;
+
         public void CollectYoung(long budgetBytes)
         {
             // All garbage of the model is old.

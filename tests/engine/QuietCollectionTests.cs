@@ -65,18 +65,21 @@ public sealed class QuietCollectionTests
     }
 
     [TestMethod]
-    public async Task MassDelete_OnABusyNode_IsCollectedInTheBackgroundBeforeTheCompaction()
+    [DataRow(40, 0, DisplayName = "most regions are free")]
+    [DataRow(600, 1, DisplayName = "survivors are in most regions")]
+    public async Task MassDelete_OnABusyNode_IsCompactedOnlyIfNothingElseReturnsItsMemory(int occupiedMegabytes, int expected)
     {
         using var directory = new TemporaryDirectory();
         var modules = new ModuleTable([new BagModule(), new KeysModule()]);
         var time = new FakeTimeProvider();
-        List<string> collections = [];
+        var heap = new RegionHeap(time, (long)occupiedMegabytes << 20);
         var options = new KeyspaceOptions
         {
             JournalDirectory = directory.Path,
             SegmentBytes = 8 * 1024 * 1024,
             RunsInline = true,
-            Room = new HeapRoom(1L << 30, () => 0, () => collections.Add("compaction"), time) { CollectInBackground = () => collections.Add("background") },
+            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
+            Process = heap,
         };
         await using Keyspace keyspace = Keyspace.Open(options, new SortedStore(), modules.Types, time, new Random(1), NullLogger.Instance);
         var client = new KeyspaceConnection(1, keyspace, modules);
@@ -89,7 +92,16 @@ public sealed class QuietCollectionTests
         Assert.AreEqual(":1\r\n", client.Run("DEL b"));
         KeepBusy(ticks: 600);
 
-        Assert.AreEqual("background compaction", string.Join(' ', collections));
+        Assert.AreEqual(expected, heap.Compactions);
+        Assert.IsLessThanOrEqualTo(40 << 20, heap.CommittedBytes);
+        Assert.IsLessThanOrEqualTo(16 << 20, heap.LargestDecommit);
+
+        for (int second = 0; second < 10; second++)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.AreEqual(1, heap.Compactions, "An idle node returns the rest.");
 
         void KeepBusy(int ticks)
         {
@@ -99,5 +111,34 @@ public sealed class QuietCollectionTests
                 client.Run("BAG.COUNT b");
             }
         }
+    }
+
+    /// <summary>A gigabyte of garbage, which collections decommit at the runtime's rate.</summary>
+    private sealed class RegionHeap(TimeProvider time, long occupiedBytes) : IProcessMemory
+    {
+        private long _collectedAt = time.GetTimestamp();
+
+        public int Compactions { get; private set; }
+
+        public long LargestDecommit { get; private set; }
+
+        public long ResidentBytes => CommittedBytes;
+
+        public long HeapBytes => LastFullCollection == 0 ? CommittedBytes : 10 << 20;
+
+        public long CommittedBytes { get; private set; } = 1 << 30;
+
+        public long LastFullCollection { get; private set; }
+
+        public void CollectYoung(long budgetBytes)
+        {
+            long free = LastFullCollection == 0 ? 0 : CommittedBytes - occupiedBytes;
+            long bytes = Math.Min(free, (long)time.GetElapsedTime(_collectedAt).TotalMilliseconds * 160 * 1024);
+            (CommittedBytes, LargestDecommit, _collectedAt) = (CommittedBytes - bytes, Math.Max(LargestDecommit, bytes), time.GetTimestamp());
+        }
+
+        public void Compact() => (CommittedBytes, Compactions) = (HeapBytes, Compactions + 1);
+
+        public void CollectInBackground() => LastFullCollection++;
     }
 }
