@@ -66,8 +66,9 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         // Covers garbage that nobody reports.
         data.Room.Pace(HeapRoom.AskFrom);
 
+        // What the governor unloads is no delete, and it collects that itself.
         long resident = ResidentBytes;
-        _peakBytes = Math.Max(_peakBytes, resident);
+        _peakBytes = Math.Max(Math.Min(_peakBytes, data.Memory.Ceiling), resident);
         _hasShrunk = _peakBytes - resident >= Math.Max(ShrinkBytesMin, _peakBytes / 4);
         _deferral.Look(isDeleting: _hasShrunk || !data.RangeSweeps.IsEmpty);
         if (_release is not null || (_hasShrunk && time.GetElapsedTime(_nearPeakAt) >= ShrunkFor))
