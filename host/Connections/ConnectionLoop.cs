@@ -61,6 +61,7 @@ internal sealed class ConnectionLoop
         _reader = new RespReader { MayGrow = () => session.Clients.Memory.Budget.HasRoomForRequest };
         _turn = new Turn(session.Clients.Time);
         (_pipe as SocketReader)?.LimitSegments(() => session.Clients.Memory.PartBytes);
+        session.Ticket.NextKeys = () => PipelineKeys.List(session, _input.Segment.Span, _input.Offset);
         session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
     }
 
@@ -282,12 +283,13 @@ internal sealed class ConnectionLoop
             ReadStatus status = _reader.Read(span, ref offset);
             if (status is ReadStatus.Command or ReadStatus.Dropped)
             {
-                if (offset >= _foreseen && offset < span.Length && !_hasGlanced && !_session.Ticket.HasGlances && _dispatcher.Keyspace is { } keyspace)
+                if (offset > _foreseen && offset < span.Length && !_hasGlanced && !_session.Ticket.HasGlances && _dispatcher.Keyspace is { } keyspace)
                 {
-                    _foreseen = PipelineKeys.Fetch(keyspace, _session, span, offset);
+                    _foreseen = PipelineKeys.Fetch(keyspace, _session, _reader.Args(span), span, offset);
                 }
 
                 _hasGlanced = _session.Ticket.HasGlances;
+                _input.Offset = offset;
                 step = status == ReadStatus.Command
                     ? _dispatcher.Dispatch(_session, _reader.Args(span), span[offset..])
                     : _dispatcher.RejectUnread(_session);
@@ -366,9 +368,7 @@ internal sealed class ConnectionLoop
             PipelineKeys.Glance(_dispatcher, _session, _input.Segment.Span, _input.Offset);
         }
 
-        Task ahead = _session.Ticket.HasMissedKeys
-            ? PipelineKeys.ReadAsync(_dispatcher.Keyspace!, _session, _input.Segment.Span, _input.Offset)
-            : _session.Ticket.HasMissedCopies
+        Task ahead = _session.Ticket.HasMissedCopies
             ? PipelineKeys.CopyAsync(_dispatcher, _session, _input.Segment.Span, _input.Offset)
             : Task.CompletedTask;
         await _session.Ticket.WhenReady();

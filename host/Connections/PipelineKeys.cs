@@ -13,15 +13,16 @@ internal static class PipelineKeys
     /// <summary>After so many commands with one key, as for a queue, no others are expected.</summary>
     private const int SameKeysMax = 4;
 
-    /// <summary>Fetches them from memory.</summary>
+    /// <summary>Fetches them from memory, and the key of the current command.</summary>
     /// <returns>Where the commands end that were looked at.</returns>
-    public static int Fetch(Keyspace keyspace, Session session, ReadOnlySpan<byte> received, int at)
+    public static int Fetch(Keyspace keyspace, Session session, CommandArgs current, ReadOnlySpan<byte> received, int at)
     {
         bool writes = IsLast(session, CommandFlags.Write) || IsLast(session, CommandFlags.RunsCommands);
         KeysAhead keys = writes ? keyspace.LookAheadOfWrites() : keyspace.LookAhead();
         int keyAt = KeyAt(session);
-        scoped ReadOnlySpan<byte> last = default;
-        for (int i = 0, same = 0; i < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, keyAt); i++)
+        scoped ReadOnlySpan<byte> last = keyAt < current.Count ? current[keyAt] : default;
+        keys.Add(last);
+        for (int i = 1, same = 1; i < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, keyAt); i++)
         {
             same = key.SequenceEqual(last) ? same + 1 : 1;
             last = key;
@@ -41,9 +42,8 @@ internal static class PipelineKeys
         return at;
     }
 
-    /// <summary>Reads them from the store: each command would else be parked by itself, and have its reply sent by itself.
-    /// </summary>
-    public static Task ReadAsync(Keyspace keyspace, Session session, ReadOnlySpan<byte> received, int at)
+    /// <summary>Lists them, for <see cref="CallTicket.NextKeys"/>.</summary>
+    public static List<byte[]> List(Session session, ReadOnlySpan<byte> received, int at)
     {
         List<byte[]> names = [];
         while (names.Count < KeysAhead.Together && RespReader.TryPeek(received, ref at, out var key, KeyAt(session)))
@@ -51,7 +51,7 @@ internal static class PipelineKeys
             names.Add(key.ToArray());
         }
 
-        return names.Count > 0 ? keyspace.ReadAheadAsync(session.Database, names) : Task.CompletedTask;
+        return names;
     }
 
     /// <summary>Asks their owners about them in the same glance, up to the first command that takes none.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Marekvs.Abstractions.Storage;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Strings;
 using Marekvs.Testing;
@@ -26,6 +27,35 @@ public sealed class KeyPrefetcherTests : IDisposable
 
         Array.ForEach(Names, name => Assert.AreEqual("$1\r\nv\r\n", runner.Run($"{read} {name}{field}")));
         Assert.AreEqual((1, 16L, 0L), (_store.MultiGets, _store.Lookups - before, runner.Keyspace.Statistics.ColdCalls));
+    }
+
+    [TestMethod]
+    public async Task MissedKey_IsReadInOneBatchWithThoseOfTheNextCommands()
+    {
+        await using KeyspaceRunner runner = await OpenColdAsync(name => $"SET {name} v");
+        long before = _store.Lookups;
+        runner.Connection.Ticket.NextKeys = static () => [.. Names[1..].Select(Encoding.ASCII.GetBytes)];
+
+        Array.ForEach(Names, name => Assert.AreEqual("$1\r\nv\r\n", runner.Run($"GET {name}")));
+        Assert.AreEqual((1, 16L, 1L), (_store.MultiGets, _store.Lookups - before, runner.Keyspace.Statistics.ColdCalls));
+    }
+
+    [TestMethod]
+    public async Task UnreadableKey_OfTheNextCommand_DoesNotFailThisOne()
+    {
+        await using KeyspaceRunner runner = await OpenColdAsync(name => $"SET {name} v");
+        runner.Connection.Ticket.NextKeys = static () => [[.. "k1"u8]];
+        int lookups = 0;
+        _store.BeforeGet = () =>
+        {
+            if (Interlocked.Increment(ref lookups) == 2)
+            {
+                throw new StorageException("damaged");
+            }
+        };
+
+        Assert.AreEqual("$1\r\nv\r\n", runner.Run("GET k0"));
+        Assert.AreEqual(3, lookups);
     }
 
     [TestMethod]

@@ -3,6 +3,7 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Commands;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Resp;
 using Marekvs.Storage.Engine.Causality;
 using Marekvs.Storage.Engine.Resident;
@@ -564,11 +565,14 @@ internal sealed class CallRunner(
             waits.Counts.AddParked(1);
             Interlocked.Increment(ref _coldCalls);
             ticket.HasMissedKeys = call.Needs.HasKeys;
-            reader.Ask(call.Needs.For(ticket));
+            reader.Ask(call.Needs.For(ticket), ticket.HasMissedKeys ? NextKeysOf(call, ticket) : []);
         }
 
         return ExecuteOutcome.Parked;
     }
+
+    private List<byte[]> NextKeysOf(EngineCall call, CallTicket ticket) =>
+        ticket.NextKeys?.Invoke().ConvertAll(name => StoredName.Of(data.Databases.Spaces[call.Database ?? 0], name)) ?? [];
 
     private ExecuteOutcome BeginRead(LongRead read, RespWriter writer, CallTicket ticket)
     {

@@ -296,6 +296,10 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
 
     void IKeyWaiter.Resume() => Resume();
 
+    /// <summary>Lists the probable keys of the session's next commands, which are read from the store together with those that a call
+    /// misses. It is called under the call's locks.</summary>
+    public Func<List<byte[]>>? NextKeys { get; set; }
+
     /// <summary>Whether the call was last parked for keys that the store has.</summary>
     public bool HasMissedKeys { get; internal set; }
 

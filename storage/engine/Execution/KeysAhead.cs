@@ -42,13 +42,9 @@ public ref struct KeysAhead
         KeyIdentity key = _data.Identify(name);
         if (_data.Indexes.Find(StoredName.SpaceOf(name), key.Partition) is { } index)
         {
-            _addresses[_count++] = (key.Hash, index, null);
+            Slice? slice = _areWritten ? _data.Partitions.Fetch(StoredName.SpaceOf(name), key.Partition) : null;
+            _addresses[_count++] = new Address(key.Hash, index, slice, slice is null ? 0 : XxHash3.HashToUInt64(name));
             CacheLines.Fetch(index, lines: 2);
-        }
-
-        if (_areWritten)
-        {
-            _data.Partitions.Fetch(StoredName.SpaceOf(name), key.Partition, XxHash3.HashToUInt64(name));
         }
 
         if (_context?.Presence.IsHere(key.Partition) == false)
@@ -63,26 +59,27 @@ public ref struct KeysAhead
     /// comes of it.</summary>
     public void Fetch()
     {
-        Span<(ulong Hash, SliceIndex Index, KeyEntry? Entry)> keys = _addresses[.._count];
-        foreach ((_, SliceIndex index, _) in keys)
+        Span<Address> keys = _addresses[.._count];
+        foreach (ref Address key in keys)
         {
-            index.FetchDirectory();
+            key.Index.FetchDirectory();
+            key.Slice?.Digest.Fetch(key.DigestSeed);
         }
 
-        foreach ((ulong hash, SliceIndex index, _) in keys)
+        foreach (ref Address key in keys)
         {
-            index.PageOf(hash).Fetch();
+            key.Index.PageOf(key.Hash).Fetch();
         }
 
-        foreach (ref (ulong Hash, SliceIndex Index, KeyEntry? Entry) key in keys)
+        foreach (ref Address key in keys)
         {
             key.Entry = _data.ShardOf(key.Index.Partition).Table.Fetch(key.Index.PageOf(key.Hash), key.Hash);
         }
 
-        foreach ((_, _, KeyEntry? entry) in keys)
+        foreach (ref Address key in keys)
         {
-            CacheLines.Fetch(entry?.Name, lines: 1);
-            CacheLines.Fetch((object?)entry?.Value.Payload ?? entry?.Elements, lines: 3);
+            CacheLines.Fetch(key.Entry?.Name, lines: 1);
+            CacheLines.Fetch((object?)key.Entry?.Value.Payload ?? key.Entry?.Elements, lines: 3);
         }
 
         if (_leaseCount > 0)
@@ -93,10 +90,13 @@ public ref struct KeysAhead
         (_count, _leaseCount) = (0, 0);
     }
 
+    /// <summary>The slice and the digest seed are those of a key that will be written.</summary>
+    private record struct Address(ulong Hash, SliceIndex Index, Slice? Slice, ulong DigestSeed, KeyEntry? Entry = null);
+
     [InlineArray(Together)]
     private struct Addresses
     {
-        private (ulong Hash, SliceIndex Index, KeyEntry? Entry) _first;
+        private Address _first;
     }
 
     [InlineArray(Together)]

@@ -208,7 +208,7 @@ internal sealed class Reaper(
             call.Effects.Undo();
             _ticket.Park();
             counts.AddParked(1);
-            reader.Ask(call.Needs.For(_ticket));
+            reader.Ask(call.Needs.For(_ticket), next: []);
             return false;
         }
     }

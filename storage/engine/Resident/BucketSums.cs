@@ -90,10 +90,11 @@ internal struct BucketSums
     /// <summary>Prefetches the bucket of a key. No lock need be held.</summary>
     public readonly void Fetch(ulong keyHash)
     {
-        int at = IndexOf((int)(keyHash % Limits.DigestBuckets));
-        if (_sums is { } sums && at < sums.Length)
+        // Toggle's bounds check reads the array's length, which is in another cache line.
+        if (_sums is { } sums)
         {
-            CacheLines.Fetch(ref sums[at]);
+            CacheLines.Fetch(sums, lines: 1);
+            CacheLines.FetchElement(sums, IndexOf((int)(keyHash % Limits.DigestBuckets)));
         }
     }
 

@@ -14,6 +14,11 @@ internal static unsafe class CacheLines
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Fetch<T>(ref T place) => Fetch((byte*)Unsafe.AsPointer(ref place), lines: 1);
 
+    /// <summary>Prefetches an element without reading the array's length. An index out of range does no harm.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static void FetchElement(ulong[] array, int index) =>
+        Fetch((byte*)Unsafe.As<ulong[], nint>(ref array) + (2 * sizeof(nint)) + ((nint)index * sizeof(ulong)), lines: 1);
+
     /// <summary>Fetches the first lines of an object.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Fetch(object? target, int lines)

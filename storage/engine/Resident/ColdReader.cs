@@ -69,7 +69,19 @@ internal sealed class ColdReader : IDisposable
     }
 
     /// <summary>Asks for what a call missed; the ticket is parked and is resumed when it is there.</summary>
-    public void Ask(ColdRequest request) => Post(() => Serve(request));
+    /// <param name="request">What it missed.</param>
+    /// <param name="next">The keys of the commands behind it. A failure to read those does not fail the call.</param>
+    public void Ask(ColdRequest request, List<byte[]> next)
+    {
+        if (next.Count == 0)
+        {
+            Post(() => Serve(request));
+        }
+        else
+        {
+            Ask(() => _prefetcher.Load([request.Keys[0], .. next.ConvertAll(Identify)], mayEvict: true), () => Serve(request));
+        }
+    }
 
     /// <summary>Reads what a call missed on its own thread, between two of its commands. Nothing is evicted for it: what the
     /// call has changed so far does not count as changed yet.</summary>

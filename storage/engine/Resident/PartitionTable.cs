@@ -88,10 +88,13 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     }
 
     /// <summary>Has the processor fetch what a change of a key writes here. No lock need be held.</summary>
-    public void Fetch(int space, ushort partition, ulong keyHash)
+    /// <returns>The slice, whose digest can be fetched once it has arrived.</returns>
+    public Slice? Fetch(int space, ushort partition)
     {
-        Find(space, partition)?.Digest.Fetch(keyHash);
+        Slice? slice = Find(space, partition);
+        CacheLines.Fetch(slice, lines: 3);
         CacheLines.Fetch(ref _versions[partition]);
+        return slice;
     }
 
     /// <summary>Forgets a slice, whose counts are current.</summary>
