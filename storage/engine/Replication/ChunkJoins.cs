@@ -46,6 +46,10 @@ internal sealed class ChunkJoins(
     private bool _isContinued;
     private byte[]? _rest;
 
+    // The chunks that this step has taken, and whether they are of cached keys.
+    private int _taken;
+    private bool _isCached;
+
     private Preload Preload => _joins.Preload;
 
     private ValuePartJoins Parts => field ??= new ValuePartJoins(data, context, journal, _joins, commit, waits);
@@ -70,7 +74,9 @@ internal sealed class ChunkJoins(
             }
 
             _isContinued = true;
-            outcome = JoinStep(partition, new ChunkList(rest), theirs, () => context.Presence.IsWhole(partition) && isWanted?.Invoke() != false, mayWait);
+            chunks = chunks.Replace(_taken, rest);
+            bool wasCached = _isCached;
+            outcome = JoinStep(partition, chunks, theirs, () => _isCached == wasCached && isWanted?.Invoke() != false, mayWait);
         }
 
         return outcome;
@@ -130,14 +136,15 @@ internal sealed class ChunkJoins(
 
         data.Packing.PackRecent(mask);
         (bool mayScan, bool isLong) = (false, false);
-        bool isWhole = !chunks.HasSeveral && context.Presence.IsWhole(partition);
+        _isCached = !context.Presence.IsWhole(partition);
+        bool isDivisible = _isCached || !chunks.HasSeveral;
         for (ChunkList rest = chunks; rest.TryTake(out KeyChunk chunk);)
         {
             mayScan |= DeclareNeeds(partition, chunk, pins: chunks.HasSeveral) || data.Resets.MayHave(partition, chunk.Name);
-            isLong |= isWhole && !mayWait && MayNeedSteps(partition, chunk);
+            isLong |= isDivisible && !mayWait && MayNeedSteps(partition, chunk);
         }
 
-        _maySplit = isWhole && mayWait;
+        _maySplit = isDivisible && mayWait;
         if (!Preload.IsComplete || (!mayWait && (mayScan || isLong || !journal.CanAppendAtOnce(Limits.InlineApplyBytesMax))))
         {
             return null;
@@ -153,7 +160,7 @@ internal sealed class ChunkJoins(
             section.BeginScan();
         }
 
-        while (chunks.TryTake(out KeyChunk chunk))
+        for (_taken = 0; _rest is null && chunks.TryTake(out KeyChunk chunk); _taken++)
         {
             if (LacksParts(partition, chunk))
             {
@@ -396,9 +403,7 @@ internal sealed class ChunkJoins(
         byte[] from = chunk.From.ToArray();
         byte[]? to = chunk.IsLast ? null : chunk.To.ToArray();
         byte[]? next = to;
-        List<StoredElement> mine = entry is null
-            ? Nothing
-            : _ranges.Read(entry, from, to, _maySplit ? StepBytesPerElement * Math.Max(1, data.ResidentElementsMax) : long.MaxValue, out next);
+        List<StoredElement> mine = entry is null ? Nothing : _ranges.Read(entry, from, to, StepBytes(entry), out next);
         if (next == to)
         {
             return TryJoin(partition, chunk, entry, mine, theirs);
@@ -407,6 +412,13 @@ internal sealed class ChunkJoins(
         _rest = chunk.Slice(next!, to);
         return TryJoin(partition, KeyChunk.Read(chunk.Slice(from, next)), entry, mine, theirs);
     }
+
+    /// <summary>Readers see the steps, so a cached key is joined at once as long as that fits in memory.</summary>
+    private long StepBytes(KeyEntry entry) =>
+        !_maySplit ? long.MaxValue
+        : !_isCached || _isContinued ? StepBytesPerElement * Math.Max(1, data.ResidentElementsMax)
+        : data.IsTooLargeToCache(entry) ? Math.Min(PreloadBytesMax, Limits.WorkingBytes(data.Memory.BytesMax))
+        : long.MaxValue;
 
     /// <summary>The same, given all that this node has in the chunk's range.</summary>
     private bool TryJoin(ushort partition, in KeyChunk chunk, KeyEntry? entry, List<StoredElement> mine, VersionVector theirs)
@@ -573,6 +585,12 @@ internal sealed class ChunkJoins(
     {
         Cell pruned = joined.Clone();
         context.Prune(pruned, partition);
+        if (_isCached && (_isContinued || _rest is not null) && right is null && !left.IsTombstone)
+        {
+            // These tombstones say only what the owner knows, and would pile up faster than they are swept.
+            pruned.Prune(static _ => true, Stamp.Latest);
+        }
+
         RecordState state = RecordState.From(pruned);
         if (data.Types.KindOf(suffix[0]) is { Merge: not null } kind && left.Payload is not null &&
             state.Payload is not null && right?.TryGetVisible(out CellDot theirs) == true &&

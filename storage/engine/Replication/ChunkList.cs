@@ -21,6 +21,9 @@ internal ref struct ChunkList
 
     public bool HasSeveral { get; }
 
+    /// <summary>A list with one chunk in place of the first few. This one has not been advanced.</summary>
+    public readonly ChunkList Replace(int count, byte[] chunk) => new(chunk, _others[(count - 1)..]);
+
     /// <exception cref="RecordFormatException">The next is no chunk.</exception>
     public bool TryTake(out KeyChunk chunk)
     {

@@ -8,8 +8,8 @@ namespace Marekvs.Storage.Engine.Replication;
 
 /// <summary>Prepares a peer's delete of a paged collection in which many elements survive. Joining it would hold all the others in memory,
 /// so they are removed first, in steps.</summary>
-/// <remarks>Only applied writes are removed, which need no tombstone. The steps are not journaled. A checkpoint follows them, so a replay
-/// of the delete finds as little to remove as the join does.</remarks>
+/// <remarks>Only applied writes are removed, which need no tombstone; nor do those of a cached key, which takes one update at a time.
+/// The steps are not journaled. A checkpoint follows them, so a replay of the delete finds as little to remove as the join does.</remarks>
 internal sealed class DeleteSweep(
     KeyspaceData data, CausalContext context, ShardLocks locks, ColdReader reader, Tombstones tombstones, ChangeCommit commit,
     MemoryWaits waits, ApplyLock applyLock, Action checkpoint)
@@ -83,7 +83,7 @@ internal sealed class DeleteSweep(
 
         section.BeginScan();
         var settled = new VersionVector();
-        foreach ((Origin origin, Stamp applied) in context.AppliedIn(entry.Partition).Entries)
+        foreach ((Origin origin, Stamp applied) in (context.Presence.IsHeld(entry.Partition) ? context.AppliedIn(entry.Partition) : scan.Delete).Entries)
         {
             settled.Raise(origin, Stamp.Min(applied, scan.Delete[origin]));
         }
@@ -113,5 +113,6 @@ internal sealed class DeleteSweep(
     }
 
     private bool IsCurrent(KeyEntry entry) =>
-        entry is { IsDropped: false, Elements.IsPaged: true } && !data.Unswept.IsStale(entry) && context.Presence.IsHeld(entry.Partition);
+        entry is { IsDropped: false, Elements.IsPaged: true } && !data.Unswept.IsStale(entry) &&
+        (context.Presence.IsHeld(entry.Partition) || !context.Presence.IsWhole(entry.Partition));
 }

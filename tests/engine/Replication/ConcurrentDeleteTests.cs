@@ -2,6 +2,8 @@ using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Abstractions.Records;
+using Marekvs.Storage.Engine.Causality;
+using Marekvs.Storage.Engine.Replication;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
@@ -82,6 +84,42 @@ public sealed class ConcurrentDeleteTests : IAsyncDisposable
         Join(A, B, Sites.Of(B).Partitions.AppliedIn(Partition));
         _sites.AssertAll(Resp.Integer(Added), "ZCOUNT z -inf +inf");
         _sites.AssertSame();
+    }
+
+    [TestMethod]
+    [DataRow("state")]
+    [DataRow("state other")]
+    [DataRow("other delete state")]
+    public async Task Delete_InACachedKeyWithManySurvivors_StaysWithinTheBudget(string pushed)
+    {
+        var leases = new FakeLeases(copier: B, owner: A);
+        VersionVector deleted = Sites.Of(A).Partitions.AppliedIn(Partition);
+        A.Run($"ZADD z {string.Join(' ', Enumerable.Range(0, Added).Select(member => $"-1 {member}"))}");
+        Assert.AreEqual(Resp.Integer(1), leases.Run("EXISTS z {z}other"));
+        await B.Keyspace.ReloadAsync();
+        A.Run($"ZPOPMAX z {Members}");
+        A.Run("SET {z}other v");
+        ReadOnlyMemory<byte>[] chunks = [.. pushed.Split(' ').Select(part => part == "delete"
+            ? RemovalChunks.Write(new PendingClear(Partition, [.. "z"u8], new ClearVector(deleted), deleted.Newest))
+            : ReadWhole(A, part == "state" ? "z"u8 : "{z}other"u8))];
+        long peak = 0;
+        ((SortedStore)B.Store).AfterCommit = () => peak = Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes);
+
+        Assert.AreEqual(
+            ApplyOutcome.Applied,
+            Sites.Of(B).Partitions.JoinTogether(Partition, chunks, Sites.Of(A).Partitions.AppliedIn(Partition), static () => true, mayWait: true));
+
+        Assert.IsLessThan(3 * Budget, Math.Max(peak, B.Keyspace.Data.Shards[0].ResidentBytes));
+        Assert.AreEqual(0, B.Keyspace.Data.Tombstones.Count);
+        Assert.AreEqual(A.Run("ZRANGE z 0 -1"), B.Run("ZRANGE z 0 -1"));
+        Assert.AreEqual(Resp.Integer(chunks.Length > 1 ? 1 : 0), B.Run("EXISTS {z}other"));
+    }
+
+    private static byte[] ReadWhole(KeyspaceRunner site, ReadOnlySpan<byte> name)
+    {
+        var chunk = new RecordWriter();
+        Assert.IsNull(Sites.Of(site).Partitions.ReadChunk(Partition, name, [], Budget, chunk));
+        return chunk.ToArray();
     }
 
     private static void Add(KeyspaceRunner site, string prefix, int count)
