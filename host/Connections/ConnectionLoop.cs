@@ -283,7 +283,8 @@ internal sealed class ConnectionLoop
             ReadStatus status = _reader.Read(span, ref offset);
             if (status is ReadStatus.Command or ReadStatus.Dropped)
             {
-                if (offset > _foreseen && offset < span.Length && !_hasGlanced && !_session.Ticket.HasGlances && _dispatcher.Keyspace is { } keyspace)
+                if (offset > _foreseen && offset < span.Length && status == ReadStatus.Command && !_hasGlanced && !_session.Ticket.HasGlances &&
+                    _dispatcher.Keyspace is { } keyspace)
                 {
                     _foreseen = PipelineKeys.Fetch(keyspace, _session, _reader.Args(span), span, offset);
                 }
