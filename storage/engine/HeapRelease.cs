@@ -33,7 +33,7 @@ internal sealed class HeapRelease(IProcessMemory process)
         process.CollectYoung(budgetBytes: 0);
         long committed = process.CommittedBytes;
         _highestBytes = Math.Max(_highestBytes, committed);
-        if (_idleSteps == IdleStepsMax)
+        if (_idleSteps >= IdleStepsMax)
         {
             (_passes, _idleSteps, _lowestBytes, _fullCollection) = (_passes + 1, 0, long.MaxValue, process.LastFullCollection);
             process.CollectInBackground();

@@ -70,10 +70,16 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         long resident = ResidentBytes;
         _peakBytes = Math.Max(Math.Min(_peakBytes, data.Memory.Ceiling), resident);
         _hasShrunk = _peakBytes - resident >= Math.Max(ShrinkBytesMin, _peakBytes / 4);
-        _deferral.Look(isDeleting: _hasShrunk || !data.RangeSweeps.IsEmpty);
-        if (_release is not null || (_hasShrunk && time.GetElapsedTime(_nearPeakAt) >= ShrunkFor))
+        _deferral.Look(isDeleting: _hasShrunk || _release is not null || !data.RangeSweeps.IsEmpty);
+        if (_release is null && _hasShrunk && time.GetElapsedTime(_nearPeakAt) >= ShrunkFor)
         {
-            Release(_release ??= new HeapRelease(process));
+            // What is deleted from now on may need another release.
+            (_release, _peakBytes, _nearPeakAt) = (new HeapRelease(process), resident, time.GetTimestamp());
+        }
+
+        if (_release is { } release)
+        {
+            Release(release);
             return;
         }
 
@@ -106,7 +112,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
             return;
         }
 
-        (_release, _peakBytes) = (null, ResidentBytes);
+        _release = null;
         if (release.IsFragmented && IsHeapSmall)
         {
             Compact();
