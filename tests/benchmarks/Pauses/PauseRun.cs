@@ -3,7 +3,8 @@ using Marekvs.Testing.Processes;
 
 namespace Marekvs.Benchmarks.Pauses;
 
-/// <summary>How long other clients wait while a command deletes a million keys or elements, and during the background work after it.</summary>
+/// <summary>How long other clients wait while a command deletes a million keys or elements, during the background work after it,
+/// and while its memory is returned.</summary>
 internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count, TimeSpan window)
 {
     private const int PerCommand = 500;
@@ -12,13 +13,17 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
 
     private static readonly TimeProvider Time = TimeProvider.System;
 
+    /// <summary>When the node returns memory, counted from the command.</summary>
+    private static readonly (TimeSpan From, TimeSpan To) Release = (TimeSpan.FromSeconds(29), TimeSpan.FromSeconds(45));
+
     public static async Task RunAsync(Options options)
     {
         (int count, TimeSpan window) = (options.Number("count", 1_000_000), TimeSpan.FromSeconds(options.Number("seconds", 2)));
         IReadOnlyList<string> steps = options.Words("only", "flush,trim,peer");
         options.RejectUnknown();
-        Console.WriteLine("| Command | Its reply, ms | Longest wait, first 0.1 s | Longest wait afterwards | p99 | Observed for, s | Longest wait, idle |");
-        Console.WriteLine("|---|--:|--:|--:|--:|--:|--:|");
+        Console.WriteLine("| Command | Its reply | Idle, before it | In the first 0.1 s | During the background work | p99 of that | " +
+            "While memory is returned | RSS before and after, MB |");
+        Console.WriteLine("|---|--:|--:|--:|--:|--:|--:|--:|");
         if (steps.Contains("flush") || steps.Contains("trim"))
         {
             using var directory = new TemporaryDirectory();
@@ -92,6 +97,7 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         await probe.TakeAsync(UntilQuietAsync());
         List<double> idle = await probe.TakeAsync(Task.Delay(window, Time));
 
+        long before = observed.WorkingSet;
         long sent = Time.GetTimestamp();
         RespReply reply = client.Call(command);
         double answered = Time.GetElapsedTime(sent).TotalMilliseconds;
@@ -101,8 +107,12 @@ internal sealed class PauseRun(NodeProcess node, NodeProcess observed, int count
         List<double> during = await probe.TakeAsync(Task.Delay(TimeSpan.FromMilliseconds(100), Time));
         List<double> after = await probe.TakeAsync(UntilQuietAsync());
         double p99 = after.Order().ElementAt(after.Count * 99 / 100);
-        Console.WriteLine(
-            $"| {title} | {answered:F1} | {during.Max():F1} | {after.Max():F1} | {p99:F1} | {Time.GetElapsedTime(sent).TotalSeconds:F0} | {idle.Max():F1} |");
+        await probe.TakeAsync(Until(Release.From));
+        List<double> releasing = await probe.TakeAsync(Until(Release.To));
+        Console.WriteLine($"| {title} | {answered:F1} | {idle.Max():F1} | {during.Max():F1} | {after.Max():F1} | {p99:F1} | " +
+            $"{releasing.Max():F1} | {before >> 20}, {observed.WorkingSet >> 20} |");
+
+        Task Until(TimeSpan at) => Task.Delay(TimeSpan.FromTicks(Math.Max(0, (at - Time.GetElapsedTime(sent)).Ticks)), Time);
     }
 
     /// <summary>Completes after a second in which the node used little more CPU time than the probe costs.</summary>
