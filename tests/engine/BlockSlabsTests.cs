@@ -60,7 +60,10 @@ public sealed class BlockSlabsTests
     }
 
     [TestMethod]
-    public void TryJoin_MostBlocksFree_MovesTheOthersTogether()
+    [DataRow(1, 2)]
+    [DataRow(5, 6)]
+    [DataRow(6, 7)]
+    public void TryJoin_SomeBlocksFree_MovesTheOthersTogether(int eighthsLeft, int slabsLeft)
     {
         var written = new Dictionary<uint, byte>();
         while (_slabs.Slabs < 10)
@@ -70,21 +73,28 @@ public sealed class BlockSlabsTests
             _slabs.At(block).Fill(written[block]);
         }
 
-        foreach (uint block in written.Keys.Where((_, i) => i % 8 != 0).ToArray())
+        foreach (uint block in written.Keys.Where((_, i) => i % 8 >= eighthsLeft).ToArray())
         {
             _slabs.Free(block);
             written.Remove(block);
         }
 
-        int slabs = _slabs.Slabs;
-        int steps = 0;
-        while (_slabs.TryJoin(Move))
+        int moved = 0;
+        for (; _slabs.TryJoin(Move); moved = 0)
         {
-            steps++;
+            Assert.IsLessThanOrEqualTo(2000, moved, "moves under one lock hold");
+
+            // Keys are rewritten between the steps.
+            foreach (uint block in written.Keys.Where((_, i) => i % 100 == 0).ToArray())
+            {
+                uint next = _slabs.TryAllocate(200);
+                _slabs.At(block).CopyTo(_slabs.At(next));
+                _slabs.Free(block);
+                Move(block, next);
+            }
         }
 
-        Assert.AreEqual(slabs - steps, _slabs.Slabs);
-        Assert.AreEqual(2, _slabs.Slabs);
+        Assert.AreEqual(slabsLeft, _slabs.Slabs);
         foreach ((uint block, byte fill) in written)
         {
             Assert.IsFalse(_slabs.At(block).ContainsAnyExcept(fill));
@@ -92,6 +102,7 @@ public sealed class BlockSlabsTests
 
         void Move(uint from, uint to)
         {
+            moved++;
             written.Add(to, written[from]);
             written.Remove(from);
         }

@@ -34,6 +34,11 @@ internal sealed unsafe class BlockSlabs
     /// <summary>Memory is noted as used in steps of so many bytes.</summary>
     private const int StepBits = 16;
 
+    /// <summary>A slab is sparse if one in so many of its blocks is free.</summary>
+    private const int SparseShare = 8;
+
+    private const int MovesPerStep = 2000;
+
     private const byte FreedByte = 0xDD;
     private const uint Freed = 0xDDDDDDDD;
 
@@ -44,6 +49,10 @@ internal sealed unsafe class BlockSlabs
     private Slab[] _slabs = new Slab[4];
     private int _count = 1;
     private int _unused;
+
+    // The slab whose blocks are being moved out. It is in no list, so it gets no new ones.
+    private int _draining;
+    private int _drainedBytes;
 
     ~BlockSlabs()
     {
@@ -147,58 +156,74 @@ internal sealed unsafe class BlockSlabs
         }
     }
 
-    /// <summary>Empties a slab into another of its size, where both have room for it: what many that went have left
-    /// behind goes back to the system.</summary>
+    /// <summary>Moves some blocks of a sparse slab into the others of its size, and frees it after the last.</summary>
     /// <param name="move">Is told the old and the new number of a block that was copied; the old one is freed
     /// then.</param>
-    /// <returns>False when no two can be joined.</returns>
+    /// <returns>False when no slab is worth it.</returns>
     public bool TryJoin(Action<uint, uint> move)
+    {
+        if (_draining == 0)
+        {
+            (_draining, _drainedBytes) = (FindSparse(), 0);
+            if (_draining == 0)
+            {
+                return false;
+            }
+
+            Unlink(_draining);
+        }
+
+        int size = _slabs[_draining].Size;
+        for (int left = MovesPerStep; left > 0 && _slabs[_draining].Used > 0; _drainedBytes += size)
+        {
+            uint block = ((uint)_draining << PlaceBits) | (uint)(_drainedBytes >> UnitBits);
+            if (*((uint*)AddressOf(block) + 1) == Freed)
+            {
+                continue;
+            }
+
+            uint moved = TryAllocate(size);
+            if (moved == 0)
+            {
+                return false;
+            }
+
+            At(block).CopyTo(At(moved));
+            move(block, moved);
+            Free(block);
+            left--;
+        }
+
+        if (_slabs[_draining].Used == 0)
+        {
+            Close(_draining);
+            _draining = 0;
+        }
+
+        return true;
+    }
+
+    /// <returns>The emptiest slab of some size whose blocks fit into the others; 0 if there is none.</returns>
+    private int FindSparse()
     {
         foreach (int first in _open)
         {
-            int least = first;
-            int next = 0;
-            for (int index = first != 0 ? _slabs[first].Next : 0; index != 0; index = _slabs[index].Next)
+            int capacity = first == 0 ? 0 : SlabBytes / _slabs[first].Size;
+            (int least, long free) = (first, 0);
+            for (int index = first; index != 0; index = _slabs[index].Next)
             {
-                if (_slabs[index].Used < _slabs[least].Used)
-                {
-                    (least, next) = (index, least);
-                }
-                else if (next == 0 || _slabs[index].Used < _slabs[next].Used)
-                {
-                    next = index;
-                }
+                free += capacity - _slabs[index].Used;
+                least = _slabs[index].Used < _slabs[least].Used ? index : least;
             }
 
-            if (next != 0 && _slabs[least].Used + _slabs[next].Used <= SlabBytes / _slabs[least].Size)
+            if (least != 0 && free >= capacity && capacity - _slabs[least].Used >= capacity / SparseShare &&
+                (least != first || _slabs[first].Next != 0))
             {
-                Unlink(next);
-                Link(next);
-                Unlink(least);
-                Empty(least, move);
-                return true;
+                return least;
             }
         }
 
-        return false;
-    }
-
-    /// <summary>Moves the blocks of a slab without neighbours, and closes it.</summary>
-    private void Empty(int index, Action<uint, uint> move)
-    {
-        int size = _slabs[index].Size;
-        for (int place = 0; place < _slabs[index].Begun; place += size)
-        {
-            uint block = ((uint)index << PlaceBits) | (uint)(place >> UnitBits);
-            if (*((uint*)AddressOf(block) + 1) != Freed)
-            {
-                uint moved = TryAllocate(size);
-                At(block).CopyTo(At(moved));
-                move(block, moved);
-            }
-        }
-
-        Close(index);
+        return 0;
     }
 
     private static int OrderOf(int size) =>

@@ -28,8 +28,8 @@ internal sealed class KeyPacking(KeyspaceData data)
     /// <summary>Keys that are packed or freed in one step under the lock.</summary>
     private const int StepKeys = 2000;
 
-    /// <summary>Slabs that are compacted per shard and second; each takes about a millisecond.</summary>
-    private const int CompactionsMax = 10;
+    /// <summary>Steps of slab compaction per shard and second; each takes about a millisecond.</summary>
+    private const int CompactionsMax = 100;
 
     private readonly int _recentKeys = Math.Max(8, RecentKeys / data.Shards.Length);
     private readonly int _fewEntries = Math.Max(256, FewEntries / data.Shards.Length);

@@ -301,7 +301,7 @@ internal sealed class Shard
     }
 
     /// <summary>Moves blocks together, so that a slab can be freed.</summary>
-    /// <returns>Whether one was.</returns>
+    /// <returns>Whether there may be more to move.</returns>
     public bool TryCompact() => _detached.Count == 0 && Blocks.TryCompact(Table.Move);
 
     /// <summary>Adds a key that has become cold to the filter.</summary>
