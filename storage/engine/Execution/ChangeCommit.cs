@@ -15,6 +15,9 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     /// <summary>What notifications call a change whose command only the node knows that ran it.</summary>
     public const string ChangedEvent = "replicated";
 
+    /// <summary>One round of unloading makes up for so many written keys.</summary>
+    private const int KeysPerUnload = 16;
+
     private readonly PeerEvents _peers = notifications.Peers;
 
     /// <summary>Sees each change before anything follows from it, while there are replicas.</summary>
@@ -156,10 +159,10 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
     private void KeepMemory(List<KeyEntry> entries)
     {
         Shard? last = null;
-        foreach (KeyEntry entry in entries)
+        for (int i = 0; i < entries.Count; i++)
         {
-            Shard shard = data.ShardOf(entry.Partition);
-            if (!ReferenceEquals(shard, last))
+            Shard shard = data.ShardOf(entries[i].Partition);
+            if (!ReferenceEquals(shard, last) || i % KeysPerUnload == 0)
             {
                 data.Memory.EvictExcess(shard);
                 last = shard;
