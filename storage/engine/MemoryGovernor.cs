@@ -9,8 +9,8 @@ public sealed class MemoryGovernor
 {
     private const long Megabyte = 1024 * 1024;
 
-    /// <summary>Covers what is allocated between two checks, by the collection itself, and meanwhile by the threads of the store.</summary>
-    private const long MarginBytes = 24 * Megabyte;
+    private const long MarginBytesMin = 24 * Megabyte;
+    private const long MarginBytesMax = 48 * Megabyte;
 
     /// <summary>The room for garbage after a collection; at least half of the live heap, so that the cost per byte is constant.</summary>
     private const long GarbageBytesMin = 24 * Megabyte;
@@ -34,6 +34,7 @@ public sealed class MemoryGovernor
     private readonly IProcessMemory _process;
     private readonly TimeProvider _time;
     private Func<(long All, long OnHeap)> _keyBytes = static () => default;
+    private Func<long> _reserveBytes = static () => 0;
     private Action<long>? _limitKeys;
     private long _targetBytes;
     private long _youngBytes;
@@ -62,6 +63,10 @@ public sealed class MemoryGovernor
 
     /// <summary>The bytes of keys that fit at present.</summary>
     public long KeyCeiling => Volatile.Read(ref _ceiling);
+
+    /// <summary>Covers what is allocated between two checks, by the collection itself, and meanwhile by the threads of the store.
+    /// Batches and filters grow with the target.</summary>
+    private long MarginBytes => Math.Clamp(_targetBytes / 11, MarginBytesMin, MarginBytesMax);
 
     /// <summary>Sets the target.</summary>
     /// <param name="targetBytes">The RSS to stay under; 0 for none.</param>
@@ -108,7 +113,7 @@ public sealed class MemoryGovernor
             }
             else
             {
-                RaiseCeiling(headroom);
+                RaiseCeiling(Math.Max(0, headroom - _reserveBytes()));
             }
 
             if (_keyBytes() is var (all, onHeap) && onHeap > _heapKeyBytesMax)
@@ -122,14 +127,15 @@ public sealed class MemoryGovernor
     /// <param name="keyspace">The keyspace.</param>
     public void Attach(Keyspace keyspace) => Attach(
         () => (keyspace.Data.Shards.Sum(static shard => shard.ResidentBytes + shard.StoredFilter.Bytes), keyspace.Data.EntryBytes),
-        bytes => keyspace.Data.Memory.Ceiling = bytes);
+        bytes => keyspace.Data.Memory.Ceiling = bytes,
+        () => keyspace.Data.Memory.CheckpointReserve);
 
-    /// <summary>Neither function may take a lock.</summary>
-    internal void Attach(Func<(long All, long OnHeap)> keyBytes, Action<long> limitKeys)
+    /// <summary>None of the functions may take a lock.</summary>
+    internal void Attach(Func<(long All, long OnHeap)> keyBytes, Action<long> limitKeys, Func<long> reserveBytes)
     {
         lock (_lock)
         {
-            (_keyBytes, _limitKeys) = (keyBytes, limitKeys);
+            (_keyBytes, _limitKeys, _reserveBytes) = (keyBytes, limitKeys, reserveBytes);
             SetCeiling(long.MaxValue);
         }
     }
@@ -165,10 +171,11 @@ public sealed class MemoryGovernor
         }
     }
 
-    /// <summary>Moves the ceiling by two thirds of the spare or missing room, since a byte on the heap needs half a byte for garbage.</summary>
+    /// <summary>Moves the ceiling by two thirds of the spare or missing room, since a byte on the heap needs half a byte for garbage.
+    /// A checkpoint batch takes the place of garbage, and grows faster than keys can be unloaded.</summary>
     private void FitKeys(long besideHeap, long liveHeap)
     {
-        long spare = _targetBytes - MarginBytes - besideHeap - liveHeap - Math.Max(GarbageBytesMin, liveHeap / 2);
+        long spare = _targetBytes - MarginBytes - besideHeap - liveHeap - Math.Max(_reserveBytes(), Math.Max(GarbageBytesMin, liveHeap / 2));
         SetCeiling(Math.Max(_keyBytesMin, _keyBytes().All + (spare / 3 * 2)));
     }
 

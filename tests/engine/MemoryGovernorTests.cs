@@ -12,11 +12,12 @@ public sealed class MemoryGovernorTests
     private readonly ModelProcess _process = new();
     private readonly MemoryGovernor _governor;
     private long _keyBytesMax;
+    private long _reserveBytes;
 
     public MemoryGovernorTests()
     {
         _governor = new MemoryGovernor(_process, _time);
-        _governor.Attach(() => (_process.Keys, _process.Keys), static _ => { });
+        _governor.Attach(() => (_process.Keys, _process.Keys), static _ => { }, () => _reserveBytes);
     }
 
     [TestMethod]
@@ -67,6 +68,16 @@ public sealed class MemoryGovernorTests
         _governor.SetTarget(1000 * Megabyte, Megabyte, Megabyte, heapKeyBytesMax: 40 * Megabyte);
         Write(500);
         Assert.IsInRange(40, 41, _process.Keys / Megabyte);
+    }
+
+    [TestMethod]
+    public void Keys_LeaveRoomForTheNextCheckpointBatch()
+    {
+        SetTarget(128, 318);
+        _reserveBytes = 90 * Megabyte;
+        Write(2000);
+        _process.Compact();
+        Assert.IsLessThan(318 * Megabyte, _process.ResidentBytes + _reserveBytes);
     }
 
     private void SetTarget(int keyMegabytes, int targetMegabytes)

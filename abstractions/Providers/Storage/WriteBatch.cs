@@ -54,6 +54,9 @@ public sealed class WriteBatch
     private const int TouchedTogether = 32;
     private const int HeaderBytes = (2 * sizeof(int)) + 1;
 
+    /// <summary>Two arrays each of places and of key prefixes, and one of flags.</summary>
+    private const int SortBytesPerRow = (4 * sizeof(long)) + 1;
+
     private readonly List<Block> _blocks = [new(new byte[FirstBlockBytes])];
 
     // Blocks for the next time, unless the memory is wanted before.
@@ -100,6 +103,7 @@ public sealed class WriteBatch
     /// then what is left of the others by key, each key once.</summary>
     public void Sort()
     {
+        HeapRoom.OfProcess.Pace((long)Count * SortBytesPerRow);
         long[] order = GC.AllocateUninitializedArray<long>(Count);
         int count = 0;
         for (int block = 0; block < _blocks.Count; block++)

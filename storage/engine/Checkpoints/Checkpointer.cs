@@ -25,6 +25,12 @@ internal sealed class Checkpointer
     /// <summary>Index pages whose blocks are written before the lock is released.</summary>
     private const int PagesAtOnce = 32;
 
+    /// <summary>The memory of a row besides its bytes: its header, the arrays that sort it, and the filter that the store builds.</summary>
+    private const int RowOverheadBytes = 64;
+
+    /// <summary>A batch of so many rows ends early, because their overhead is allocated at once.</summary>
+    private const int ManyRows = 400_000;
+
     private readonly KeyspaceData _data;
     private readonly JournalLog _journal;
     private readonly IStore _store;
@@ -42,6 +48,9 @@ internal sealed class Checkpointer
     private readonly List<ushort> _partitions = [];
     private long _firstDeadline = Cell.NoDeadline;
 
+    // The memory of the largest recent batch.
+    private long _peakBatchBytes;
+
     public Checkpointer(KeyspaceData data, JournalLog journal, IStore store)
     {
         (_data, _journal, _store) = (data, journal, store);
@@ -54,7 +63,7 @@ internal sealed class Checkpointer
     /// <summary>How much the store is given at once.</summary>
     public long BatchBytes => Math.Max(Limits.BatchBytes, Math.Min(_store.BatchBytes, _data.Memory.BytesMax / BatchShare));
 
-    private bool IsBatchFull => _batch.ByteCount >= BatchBytes;
+    private bool IsBatchFull => _batch.ByteCount >= (_batch.Count < ManyRows ? BatchBytes : BatchBytes / 4);
 
     /// <summary>One round. Only one runs at a time.</summary>
     /// <param name="state">What the node says of itself, taken before <paramref name="watermark"/>.</param>
@@ -265,10 +274,14 @@ internal sealed class Checkpointer
         _data.Objects.Write(_batch);
         _data.Subscriptions?.SaveNodeRows(_batch);
         _data.Resets.Write(_batch);
+        long bytes = _batch.ByteCount + ((long)_batch.Count * RowOverheadBytes);
+        _peakBatchBytes = Math.Max(bytes, _peakBatchBytes - (_peakBatchBytes / 16));
         _batch.Sort();
+        _data.Memory.CheckpointReserve = _peakBatchBytes - bytes;
         _journal.Sync();
         _store.Commit(_batch);
         _batch.Clear();
+        _data.Memory.CheckpointReserve = _peakBatchBytes;
 
         // Before anything written since may leave memory: the store counts again.
         _data.Purge.Done(_data.Shards);

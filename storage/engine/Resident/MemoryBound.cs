@@ -29,6 +29,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>The part of <see cref="BytesMax"/> that modules hold.</summary>
     public long ModuleBytes { get; set; }
 
+    /// <summary>The memory that the next checkpoint batch is expected to take, beyond what the current one holds.</summary>
+    public long CheckpointReserve { get; set; }
+
     /// <summary>Drops data when a shard holds more than it may. Its lock is held.</summary>
     public void EvictExcess(Shard shard)
     {

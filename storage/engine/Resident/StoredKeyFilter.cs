@@ -1,3 +1,5 @@
+using Marekvs.Abstractions;
+
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
@@ -109,6 +111,7 @@ internal sealed class StoredKeyFilter(long roomAtFirst = StoredKeyFilter.UsualRo
     {
         // The last stage takes all later keys, so it must not be a small remainder.
         room = room > UsualRoom && RoomLeft < 3 * room ? Math.Max(UsualRoom, RoomLeft) : room;
+        HeapRoom.OfProcess.Pace(room * BitsPerKey / 8);
         var stage = new ulong[room * BitsPerKey / 64 / WordsPerBlock * WordsPerBlock];
         _stages.Add(stage);
         (_room, Bytes) = (room, Bytes + ((long)stage.Length * sizeof(ulong)));
