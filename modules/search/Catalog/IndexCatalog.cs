@@ -115,7 +115,8 @@ internal sealed class IndexCatalog
     });
 
     /// <summary>Drops everything but the settings.</summary>
-    public Task Clear() => Change(static (catalog, changes) =>
+    /// <remarks>The shortcut keeps the first flush of a node without indexes from waiting for the JIT.</remarks>
+    public Task Clear() => _map.Entries.Count == 0 ? Task.CompletedTask : Change(static (catalog, changes) =>
     {
         foreach (CatalogEntry entry in catalog.Entries.Keys.Where(static entry => entry.Kind != CatalogEntry.Setting))
         {
