@@ -46,6 +46,7 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
     private long _nearPeakAt = time.GetTimestamp();
     private HeapRelease? _release;
     private bool _hasShrunk;
+    private long? _collectionAtShrink;
     private bool _hasFreeSpace;
     private long _seen;
     private long _seenAt = time.GetTimestamp();
@@ -86,11 +87,15 @@ internal sealed class QuietCollection(KeyspaceData data, JournalLog journal, Che
         if (_hasShrunk)
         {
             // The runtime may free regions by itself meanwhile; see HeapRelease.
-            process.CollectYoung(budgetBytes: 0);
+            if (process.LastFullCollection != (_collectionAtShrink ??= process.LastFullCollection))
+            {
+                process.CollectYoung(budgetBytes: 0);
+            }
+
             return;
         }
 
-        _nearPeakAt = time.GetTimestamp();
+        (_nearPeakAt, _collectionAtShrink) = (time.GetTimestamp(), null);
         long seen = journal.End + data.Reads;
         if (seen != _seen || data.IsAskedByPeer || !rounds.HasCaughtUp)
         {

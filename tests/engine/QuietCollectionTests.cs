@@ -65,9 +65,10 @@ public sealed class QuietCollectionTests
     }
 
     [TestMethod]
-    [DataRow(40, 0, DisplayName = "most regions are free")]
-    [DataRow(600, 1, DisplayName = "survivors are in most regions")]
-    public async Task MassDelete_OnABusyNode_IsCompactedOnlyIfNothingElseReturnsItsMemory(int occupiedMegabytes, int expected)
+    [DataRow(40, false, 0, DisplayName = "most regions are free")]
+    [DataRow(40, true, 0, DisplayName = "the runtime frees them first")]
+    [DataRow(600, false, 1, DisplayName = "survivors are in most regions")]
+    public async Task MassDelete_OnABusyNode_IsCompactedOnlyIfNothingElseReturnsItsMemory(int occupiedMegabytes, bool runtimeCollects, int expected)
     {
         using var directory = new TemporaryDirectory();
         var modules = new ModuleTable([new BagModule(), new KeysModule()]);
@@ -90,7 +91,14 @@ public sealed class QuietCollectionTests
 
         KeepBusy(ticks: 10);
         Assert.AreEqual(":1\r\n", client.Run("DEL b"));
-        KeepBusy(ticks: 600);
+        KeepBusy(ticks: 20);
+        Assert.AreEqual(0, heap.YoungCollections, "They would copy data that is still being freed.");
+        if (runtimeCollects)
+        {
+            heap.CollectInBackground();
+        }
+
+        KeepBusy(ticks: 580);
 
         Assert.AreEqual(expected, heap.Compactions);
         Assert.IsLessThanOrEqualTo(40 << 20, heap.CommittedBytes);
@@ -111,34 +119,5 @@ public sealed class QuietCollectionTests
                 client.Run("BAG.COUNT b");
             }
         }
-    }
-
-    /// <summary>A gigabyte of garbage, which collections decommit at the runtime's rate.</summary>
-    private sealed class RegionHeap(TimeProvider time, long occupiedBytes) : IProcessMemory
-    {
-        private long _collectedAt = time.GetTimestamp();
-
-        public int Compactions { get; private set; }
-
-        public long LargestDecommit { get; private set; }
-
-        public long ResidentBytes => CommittedBytes;
-
-        public long HeapBytes => LastFullCollection == 0 ? CommittedBytes : 10 << 20;
-
-        public long CommittedBytes { get; private set; } = 1 << 30;
-
-        public long LastFullCollection { get; private set; }
-
-        public void CollectYoung(long budgetBytes)
-        {
-            long free = LastFullCollection == 0 ? 0 : CommittedBytes - occupiedBytes;
-            long bytes = Math.Min(free, (long)time.GetElapsedTime(_collectedAt).TotalMilliseconds * 160 * 1024);
-            (CommittedBytes, LargestDecommit, _collectedAt) = (CommittedBytes - bytes, Math.Max(LargestDecommit, bytes), time.GetTimestamp());
-        }
-
-        public void Compact() => (CommittedBytes, Compactions) = (HeapBytes, Compactions + 1);
-
-        public void CollectInBackground() => LastFullCollection++;
     }
 }

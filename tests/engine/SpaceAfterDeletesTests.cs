@@ -12,6 +12,7 @@ namespace Marekvs.Storage.Engine.Tests;
 public sealed class SpaceAfterDeletesTests
 {
     private const int Keys = 200;
+    private const long OccupiedBytes = 40 << 20;
 
     [TestMethod]
     [DataRow("DEL {key}", "")]
@@ -24,12 +25,13 @@ public sealed class SpaceAfterDeletesTests
         var modules = new ModuleTable([new StringsModule(), new KeysModule(), new FlushModule()]);
         var time = new FakeTimeProvider();
         var store = new SortedStore();
-        int collections = 0;
+        var heap = new RegionHeap(time, OccupiedBytes);
         var options = new KeyspaceOptions
         {
             JournalDirectory = directory.Path,
             RunsInline = true,
-            Room = new HeapRoom(1L << 30, () => 0, () => collections++, time),
+            Room = new HeapRoom(1L << 30, () => 0, heap.Compact, time),
+            Process = heap,
         };
         await using Keyspace keyspace = Keyspace.Open(options, store, modules.Types, time, new Random(1), NullLogger.Instance);
         var client = new KeyspaceConnection(1, keyspace, modules);
@@ -38,7 +40,7 @@ public sealed class SpaceAfterDeletesTests
         Array.ForEach(keys, key => client.Run($"SET {key} {value}"));
         await keyspace.CheckpointAsync();
         time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.AreEqual(0, collections);
+        Assert.IsGreaterThan(OccupiedBytes, heap.CommittedBytes);
 
         Array.ForEach([.. keys.Select(key => delete.Replace("{key}", key, StringComparison.Ordinal)).Distinct()], line => client.Run(line));
         for (int tick = 0; tick < 600; tick++)
@@ -50,7 +52,8 @@ public sealed class SpaceAfterDeletesTests
             }
         }
 
-        Assert.AreEqual(1, collections);
+        Assert.IsLessThanOrEqualTo(OccupiedBytes, heap.CommittedBytes);
+        Assert.AreEqual(meanwhile.Length == 0 ? 1 : 0, heap.Compactions, "Only an idle node compacts its heap.");
         Assert.AreEqual(store.Count, store.RowsAtReclaim);
         Assert.IsLessThan(Keys / 10, store.Count);
     }
