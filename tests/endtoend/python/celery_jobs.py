@@ -37,7 +37,9 @@ def stubborn(self):
 
 def result(job):
     """Celery does not wait until its subscription holds, so it may miss the word of a job that ends at once."""
+    deadline = time.monotonic() + PATIENCE
     while not job.ready():
+        assert time.monotonic() < deadline, f"the job is still {job.state}"
         time.sleep(0.01)
     return job.get()
 
@@ -45,7 +47,9 @@ def result(job):
 def jobs():
     assert result(add.delay(2, 3)) == 5
     assert [result(job) for job in [add.delay(i, i) for i in range(50)]] == [2 * i for i in range(50)]
-    assert result(stubborn.delay()) == 2
+
+    # A slow worker's RETRY can overwrite the next attempt's SUCCESS, so a second job reports the result.
+    assert result((stubborn.s() | add.s(0)).delay()) == 2
     assert result(chord([add.s(i, 1) for i in range(10)])(total.s())) == 55
 
     begin = time.monotonic()
