@@ -55,6 +55,12 @@ internal static class SizeRun
     private static async Task<double[]?> MeasureAsync(ServerProcess server, SizeShape shape, SizeLoad load, int count)
     {
         await CountAsync(server, shape);
+        using (RespClient client = RespClient.Connect(server.EndPoint))
+        {
+            // Garbage from the start would be freed during the run, and hide some of the growth.
+            client.Call("MEMORY", "PURGE");
+        }
+
         (long bytes, TimeSpan used, long start) = (server.AnonymousBytes, server.ProcessorTime, Time.GetTimestamp());
         Task<bool> fill = Task.Factory.StartNew(
             () => load.TryFill(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
