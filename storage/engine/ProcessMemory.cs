@@ -38,6 +38,7 @@ internal sealed class ProcessMemory : IProcessMemory
     private static readonly SafeFileHandle? Statm = File.Exists(StatmPath) ? File.OpenHandle(StatmPath) : null;
 
     private int _collections;
+    private int _compactions;
     private long _allocated;
 
     public long ResidentBytes
@@ -79,6 +80,11 @@ internal sealed class ProcessMemory : IProcessMemory
     {
         HeapRoom.OfProcess.GiveBack();
         NativeHeap.Trim();
+        if (int.IsPow2(++_compactions))
+        {
+            // Ever less often, as the runtime recompiles less code.
+            AssemblyPages.Release();
+        }
     }
 
     /// <remarks>The collector's thread ends after 20 idle seconds. If the thread that restarts it wakes up first, as it does on busy cores,
