@@ -916,6 +916,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
     private void Replay(Recovery recovery)
     {
+        const int CheckEveryBytes = 16 * 1024;
         long from = Math.Max((long)_store.Watermark, JournalSegment.HeaderBytes);
         long lastCheckpoint = from;
         long started = _time.GetTimestamp();
@@ -926,11 +927,13 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             _trims.BeforeReplay(entry);
             recovery.Apply(entry, end - JournalEntry.Padded(entry.Length));
+            bool checksMemory = end / CheckEveryBytes != replayed / CheckEveryBytes;
             replayed = end;
             _options.Opening?.Advance(end - from, _journal.End - from);
-            if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint)
+            if (end - lastCheckpoint > _options.CheckpointBytes || _data.Resets.NeedsCheckpoint || (checksMemory && _data.Memory.IsAnyExceeded()))
             {
                 _rounds.Run(end);
+                _data.Memory.Relieve();
                 lastCheckpoint = end;
             }
         });

@@ -160,7 +160,8 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
                 return;
             }
 
-            if (sweep.NeedsCheckpoint || _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, EmptiedMax))
+            if (sweep.NeedsCheckpoint || data.Memory.FillsBatch(sweep.Partition) ||
+                _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, EmptiedMax))
             {
                 Store();
                 sweep.NeedsCheckpoint = false;

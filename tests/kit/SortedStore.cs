@@ -59,6 +59,9 @@ public sealed class SortedStore : IStore
 
     public int MultiGets { get; private set; }
 
+    /// <summary>The rows of the largest batch.</summary>
+    public int PeakBatchRows { get; private set; }
+
     /// <summary>Whether a commit waits before it is applied: a slow disk.</summary>
     public bool HoldsCommits
     {
@@ -163,6 +166,7 @@ public sealed class SortedStore : IStore
 
         lock (_gate)
         {
+            PeakBatchRows = Math.Max(PeakBatchRows, batch.Count);
             if (batch.Watermark is not null)
             {
                 _watermarkBefore = Watermark;

@@ -28,9 +28,6 @@ internal sealed class Checkpointer
     /// <summary>The memory of a row besides its bytes: its header, the arrays that sort it, and the filter that the store builds.</summary>
     private const int RowOverheadBytes = 64;
 
-    /// <summary>A batch of so many rows ends early, because their overhead is allocated at once.</summary>
-    private const int ManyRows = 400_000;
-
     private readonly KeyspaceData _data;
     private readonly JournalLog _journal;
     private readonly IStore _store;
@@ -63,7 +60,7 @@ internal sealed class Checkpointer
     /// <summary>How much the store is given at once.</summary>
     public long BatchBytes => Math.Max(Limits.BatchBytes, Math.Min(_store.BatchBytes, _data.Memory.BytesMax / BatchShare));
 
-    private bool IsBatchFull => _batch.ByteCount >= (_batch.Count < ManyRows ? BatchBytes : BatchBytes / 4);
+    private bool IsBatchFull => _batch.ByteCount >= BatchBytes || _batch.Count >= _data.Memory.BatchRows;
 
     /// <summary>One round. Only one runs at a time.</summary>
     /// <param name="state">What the node says of itself, taken before <paramref name="watermark"/>.</param>
@@ -208,6 +205,7 @@ internal sealed class Checkpointer
         }
 
         _dirty.Clear();
+        shard.DirtyRows.Clear(partition);
         _data.Resets.BeginSave(partition);
         _data.WriteSlices(partition, _batch, _value);
         _data.Subscriptions?.Save(partition, _batch);

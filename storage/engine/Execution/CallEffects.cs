@@ -260,7 +260,7 @@ internal sealed class CallEffects(KeyspaceData data, Tombstones tombstones, Part
         _savedElements.WriteBytes(suffix);
         _savedElements.WriteBytes(old);
         int length = old.Length;
-        if (entry.Elements!.Hidden is not null || !at.TryOverwrite(head, payload))
+        if (!entry.Elements!.TryOverwrite(at, head, payload))
         {
             _savedElements.Truncate(savedAt);
             return false;

@@ -236,7 +236,7 @@ internal sealed class CallRunner(
                 return bounded;
             }
 
-            if (waits.Memory.Hold(first, grows, ticket, writer) is { } held)
+            if (waits.Memory.Hold(mask, grows, ticket, writer) is { } held)
             {
                 return held;
             }
@@ -250,18 +250,20 @@ internal sealed class CallRunner(
         }
 
         int mark = writer.Length;
-        CommandFlags flags = work.Flags;
-        call.Begin(
-            now, dot, (flags & CommandFlags.ReadOnly) != 0, ticket, session,
-            noTouch: (flags & CommandFlags.NoTouch) != 0 || session.NoTouch, work.RunsCommands);
-        if (call.Reservations.Begin())
-        {
-            call.Reservations.Describe(ticket.Reservation, work.Writes, work.OnlyDeletes);
-        }
-
+        Begin(work, call, now, dot, session, ticket);
         try
         {
             Reply reply = ticket.ExpiredKey is { } expired ? ExpiredCounters.Step(call, expired) : work.Run(call, session, writer, ticket.Retry);
+            while (!call.Needs.IsEmpty && work is { Writes: true, RunsCommands: false } && call.Direct.IsStarving(ticket))
+            {
+                call.TakeBack();
+                writer.RollBackTo(mark);
+                reader.ReadAtOnce(call.Needs.For(ticket));
+                call.End();
+                Begin(work, call, now, dot, session, ticket);
+                reply = work.Run(call, session, writer, ticket.Retry);
+            }
+
             if (!call.Needs.IsEmpty || reply.Kind == ReplyKind.Wait)
             {
                 call.TakeBack();
@@ -316,6 +318,19 @@ internal sealed class CallRunner(
         }
 
         return Conclude(work, call, first, session, ticket);
+    }
+
+    private static void Begin<TWork>(in TWork work, EngineCall call, Moment now, Dot dot, ISession session, CallTicket ticket)
+        where TWork : struct, ICallWork, allows ref struct
+    {
+        CommandFlags flags = work.Flags;
+        call.Begin(
+            now, dot, (flags & CommandFlags.ReadOnly) != 0, ticket, session,
+            noTouch: (flags & CommandFlags.NoTouch) != 0 || session.NoTouch, work.RunsCommands);
+        if (call.Reservations.Begin())
+        {
+            call.Reservations.Describe(ticket.Reservation, work.Writes, work.OnlyDeletes);
+        }
     }
 
     private ExecuteOutcome Conclude<TWork>(

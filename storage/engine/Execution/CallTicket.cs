@@ -153,6 +153,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// <summary>A write waited for memory and a checkpoint has passed since: it may go on.</summary>
     internal bool HasWaitedForMemory { get; set; }
 
+    /// <summary>Whether the write was parked until a checkpoint frees memory, and has not run since.</summary>
+    public bool AwaitsCheckpoint { get; internal set; }
+
     /// <summary>A write waited for peers that were behind: it is its turn.</summary>
     internal bool HasWaitedForPeers { get; set; }
 
@@ -504,7 +507,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
         Retry = CallRetry.None;
         WaitState = null;
         WaitedMilliseconds = 0;
-        HasWaitedForMemory = false;
+        HasWaitedForMemory = AwaitsCheckpoint = false;
         AvoidsRangeTombstones = CopiesRenamedKeys = false;
         HasRunInSlices = _hasMetObstacle = false;
         ExpiredKey = null;

@@ -10,7 +10,7 @@ internal sealed class CallWaits(KeyspaceData data, CallCounts counts, JournalLog
     public CallCounts Counts { get; } = counts;
 
     /// <summary>Writes that wait for memory.</summary>
-    public MemoryWaits Memory { get; } = new(data);
+    public MemoryWaits Memory { get; } = new(data, journal);
 
     /// <summary>Writes that wait for peers.</summary>
     public BacklogWaits Backlog { get; } = new(journal);

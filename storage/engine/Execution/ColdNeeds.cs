@@ -62,6 +62,9 @@ internal sealed class ColdNeeds
     /// <summary>Whether whole keys have to be read from the store.</summary>
     public bool HasKeys => _keys.Count > 0;
 
+    /// <summary>A collection of which something is missing.</summary>
+    public KeyEntry? Collection => _elementPages.Count > 0 ? _elementPages[0].Entry : _elements.Count > 0 ? _elements[0].Entry : null;
+
     private bool HasNoData =>
         _keys.Count == 0 && _elements.Count == 0 && _elementPages.Count == 0 && _values.Count == 0 && KeyPage is null;
 

@@ -18,6 +18,9 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     /// <summary>Pages are searched linearly.</summary>
     private const int PagesMax = 16;
 
+    /// <summary>Many commands miss twice whatever others do.</summary>
+    private const int LostRacesMax = 2;
+
     private Cache? _cache;
     private HeapMeter _loaded = new(data.Room);
 
@@ -44,6 +47,20 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
         supplies.ReadsDirectly |= starts;
         supplies.Allowance = supplies.ReadsDirectly ? _writeAllowance : Allowance;
         return starts;
+    }
+
+    /// <summary>Whether a write should load what it has missed without releasing its locks. The consumers of a queue all load the same
+    /// first element, which only one of them gets: without this, each pop would cost a read per consumer.</summary>
+    public bool IsStarving(CallTicket ticket)
+    {
+        if (call.Needs is not { IsOfStore: true, Collection: { } entry } || ticket.ExpiredKey is not null)
+        {
+            return false;
+        }
+
+        // A long walk still gives way to others.
+        ticket.Supplies.NoteMiss(entry);
+        return ticket is { MustNotBlock: false, Supplies: { LostRaces: >= LostRacesMax, Misses: < CallPages.MissesMax, IsExhausted: false } };
     }
 
     /// <summary>Limits what is loaded for a command that can run in slices instead. Short elements always fit, and so do old values

@@ -32,6 +32,7 @@ internal sealed class Reaper(
     private readonly CallTicket _ticket = new();
     private readonly List<(Shard Shard, KeyEntry Entry)> _incomplete = [];
     private readonly List<(Shard Shard, KeyEntry Entry)> _kept = [];
+    private long _checkpoints;
 
     /// <summary>One round over everything due, in memory and in the store.</summary>
     /// <exception cref="Abstractions.Storage.StorageException">The store failed.</exception>
@@ -40,6 +41,11 @@ internal sealed class Reaper(
         // Up to here every node has seen what might have prolonged a life.
         long now = context.ReapedThrough;
         long end = context.Times.ElapsedMilliseconds + RoundMilliseconds;
+        if (AwaitsCheckpoint())
+        {
+            return;
+        }
+
         bool isMoreDue;
         do
         {
@@ -73,6 +79,20 @@ internal sealed class Reaper(
         }
 
         _incomplete.Clear();
+    }
+
+    /// <summary>What is removed from the store stays in memory until the next checkpoint, so a node that is short of memory runs one round
+    /// per checkpoint. Writes wait earlier, or they would starve expiry.</summary>
+    private bool AwaitsCheckpoint()
+    {
+        (long last, _checkpoints) = (_checkpoints, data.Checkpoints.Completed);
+        bool waits = last == _checkpoints && Array.Exists(data.Shards, data.Memory.IsFarExceeded);
+        if (waits)
+        {
+            data.Checkpoints.Ask();
+        }
+
+        return waits;
     }
 
     /// <summary>Reaps a batch of what is due in memory.</summary>

@@ -128,7 +128,7 @@ internal sealed class EntryApplier(
             throw;
         }
 
-        waits.NoteJoined(locks.First(mask));
+        waits.NoteJoined(mask);
 
         // Before anybody can see what was joined and delete it: a delete says what it saw by the vector.
         context.Applied.RaiseStream(entry.Origin, entry.Closed);

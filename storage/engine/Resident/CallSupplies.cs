@@ -14,6 +14,7 @@ internal sealed class CallSupplies
     private readonly List<KeyEntry> _entries = [];
     private readonly List<ElementPin> _pins = [];
     private readonly List<Collection> _scanned = [];
+    private (KeyEntry? Entry, long Version) _missed;
     private bool _isReleased;
 
     /// <summary>Whether there is anything to let go.</summary>
@@ -24,6 +25,9 @@ internal sealed class CallSupplies
 
     /// <summary>How often the call was put aside for parts of collections.</summary>
     public int ElementMisses { get; set; }
+
+    /// <summary>How often it has missed again in a collection that others had changed meanwhile.</summary>
+    public int LostRaces { get; private set; }
 
     /// <summary>The memory of what was loaded for the call.</summary>
     public long Bytes { get; set; }
@@ -47,6 +51,13 @@ internal sealed class CallSupplies
 
     /// <summary>Where draws from paged collections look for elements.</summary>
     public DrawWindowCache DrawWindows { get; } = new();
+
+    /// <summary>Counts <see cref="LostRaces"/>; the lock of the key is held.</summary>
+    public void NoteMiss(KeyEntry entry)
+    {
+        LostRaces += _missed.Entry == entry && _missed.Version != entry.Version ? 1 : 0;
+        (_missed, IsInUse) = ((entry, entry.Version), true);
+    }
 
     /// <summary>Keeps a key in memory until the call has run.</summary>
     public void Pin(KeyEntry entry)

@@ -45,6 +45,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     private CollectionRuns? _runs;
 
     private int _takenCount;
+    private int _dirtyRows;
     private long _pagedBytes;
     private ElementCounts _visible;
     private byte[] _hand = [];
@@ -96,6 +97,9 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
 
     /// <summary>Elements that the store has yet to be told are gone.</summary>
     public int RemovedCount => _removed?.Count ?? 0;
+
+    /// <summary>Its part of its partition's <see cref="DirtyRows"/>.</summary>
+    public int ReportedRows { get; private set; }
 
     /// <summary>Whether so many elements came or went since the last checkpoint that the next should not wait for its time.
     /// Those that only changed do not count: the longer it waits, the fewer of their changes are written.</summary>
@@ -280,6 +284,22 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     public void Add(ReadOnlySpan<byte> suffix, in RecordState state) =>
         Add(suffix, Tree.Find(suffix), state, isStored: false, isQueued: true);
 
+    /// <inheritdoc cref="ElementTree.Position.TryOverwrite"/>
+    public bool TryOverwrite(ElementTree.Position at, in RecordState head, ReadOnlySpan<byte> payload)
+    {
+        bool wasDirty = at.Has(ElementMarks.Dirty);
+        bool isOverwritten = Hidden is null && at.TryOverwrite(head, payload);
+        _dirtyRows += isOverwritten && !wasDirty ? 1 : 0;
+        return isOverwritten;
+    }
+
+    /// <summary>By how much its <see cref="DirtyRows"/> have changed since the last call.</summary>
+    public int TakeDirtiedRows()
+    {
+        (int rows, ReportedRows) = (_dirtyRows - ReportedRows, _dirtyRows);
+        return rows;
+    }
+
     /// <summary>Loads a page, so that the next walk need not read it again.</summary>
     public void Adopt(ElementPage page)
     {
@@ -368,6 +388,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         }
 
         Tree = new ElementTree();
+        _dirtyRows = RemovedCount;
         _runs = null;
         IsPaged = false;
         _residentRanges = null;
@@ -530,7 +551,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     /// <returns>Whether the collection takes less memory now.</returns>
     public bool NoteTaken()
     {
-        _takenCount = Tree.Count;
+        (_takenCount, _dirtyRows, ReportedRows) = (Tree.Count, 0, 0);
         return !IsPaged && Tree.TryPack();
     }
 
@@ -563,6 +584,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
     {
         ElementMarks stored = isStored ? ElementMarks.Stored : ElementMarks.None;
         Tree.Add(missed, suffix, state, stored | ElementMarks.Dirty | ElementMarks.Written | ElementMarks.Used, isQueued);
+        _dirtyRows++;
         NoteCounters(state);
         AddToFilter(suffix);
         if (state.IsVisible)
@@ -579,6 +601,7 @@ internal sealed class Collection(KeyTypeCatalog types, ElementTree? tree = null)
         NoteCounters(state);
         int change = (state.IsVisible ? 1 : 0) - (at.IsVisible ? 1 : 0);
         bool isStored = (at.Marks & ElementMarks.Stored) != 0;
+        _dirtyRows += (isStored || !state.IsEmpty ? 1 : 0) - (at.Has(ElementMarks.Dirty) ? 1 : 0);
         if (IsPaged)
         {
             _pagedBytes += (state.IsVisible ? BytesOf(suffix, state.Visible.Length) : 0) - BytesOf(at);

@@ -18,6 +18,14 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>A shard updates the shared total when its own size has changed by this much.</summary>
     private const int PublishBytes = 32 * 1024;
 
+    /// <summary>A small row takes about 128 bytes in a batch, so the rows of a full one take an eighth of the budget.</summary>
+    private const int BudgetPerBatchRow = 1024;
+
+    private const int BatchRowsMin = 16 * 1024;
+
+    /// <summary>Beyond this, a batch gets its share only of the memory that keys do not use.</summary>
+    private const long BatchBudgetBytes = 256L * 1024 * 1024;
+
     private long _publishedBytes;
 
     /// <summary>Bytes that resident data may take; CONFIG SET maxmemory.</summary>
@@ -31,6 +39,13 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
 
     /// <summary>The memory that the next checkpoint batch is expected to take, beyond what the current one holds.</summary>
     public long CheckpointReserve { get; set; }
+
+    /// <summary>The rows that fill a checkpoint batch.</summary>
+    public long BatchRows =>
+        Math.Max(BatchRowsMin, Math.Max(Math.Min(BytesMax, BatchBudgetBytes), BytesMax - Volatile.Read(ref _publishedBytes)) / BudgetPerBatchRow);
+
+    /// <summary>Whether the changes of a partition call for a checkpoint. Writes wait at twice as many.</summary>
+    public bool FillsBatch(ushort partition) => data.Partitions.DirtyRows[partition] is > BatchRowsMin and int rows && rows > BatchRows;
 
     /// <summary>Drops data when a shard holds more than it may. Its lock is held.</summary>
     public void EvictExcess(Shard shard)
@@ -83,9 +98,14 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         return shard.ResidentBytes > LimitOf(shard);
     }
 
-    /// <summary>Whether a shard holds so much that a write must wait until a checkpoint lets clean data go.</summary>
+    /// <summary>Whether a shard holds so much, or so many changes, that a write must wait for a checkpoint.</summary>
     public bool IsExceeded(Shard shard)
     {
+        if (shard.DirtyRows.Most > 2 * BatchRows)
+        {
+            return true;
+        }
+
         long limit = LimitOf(shard);
         if (shard.ResidentBytes <= limit + (limit / 8))
         {
@@ -95,6 +115,18 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         Evict(shard);
         return shard.ResidentBytes > limit + (limit / 8);
     }
+
+    /// <summary>Whether a shard is well beyond the point at which writes wait; no lock is needed.</summary>
+    public bool IsFarExceeded(Shard shard) => shard.DirtyRows.Most > 3 * BatchRows || shard.ResidentBytes / 3 * 2 > LimitOf(shard);
+
+    /// <summary>Whether a write to some shard would wait; no lock is held.</summary>
+    public bool IsAnyExceeded() => Array.Exists(data.Shards, shard =>
+    {
+        lock (shard.Lock)
+        {
+            return IsExceeded(shard);
+        }
+    });
 
     /// <summary>Drops all data that the store has, used lately or not.</summary>
     public void DropClean() => data.VisitPages(static (shard, index, page) =>

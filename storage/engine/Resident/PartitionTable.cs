@@ -18,6 +18,7 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     private volatile Slice?[]?[] _slices = [];
 
     public readonly bool[] IsQueued = new bool[Limits.Partitions];
+    public readonly int[] DirtyRows = new int[Limits.Partitions];
     public readonly long[] Keys = new long[Limits.Partitions];
     public readonly long[] KeysWithDeadline = new long[Limits.Partitions];
 

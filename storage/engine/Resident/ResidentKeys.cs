@@ -91,6 +91,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             data.Garbage.Add(entry);
         }
 
+        shard.DirtyRows.Add(entry.Partition, (entry.IsDirty ? 0 : 1) + (entry.Elements?.TakeDirtiedRows() ?? 0));
         if (entry is { IsUnwritten: true, IsBlank: true, IsDropped: false } && Volatile.Read(ref entry.Pins) == 0)
         {
             // Locks and the like come and go between two checkpoints, which need not hear of them.
@@ -103,7 +104,8 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         shard.Deleted += wasCounted && !counted ? 1 : 0;
         shard.MarkDirty(entry);
         shard.Account(entry);
-        if (entry is { IsFlushing: false, Elements.IsFarAhead: true } or { Index.Counts.Dirty: SliceDirtyKeysMax })
+        if (entry is { IsFlushing: false, Elements.IsFarAhead: true } or { Index.Counts.Dirty: SliceDirtyKeysMax } ||
+            data.Memory.FillsBatch(entry.Partition))
         {
             data.Checkpoints.Ask();
         }

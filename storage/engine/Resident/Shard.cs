@@ -60,6 +60,7 @@ internal sealed class Shard
         (_partitions, _types, _digests) = (partitions, types, new RecordDigests(types));
         Blocks = new KeyBlocks(types, hashSeed);
         Table = new KeyTable(slices, Blocks);
+        DirtyRows = new DirtyRows(partitions);
         Hand = new ClockHand(Table);
         Waiters = new KeyWaiters(Lock);
     }
@@ -77,6 +78,8 @@ internal sealed class Shard
     public KeyTable Table { get; }
 
     public KeyBlocks Blocks { get; }
+
+    public DirtyRows DirtyRows { get; }
 
     public ClockHand Hand { get; }
 
@@ -357,6 +360,7 @@ internal sealed class Shard
     {
         Deadlines.Remove(entry);
         entry.Value = default;
+        DirtyRows.Add(entry.Partition, -entry.Elements?.ReportedRows ?? 0);
         entry.Elements = null;
     }
 
