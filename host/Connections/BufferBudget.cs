@@ -23,6 +23,8 @@ internal sealed class BufferBudget
     /// <summary>The heap.</summary>
     public HeapRoom Room { get; set; } = HeapRoom.OfProcess;
 
+    public LargeRequestQueue LargeRequests { get; } = new();
+
     /// <summary>What clients that do not read may hold together.</summary>
     public long Limit => Room.Capacity / 100 * Limits.UnreadOutputPercent;
 
@@ -60,6 +62,9 @@ internal sealed class BufferBudget
 
     /// <summary>Above this, what cannot wait is refused.</summary>
     private long RefusalBytes => Limit + (Limit / 2);
+
+    /// <summary>Whether a client's large request has to join <see cref="LargeRequests"/>.</summary>
+    public bool IsInputFullFor(BufferAccount account) => Volatile.Read(ref _inputBytes) - account.InputBytes > Limit / 4;
 
     public void CountCapped(long change) => Interlocked.Add(ref _cappedBytes, change);
 
@@ -133,6 +138,7 @@ internal sealed class BufferBudget
     /// <summary>Ends the wait of a client that is being closed, from any thread.</summary>
     public void CancelWait(BufferAccount account)
     {
+        LargeRequests.Leave(account);
         lock (_lock)
         {
             for (var node = _waiting.First; node is not null; node = node.Next)

@@ -108,6 +108,7 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
         }
 
         Budget.AdmitNext();
+        Budget.LargeRequests.Sweep();
     }
 
     /// <summary>Evicts clients until the others are within the limits.</summary>

@@ -37,6 +37,7 @@ internal sealed class ConnectionLoop
     private long _syncedPosition;
     private int _foreseen;
     private bool _isTrusted;
+    private bool _isRequestQueued;
 
     // The last pipeline took a glance. If the next does too, its keys are fetched while the owners are at work.
     private bool _hasGlanced;
@@ -64,6 +65,9 @@ internal sealed class ConnectionLoop
         session.Ticket.NextKeys = () => PipelineKeys.List(session, _input.Segment.Span, _input.Offset);
         session.Clients.Memory.Room.Pace(Limits.ConnectionBytes);
     }
+
+    private bool MustQueueRequest => !_isRequestQueued && _reader is { IsInCommand: true, BufferBytes: >= LargeRequestQueue.BytesMin } &&
+        _session.Clients.Memory.Budget.IsInputFullFor(_session.Buffers);
 
     private static ReadOnlySpan<byte> Evicted =>
         "-OOM the connection is closed for lack of memory; commands without a reply may have been executed\r\n"u8;
@@ -107,7 +111,7 @@ internal sealed class ConnectionLoop
                     _session.Buffers.RoundTrips += _reader.IsInCommand ? 0 : 1;
                 }
             }
-            while (next == Step.Next);
+            while (next == Step.Next && (!MustQueueRequest || await _turn.Watch(QueueRequestAsync())));
         }
         catch (Exception e) when (OutOfMemoryGuard.Matches(e))
         {
@@ -242,6 +246,7 @@ internal sealed class ConnectionLoop
                 _ => _dispatcher.Release(_session, args),
             };
             _unfinished = Step.Next;
+            EndQueuedRequest(step);
         }
 
         while (step == Step.Next)
@@ -294,6 +299,7 @@ internal sealed class ConnectionLoop
                 step = status == ReadStatus.Command
                     ? _dispatcher.Dispatch(_session, _reader.Args(span), span[offset..])
                     : _dispatcher.RejectUnread(_session);
+                EndQueuedRequest(step);
                 if (!_isTrusted)
                 {
                     SetLimits();
@@ -372,7 +378,9 @@ internal sealed class ConnectionLoop
         Task ahead = _session.Ticket.HasMissedCopies
             ? PipelineKeys.CopyAsync(_dispatcher, _session, _input.Segment.Span, _input.Offset)
             : Task.CompletedTask;
+        _session.Buffers.AwaitsCheckpoint = _session.Ticket.AwaitsCheckpoint;
         await _session.Ticket.WhenReady();
+        _session.Buffers.AwaitsCheckpoint = false;
         await ahead;
         if (_session.Ticket.TakesLong && !Thread.CurrentThread.IsThreadPoolThread)
         {
@@ -388,6 +396,29 @@ internal sealed class ConnectionLoop
     {
         await _session.Routing.Pending!.Reply;
         return !_session.IsKilled;
+    }
+
+    private async ValueTask<bool> QueueRequestAsync()
+    {
+        (_isRequestQueued, _session.Buffers.IsInputStuck) = (true, false);
+        Task turn = _session.Clients.Memory.Budget.LargeRequests.Enter(_session.Buffers);
+        if (!_session.IsKilled && !_session.IsClosing)
+        {
+            await turn;
+        }
+
+        (_session.LastInteraction, _session.Buffers.IsInputStuck) = (_session.Clients.Time.GetTimestamp(), true);
+        return !_session.IsKilled;
+    }
+
+    /// <summary>A request keeps its turn for as long as it keeps its buffer, unless it blocks.</summary>
+    private void EndQueuedRequest(Step step)
+    {
+        if (_isRequestQueued && (step is not (Step.Parked or Step.Away) || _session.Ticket.IsBlocked))
+        {
+            _isRequestQueued = false;
+            _session.Clients.Memory.Budget.LargeRequests.Leave(_session.Buffers);
+        }
     }
 
     /// <summary>Waits until other clients have read their replies or have been evicted. Nothing is received meanwhile.</summary>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 
@@ -31,8 +30,7 @@ internal sealed class RespReader
     // A buffer up to this size is granted whatever other clients hold.
     private const int UnaskedMax = 4096;
 
-    // A longer buffer is not worth keeping for the next command.
-    private const int RentedMax = 4 * 1024 * 1024;
+    private const int RentedMax = RequestBufferPool.BytesMax;
 
     private readonly ArgumentRanges _ranges = new();
     private State _state;
@@ -521,7 +519,7 @@ internal sealed class RespReader
 
     private void Resize(int size)
     {
-        byte[] larger = size > RentedMax ? Allocate(size) : ArrayPool<byte>.Shared.Rent(size);
+        byte[] larger = size > RentedMax ? Allocate(size) : RequestBufferPool.Rent(size);
         _held.AsSpan(0, _heldLength).CopyTo(larger);
         ReturnRented();
         _held = larger;
@@ -540,7 +538,7 @@ internal sealed class RespReader
     {
         if (_held.Length is > 0 and <= RentedMax)
         {
-            ArrayPool<byte>.Shared.Return(_held);
+            RequestBufferPool.Return(_held);
         }
 
         _held = [];

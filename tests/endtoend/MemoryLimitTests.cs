@@ -46,6 +46,32 @@ public sealed class MemoryLimitTests
     }
 
     [TestMethod]
+    public async Task TinyElementsAndLargeValues_FromManyClients_AreWrittenWithinTheLimit()
+    {
+        using var directory = new TemporaryDirectory();
+        using NodeProcess node = await NodeProcess.StartAsync(With(directory, "MAREKVS_MEMORY_LIMIT", 256));
+        Task write(int clients, int commands, Func<string, string[]> command) => Task.WhenAll(Enumerable.Range(0, clients).Select(id => Task.Factory.StartNew(
+            () =>
+            {
+                using RespClient client = node.Connect();
+                for (int i = 0; i < commands; i++)
+                {
+                    RespReply reply = client.Call(command($"{id}:{i}"));
+                    Assert.IsFalse(reply.IsError, reply.ToString());
+                }
+            },
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+
+        string[] push = ["RPUSH", "list", .. Enumerable.Repeat("1", 500)];
+        string value = new('v', 1_000_000);
+        await write(clients: 10, commands: TestSize.Of(400, whenLong: 2000), _ => push);
+        await write(clients: 60, commands: 3, key => ["SET", key, value]);
+
+        using var process = Process.GetProcessById(node.ProcessId);
+        Assert.IsLessThan(256, process.PeakWorkingSet64 / Megabyte);
+    }
+
+    [TestMethod]
     public async Task TooSmallALimit_IsAConfigurationError()
     {
         using var directory = new TemporaryDirectory();

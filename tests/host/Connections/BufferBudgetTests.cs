@@ -11,10 +11,12 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     private const int Limit = 2_000_000;
     private const int HeapBytes = 4 * Limit;
     private const int Clients = 40;
+    private const int FirstPartBytes = 60_000;
     private const string Read = "BAG.GET k large\r\n";
 
     private static readonly string Value = new('v', 600_000);
     private static readonly string Reply = $"${Value.Length}\r\n{Value}\r\n";
+    private static readonly string Write = $"*4\r\n$7\r\nBAG.PUT\r\n$1\r\nk\r\n$5\r\nlarge\r\n{Reply}";
 
     private readonly NodeRunner _node = new();
     private long _used;
@@ -24,7 +26,7 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     [TestInitialize]
     public async Task StartAsync()
     {
-        await _node.ConverseAsync($"*4\r\n$7\r\nBAG.PUT\r\n$1\r\nk\r\n$5\r\nlarge\r\n{Reply}");
+        await _node.ConverseAsync(Write);
         Budget.Room = new HeapRoom(HeapBytes, () => _used, static () => { }, _node.Time);
         _node.Clients.Memory.Enforce();
     }
@@ -126,6 +128,11 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     {
         MemoryConnection[] clients = await ConnectAsync(Clients, $"*2\r\n$4\r\nECHO\r\n${Value.Length}\r\n{Value[..100_000]}");
         await Eventually.HoldsAsync("they are counted, or dropped", () => Budget.Bytes is > Limit + (Limit / 4) and < Limit * 7 / 4);
+        await Eventually.HoldsAsync("none waits for its turn any more", () =>
+        {
+            Budget.LargeRequests.Sweep();
+            return _node.Clients.Sessions.Count(static session => session.Buffers.IsInputStuck) == Clients && Budget.LargeRequests.Count == 0;
+        });
         Session active = _node.Clients.Sessions[0];
         _node.Time.Advance(TimeSpan.FromMilliseconds(500));
         await clients[0].SendAsync("v");
@@ -210,6 +217,51 @@ public sealed class BufferBudgetTests : IAsyncDisposable
 
         await Eventually.HoldsAsync("few buffers are kept", () =>
             _node.Clients.Sessions.Sum(static session => session.Writer.Capacity - Session.WriterBytesMin) <= Budget.IdleBytesMax);
+    }
+
+    [TestMethod]
+    public async Task LargeRequests_BeyondTheBudget_AreReceivedInTurn()
+    {
+        MemoryConnection[] clients = await BeginLargeRequestsAsync();
+        Task[] sent = [.. clients.Select(client => client.SendAsync(Write[FirstPartBytes..]))];
+        foreach (MemoryConnection client in clients)
+        {
+            Assert.AreEqual(":0\r\n", await client.ReceiveUntilAsync("\r\n"));
+        }
+
+        await Task.WhenAll(sent);
+        await Eventually.HoldsAsync("nothing is left in the budget", () => Budget.Bytes == 0 && Budget.LargeRequests.Count == 0);
+    }
+
+    [TestMethod]
+    public async Task LargeRequest_BehindStalledOnes_WaitsForTwoSweepsAtMost()
+    {
+        await BeginLargeRequestsAsync();
+        int stalled = Budget.LargeRequests.Count;
+        MemoryConnection healthy = (await ConnectAsync(1, Write[..FirstPartBytes]))[0];
+        await Eventually.HoldsAsync("it waits", () => Budget.LargeRequests.Count > stalled);
+        Task sent = healthy.SendAsync(Write[FirstPartBytes..]);
+        Assert.AreEqual("+PONG\r\n", await _node.ConverseAsync("PING\r\n"));
+
+        _node.Clients.Memory.Sweep();
+        _node.Clients.Memory.Sweep();
+
+        Assert.AreEqual(":0\r\n", await healthy.ReceiveUntilAsync("\r\n"));
+        await sent;
+    }
+
+    /// <summary>The first eight fill the input's part of the budget.</summary>
+    private async Task<MemoryConnection[]> BeginLargeRequestsAsync()
+    {
+        List<MemoryConnection> clients = [];
+        while (clients.Count < 20)
+        {
+            clients.AddRange(await ConnectAsync(1, Write[..FirstPartBytes]));
+            await Eventually.HoldsAsync(
+                "its first part is counted", () => Budget.Bytes >= clients.Count * FirstPartBytes && Budget.LargeRequests.Count >= clients.Count - 8);
+        }
+
+        return [.. clients];
     }
 
     private async Task<MemoryConnection[]> ConnectAsync(int count, string sent)

@@ -1,0 +1,59 @@
+namespace Marekvs.Host.Connections;
+
+/// <summary>Backpressure for large requests. While the input of other clients fills its part of the budget, only the first client of
+/// this queue receives the rest of its request; the others leave theirs in the socket. The lock is a leaf lock.</summary>
+internal sealed class LargeRequestQueue
+{
+    /// <summary>A request that has a smaller buffer so far never waits.</summary>
+    public const int BytesMin = 32 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly List<(BufferAccount Account, TaskCompletionSource Turn)> _clients = [];
+    private TaskCompletionSource? _firstAtSweep;
+
+    /// <summary>The clients in the queue, including the one that has the turn.</summary>
+    public int Count => _clients.Count;
+
+    /// <summary>Completes when a client may continue. It has the turn until it calls <see cref="Leave"/>.</summary>
+    public Task Enter(BufferAccount account)
+    {
+        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_lock)
+        {
+            _clients.Add((account, turn));
+            _clients[0].Turn.TrySetResult();
+        }
+
+        return turn.Task;
+    }
+
+    /// <summary>Ends a client's turn or its wait, from any thread.</summary>
+    public void Leave(BufferAccount account)
+    {
+        lock (_lock)
+        {
+            if (_clients.FindIndex(client => client.Account == account) is >= 0 and int index)
+            {
+                _clients[index].Turn.TrySetResult();
+                _clients.RemoveAt(index);
+                _clients.FirstOrDefault().Turn?.TrySetResult();
+            }
+        }
+    }
+
+    /// <summary>Lets all continue if one client has had the turn since the last sweep, unless it is the disk that is slow. Passing the
+    /// turn on instead would let every stalled client add to the delay.</summary>
+    public void Sweep()
+    {
+        lock (_lock)
+        {
+            if (_clients is [{ Account.AwaitsCheckpoint: false } first, ..] && first.Turn == _firstAtSweep)
+            {
+                _clients.ForEach(static client => client.Turn.TrySetResult());
+                _clients.Clear();
+            }
+
+            _firstAtSweep = _clients.FirstOrDefault().Turn;
+        }
+    }
+}
