@@ -41,13 +41,13 @@ internal sealed class LargeRequestQueue
         }
     }
 
-    /// <summary>Lets all continue if one client has had the turn since the last sweep, unless it is the disk that is slow. Passing the
+    /// <summary>Lets all continue if one client has had the turn since the last sweep, unless the node itself throttles it. Passing the
     /// turn on instead would let every stalled client add to the delay.</summary>
     public void Sweep()
     {
         lock (_lock)
         {
-            if (_clients is [{ Account.AwaitsCheckpoint: false } first, ..] && first.Turn == _firstAtSweep)
+            if (_clients is [{ Account.IsThrottled: false } first, ..] && first.Turn == _firstAtSweep)
             {
                 _clients.ForEach(static client => client.Turn.TrySetResult());
                 _clients.Clear();

@@ -14,6 +14,8 @@ internal sealed class SteppedCall(KeyspaceRunner runner, string line)
 
     public string Reply => Encoding.Latin1.GetString(_writer.Written);
 
+    public long LoadedBytes => _connection.Ticket.Supplies.Bytes;
+
     /// <returns>False if it is parked.</returns>
     public bool TryRun() => runner.Keyspace.Execute(
         runner.Modules.Find(_args)!, CommandLine.ToArgs(CommandLine.ToBytes(_args)), _connection, _writer, _connection.Ticket) == ExecuteOutcome.Done;

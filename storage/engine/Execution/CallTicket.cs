@@ -110,6 +110,9 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     /// may ask.</summary>
     public bool IsLongRunning => IsSliced || Supplies.ReadsDirectly || HasMissedCopies || _hasMetObstacle;
 
+    /// <summary>Whether the parked write is held back because the store or the replicas lag.</summary>
+    public bool IsThrottled => AwaitsCheckpoint || (HasWaitedForPeers && !IsLongRunning);
+
     /// <summary>Whether the parked call is certain to be completed. If it is not after <see cref="Revoke"/>, it has no effect.</summary>
     public bool IsCommitted => Sliced is { IsCommitted: true };
 
@@ -154,7 +157,7 @@ public sealed class CallTicket : IValueTaskSource, IKeyWaiter
     internal bool HasWaitedForMemory { get; set; }
 
     /// <summary>Whether the write was parked until a checkpoint frees memory, and has not run since.</summary>
-    public bool AwaitsCheckpoint { get; internal set; }
+    internal bool AwaitsCheckpoint { get; set; }
 
     /// <summary>A write waited for peers that were behind: it is its turn.</summary>
     internal bool HasWaitedForPeers { get; set; }

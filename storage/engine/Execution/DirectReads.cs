@@ -43,6 +43,7 @@ internal sealed class DirectReads(EngineCall call, KeyspaceData data, ColdReader
     /// <returns>True if it reads directly from now on, and can be retried at once.</returns>
     public bool TryStart(CallSupplies supplies)
     {
+        supplies.ChargeTo(data.Supplies);
         bool starts = supplies.IsExhausted;
         supplies.ReadsDirectly |= starts;
         supplies.Allowance = supplies.ReadsDirectly ? _writeAllowance : Allowance;

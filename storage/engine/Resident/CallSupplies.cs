@@ -15,6 +15,7 @@ internal sealed class CallSupplies
     private readonly List<ElementPin> _pins = [];
     private readonly List<Collection> _scanned = [];
     private (KeyEntry? Entry, long Version) _missed;
+    private SupplyBudget? _budget;
     private bool _isReleased;
 
     /// <summary>Whether there is anything to let go.</summary>
@@ -30,12 +31,23 @@ internal sealed class CallSupplies
     public int LostRaces { get; private set; }
 
     /// <summary>The memory of what was loaded for the call.</summary>
-    public long Bytes { get; set; }
+    public long Bytes
+    {
+        get;
+        set
+        {
+            lock (_lock)
+            {
+                _budget?.Count(field, value);
+                field = value;
+            }
+        }
+    }
 
     /// <summary>The value of <see cref="Bytes"/> at which readers leave the rest of a request unread.</summary>
     public long Allowance { get; set; } = long.MaxValue;
 
-    public bool IsExhausted => Bytes >= Allowance;
+    public bool IsExhausted => Bytes >= Allowance || (Bytes > SupplyBudget.FreeBytes && !ReadsDirectly && _budget is { IsSpent: true });
 
     /// <summary>Whether the call has exhausted its allowance, and reads the store itself.</summary>
     public bool ReadsDirectly { get; set; }
@@ -51,6 +63,19 @@ internal sealed class CallSupplies
 
     /// <summary>Where draws from paged collections look for elements.</summary>
     public DrawWindowCache DrawWindows { get; } = new();
+
+    /// <summary>Counts what is loaded towards the budget of all calls, until it is released.</summary>
+    public void ChargeTo(SupplyBudget budget)
+    {
+        lock (_lock)
+        {
+            if (_budget is null && !_isReleased)
+            {
+                budget.Count(0, Bytes);
+                (_budget, IsInUse) = (budget, true);
+            }
+        }
+    }
 
     /// <summary>Counts <see cref="LostRaces"/>; the lock of the key is held.</summary>
     public void NoteMiss(KeyEntry entry)
@@ -138,7 +163,8 @@ internal sealed class CallSupplies
     {
         lock (_lock)
         {
-            _isReleased = true;
+            _budget?.Count(Bytes, 0);
+            (_budget, _isReleased) = (null, true);
             foreach (KeyEntry entry in _entries)
             {
                 Interlocked.Decrement(ref entry.Pins);

@@ -35,6 +35,7 @@ internal sealed class KeyspaceData
         Runs = RunRules.For(types, residentElementsMax);
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
         Memory = new MemoryBound(this, memoryMax);
+        Supplies = new SupplyBudget(Memory);
         Packing = new KeyPacking(this);
         Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);
@@ -64,6 +65,8 @@ internal sealed class KeyspaceData
 
     /// <summary>Keeps them within their bound.</summary>
     public MemoryBound Memory { get; }
+
+    public SupplyBudget Supplies { get; }
 
     /// <summary>Size and use of every key; null while there is neither a policy of eviction nor a bound.</summary>
     public KeyLedger? Ledger

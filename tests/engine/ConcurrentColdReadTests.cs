@@ -4,12 +4,13 @@ using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
 
-/// <summary>Consumers of a queue on disk take away what the others have just loaded.</summary>
+/// <summary>Many clients use one collection that is on disk.</summary>
 [TestClass]
-public sealed class CompetingConsumerTests
+public sealed class ConcurrentColdReadTests
 {
     private const int Consumers = 30;
 
+    /// <summary>Each takes away what the others have just loaded.</summary>
     [TestMethod]
     [DataRow("RPUSH", "LPOP q 300")]
     [DataRow("ZADD", "ZPOPMIN q")]
@@ -33,5 +34,27 @@ public sealed class CompetingConsumerTests
 
         CollectionAssert.AreEquivalent(expected, calls.Select(static call => call.Reply).ToArray());
         Assert.IsLessThan(7, runs);
+    }
+
+    [TestMethod]
+    public async Task Searches_OfManyClients_ShareOneWorkingMemory()
+    {
+        const int WorkingBytes = 2 * 1024 * 1024;
+        await using var runner = new KeyspaceRunner(new RunnerSettings(MemoryMax: 8 * WorkingBytes), new SortedStore(), new ListsModule());
+        runner.Run($"RPUSH q {string.Join(' ', Enumerable.Range(0, 10_000))}");
+        await runner.ReopenAsync();
+
+        SteppedCall[] calls = [.. Enumerable.Range(0, Consumers).Select(_ => new SteppedCall(runner, "LPOS q 9999"))];
+        long peak = 0;
+        for (List<SteppedCall> parked = [.. calls]; parked.Count > 0;)
+        {
+            parked.RemoveAll(static call => call.TryRun());
+            await Task.WhenAll(parked.Select(static call => call.WhenReady()));
+            peak = Math.Max(peak, parked.Sum(static call => call.LoadedBytes));
+        }
+
+        Assert.IsTrue(calls.All(static call => call.Reply == ":9999\r\n"));
+        Assert.IsInRange(WorkingBytes, 2 * WorkingBytes, peak);
+        Assert.AreEqual(0, runner.Keyspace.Data.Supplies.Bytes);
     }
 }
