@@ -7,9 +7,12 @@ internal sealed class LargeRequestQueue
     /// <summary>A request that has a smaller buffer so far never waits.</summary>
     public const int BytesMin = 32 * 1024;
 
+    private const int StallsMax = 3;
+
     private readonly Lock _lock = new();
     private readonly List<(BufferAccount Account, TaskCompletionSource Turn)> _clients = [];
     private TaskCompletionSource? _firstAtSweep;
+    private int _stalls;
 
     /// <summary>The clients in the queue, including the one that has the turn.</summary>
     public int Count => _clients.Count;
@@ -34,26 +37,27 @@ internal sealed class LargeRequestQueue
         {
             if (_clients.FindIndex(client => client.Account == account) is >= 0 and int index)
             {
-                _clients[index].Turn.TrySetResult();
-                _clients.RemoveAt(index);
-                _clients.FirstOrDefault().Turn?.TrySetResult();
+                Remove(index, 1);
             }
         }
     }
 
-    /// <summary>Lets all continue if one client has had the turn since the last sweep, unless the node itself throttles it. Passing the
-    /// turn on instead would let every stalled client add to the delay.</summary>
+    /// <summary>Passes the turn on if one client has had it since the last sweep, unless the node itself throttles that client. If that
+    /// does not help, all continue: otherwise every stalled client would add to the delay.</summary>
     public void Sweep()
     {
         lock (_lock)
         {
-            if (_clients is [{ Account.IsThrottled: false } first, ..] && first.Turn == _firstAtSweep)
-            {
-                _clients.ForEach(static client => client.Turn.TrySetResult());
-                _clients.Clear();
-            }
-
+            _stalls = _clients is [{ Account.IsThrottled: false } first, ..] && first.Turn == _firstAtSweep ? _stalls + 1 : 0;
+            Remove(0, _stalls < StallsMax ? Math.Min(_stalls, 1) : _clients.Count);
             _firstAtSweep = _clients.FirstOrDefault().Turn;
         }
+    }
+
+    private void Remove(int index, int count)
+    {
+        _clients.GetRange(index, count).ForEach(static client => client.Turn.TrySetResult());
+        _clients.RemoveRange(index, count);
+        _clients.FirstOrDefault().Turn?.TrySetResult();
     }
 }

@@ -884,6 +884,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         _modules.Load(_store);
         _data.Resets.AreInUse = state is { HasStoredResets: true };
         _data.Resets.Load(_store);
+        _data.LateDeadlines.Load(_store);
         _sweeper.Resume(_store);
         if (state is null)
         {

@@ -84,6 +84,7 @@ internal sealed class Checkpointer
             }
 
             WriteTombstones(_data.Tombstones.Unwritten);
+            _data.LateDeadlines.Write(_batch);
             state = state with { HasPagedValues = _data.ValuePages.AreInUse, HasMovedValues = _data.ValuePages.HaveMoved };
             state = state with { HasStoredResets = _data.Resets.AreInUse, HasRestampedCounters = _data.Moves.HasRestampedCounters };
             (state with { HasRestamps = _data.Moves.HasRestamps, HasIncomingValues = _data.ValuePages.HadIncoming }).Write(_value);

@@ -17,22 +17,26 @@ namespace Marekvs.Storage.Engine.Replication;
 /// </summary>
 /// <remarks>A DEL may have cancelled the deadline in time without having been heard here. Dropping what was written
 /// after it would drop it everywhere, so a deadline that a write came late to counts only once every node has been
-/// heard.</remarks>
+/// heard.
+/// <para>A late key is listed in the <see cref="TombstoneTable"/>, which keeps it in memory. A lagging replica may get millions, so once
+/// the table is full, <see cref="LateDeadlines"/> stands for them. That can cause a needless doubt, which is safe.</para>
+/// </remarks>
 internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, ColdReader reader)
 {
     /// <summary>Something newer is about to be joined. Expiry is not journaled, and an old time to live must not attach to
     /// what came after it.</summary>
     /// <param name="entry">The key.</param>
     /// <param name="then">When it was written.</param>
+    /// <param name="isOwn">Whether this node wrote it, and so removed the old content.</param>
     /// <param name="effects">What goes.</param>
-    public void MakeWay(KeyEntry entry, long then, CallEffects effects)
+    public void MakeWay(KeyEntry entry, long then, bool isOwn, CallEffects effects)
     {
         if (!entry.HasContent || !entry.IsExpired(then))
         {
             return;
         }
 
-        if (!IsFinal(entry, entry.Deadline) && data.Tombstones.Has(new Tombstone(entry, Tombstones.Late)))
+        if (!IsFinal(entry, entry.Deadline) && (IsListed(entry) || (entry.Deadline <= data.LateDeadlines.Through && !isOwn)))
         {
             Doubt(entry, effects);
         }
@@ -54,6 +58,10 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
             // It was cancelled.
             EndDoubt(entry, effects);
         }
+        else if (entry.Doubt is not null && !IsListed(entry))
+        {
+            ListOrEndDoubt(entry, then, effects);
+        }
 
         if (!entry.HasContent || !entry.IsExpired(now))
         {
@@ -64,7 +72,7 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
         bool isFinal = IsFinal(entry, deadline);
         if (!isFinal && then < deadline && !context.IsReplaying)
         {
-            effects.Tombstones.Add((entry, Tombstones.Late));
+            NoteLate(entry, effects);
         }
 
         Cell value = entry.Value.ToCell();
@@ -128,6 +136,33 @@ internal sealed class PassedDeadlines(KeyspaceData data, CausalContext context, 
     /// whole.</summary>
     public RecordState Shown(KeyEntry entry, byte tag, in RecordState state) =>
         entry.Doubt is { } ending && data.Types.CanHide(tag) ? state.Hiding(ending) : state;
+
+    private bool IsListed(KeyEntry entry) => data.Tombstones.Has(new Tombstone(entry, Tombstones.Late));
+
+    private void NoteLate(KeyEntry entry, CallEffects effects)
+    {
+        if (data.Tombstones.Count < data.Resets.TombstonesMax)
+        {
+            effects.Tombstones.Add((entry, Tombstones.Late));
+        }
+        else
+        {
+            data.LateDeadlines.Add(entry.Deadline);
+        }
+    }
+
+    /// <summary>A doubt exists only in memory. It ends with a write that has given the key a new deadline, as if that had come in time.</summary>
+    private void ListOrEndDoubt(KeyEntry entry, long then, CallEffects effects)
+    {
+        if (!entry.HasDoubtedDeadline && entry.GivenDeadline > then)
+        {
+            EndDoubt(entry, effects);
+        }
+        else
+        {
+            effects.Tombstones.Add((entry, Tombstones.Late));
+        }
+    }
 
     private void Doubt(KeyEntry entry, CallEffects effects)
     {

@@ -76,7 +76,7 @@ internal sealed class RecordJoins(
         }
         else if (!CellCodec.IsPatch(record.Delta) || !TryPatch(entry, record.Tag, CellCodec.Read(record.Delta).Dots[0]))
         {
-            _deadlines.MakeWay(entry, then, Effects);
+            _deadlines.MakeWay(entry, then, isOwn: _isReplay, Effects);
             ExpireElements(entry, then, record.Tag, record.Element);
             Join(entry, record.Tag, record.Element, record.Delta, stamp);
         }
@@ -234,7 +234,7 @@ internal sealed class RecordJoins(
         // First, because the record may prolong the life of a value that has expired.
         Cell brought = LargeValues.Resolve(entry, record);
         RecordKind kind = data.Types.Single!.Kind;
-        _deadlines.MakeWay(entry, then, Effects);
+        _deadlines.MakeWay(entry, then, isOwn: _isReplay, Effects);
         ExpireElements(entry, then, kind.Tag, element: default);
         Put(entry, [kind.Tag], Joined(entry.Value.Hiding(null), brought, kind, entry));
     }

@@ -68,6 +68,8 @@ internal sealed class KeyspaceData
 
     public SupplyBudget Supplies { get; }
 
+    public LateDeadlines LateDeadlines { get; } = new();
+
     /// <summary>Size and use of every key; null while there is neither a policy of eviction nor a bound.</summary>
     public KeyLedger? Ledger
     {

@@ -234,7 +234,7 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task LargeRequest_BehindStalledOnes_WaitsForTwoSweepsAtMost()
+    public async Task LargeRequest_BehindStalledOnes_WaitsForFourSweepsAtMost()
     {
         await BeginLargeRequestsAsync();
         int stalled = Budget.LargeRequests.Count;
@@ -243,8 +243,10 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         Task sent = healthy.SendAsync(Write[FirstPartBytes..]);
         Assert.AreEqual("+PONG\r\n", await _node.ConverseAsync("PING\r\n"));
 
-        _node.Clients.Memory.Sweep();
-        _node.Clients.Memory.Sweep();
+        for (int sweep = 0; sweep < 4; sweep++)
+        {
+            _node.Clients.Memory.Sweep();
+        }
 
         Assert.AreEqual(":0\r\n", await healthy.ReceiveUntilAsync("\r\n"));
         await sent;
