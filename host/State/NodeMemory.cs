@@ -13,6 +13,8 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
     /// a failure in the runtime's own threads ends the process. The governor keeps the resident set down.</summary>
     private const long HardLimitSlackBytes = 32 * 1024 * 1024;
 
+    private const int ShortCacheDivisor = 4;
+
     private readonly Lock _lock = new();
     private IStore? _store;
 
@@ -43,6 +45,8 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
 
         if (OwnsProcess)
         {
+            Governor.ShortageChanged -= ResizeCacheSoon;
+            Governor.ShortageChanged += ResizeCacheSoon;
             HeapRoom.OfProcess.Pacer = Governor.Check;
             LimitHeap(Budget.HeapBytes);
         }
@@ -73,6 +77,15 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
             }
         }
     }
+
+    private void ResizeCacheSoon(object? sender, EventArgs e) => _ = Task.Run(() =>
+    {
+        lock (_lock)
+        {
+            StoreMemory offer = Budget.StoreOffer;
+            _store?.Resize(Governor.IsShort ? new StoreMemory(offer.CacheBytes / ShortCacheDivisor, offer.WriteBufferBytes) : offer);
+        }
+    });
 
     private void Apply(MemoryBudget budget)
     {

@@ -165,7 +165,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         void checkpoint() => _rounds!.RunAsync(flush: false, CancellationToken.None).GetAwaiter().GetResult();
         var deletes = new DeleteSweep(_data, _context, locks, _reader, _tombstones, _changes, _waits.Memory, applyLock, checkpoint);
         _streams = new StreamTarget(_context, journal, renames, new BatchServices(
-            _context, applyLock, cursors, overtaken, appliers, deletes, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together));
+            _context, applyLock, cursors, overtaken, appliers, deletes, EntriesPerStep: options.RunsInline ? 1 : KeysAhead.Together)
+        {
+            Memory = options is { BackgroundWork: true, RunsInline: false } ? _waits.Memory : null,
+        });
         var chunks = new ChunkReader(_data, _reader);
         _exchange = new PartitionExchange(
             _data, _context, locks, journal, _reader, chunks, _tombstones, _changes, watches, overtaken, _waits.Memory, applyLock, deletes, checkpoint);

@@ -58,6 +58,23 @@ public sealed class MemoryGovernor
 
     internal MemoryGovernor(IProcessMemory process, TimeProvider time) => (_process, _time) = (process, time);
 
+    /// <summary>Raised when <see cref="IsShort"/> changes. Handlers must take no lock.</summary>
+    public event EventHandler? ShortageChanged;
+
+    /// <summary>Whether the keys are at their lowest ceiling and there is still hardly any room, so that caches should shrink.</summary>
+    public bool IsShort
+    {
+        get;
+        private set
+        {
+            if (field != value)
+            {
+                field = value;
+                ShortageChanged?.Invoke(this, EventArgs.Empty);
+            }
+        }
+    }
+
     /// <summary>The full collections that it has forced.</summary>
     public long Collections { get; private set; }
 
@@ -150,6 +167,7 @@ public sealed class MemoryGovernor
             (_residentLow, _heapLow, _collectedAt) = (_process.ResidentBytes, _process.HeapBytes, _time.GetTimestamp());
             _mayRetry = hasGrown;
             FitKeys(_residentLow - _heapLow, _heapLow);
+            IsShort |= _ceiling == _keyBytesMin && _residentLow + GrowthBytesMin > _targetBytes - MarginBytes;
         }
     }
 
@@ -190,6 +208,7 @@ public sealed class MemoryGovernor
     private void SetCeiling(long bytes)
     {
         Volatile.Write(ref _ceiling, bytes);
+        IsShort &= bytes < 2 * _keyBytesMin;
         _adjustedAt = _time.GetTimestamp();
         _limitKeys?.Invoke(bytes);
     }

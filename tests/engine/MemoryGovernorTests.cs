@@ -62,6 +62,22 @@ public sealed class MemoryGovernorTests
     }
 
     [TestMethod]
+    public void Shortage_BeginsWhenKeysCannotMakeRoom_AndEndsWhenTheyHaveIt()
+    {
+        List<bool> changes = [];
+        _governor.ShortageChanged += (_, _) => changes.Add(_governor.IsShort);
+        SetTarget(60, 256);
+        Write(500);
+        Assert.IsEmpty(changes);
+
+        _process.Other += 70 * Megabyte;
+        Write(500);
+        _process.Other -= 70 * Megabyte;
+        Write(500);
+        Assert.AreEqual("True False", string.Join(' ', changes));
+    }
+
+    [TestMethod]
     public void KeysOnTheHeap_LeaveRoomForTheirCheckpoint()
     {
         _keyBytesMax = 100 * Megabyte;

@@ -1,7 +1,10 @@
+using Marekvs.Abstractions.Cluster;
+using Marekvs.Abstractions.Crdt;
 using Marekvs.Modules.Hashes;
 using Marekvs.Modules.Lists;
 using Marekvs.Modules.Strings;
 using Marekvs.Modules.Zsets;
+using Marekvs.Storage.Engine.Tests.Replication;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;
@@ -110,6 +113,61 @@ public sealed class WriteBackpressureTests
         }
 
         Assert.AreEqual(100, runner.Keyspace.Data.Keys);
+    }
+
+    [TestMethod]
+    public async Task PeersEntries_ThatHaveArrived_WaitForCheckpointsToo()
+    {
+        await using var sites = new Sites(2, new RunnerSettings(Shards: 1, MemoryMax: Megabyte, SegmentBytes: 16 * Megabyte, HasTimers: true));
+        (IReplica a, IReplica b) = (Sites.Of(sites.A), Sites.Of(sites.B));
+        Sites.Pull(sites.B, sites.A);
+        long from = a.Journal.Resume(b.Streams.CursorOf(a.Origin.Node));
+        for (int i = 0; i < 2000; i++)
+        {
+            await sites.A.Connection.Start($"SET k{i} {new string('v', 4000)}");
+        }
+
+        var entries = new RecordWriter();
+        using IPendingBatch batch = b.Streams.Receive(a.Origin, a.Journal.Read(from, 16 * Megabyte, PartitionSet.All, entries), entries.WrittenMemory);
+        long peak = 0;
+        while (!batch.ApplySome())
+        {
+            peak = Math.Max(peak, sites.B.Keyspace.Data.Shards[0].ResidentBytes);
+        }
+
+        Assert.AreEqual(ApplyOutcome.Applied, batch.Complete());
+        Assert.AreEqual(2000, sites.B.Keyspace.Data.Keys);
+        Assert.IsLessThan(3 * Megabyte, peak);
+    }
+
+    [TestMethod]
+    public async Task Expiry_WhileTheStoreLags_Pauses()
+    {
+        await using var runner = new KeyspaceRunner(new RunnerSettings(Shards: 1, MemoryMax: Megabyte), _store, new HashesModule());
+        for (int i = 0; i < Rows / 2; i += RowsPerCommand)
+        {
+            await runner.Connection.Start(Command($"HSETEX k PX 1000 FIELDS {RowsPerCommand}", "# 1", i));
+        }
+
+        await runner.ReopenAsync();
+        runner.Advance(2000);
+        _store.HoldsCommits = true;
+        runner.Keyspace.Data.Checkpoints.Ask();
+        Task checkpoint = runner.Keyspace.Upkeep.CheckpointIfDueAsync();
+        async Task<long> countKeysAfterTicksAsync()
+        {
+            for (int tick = 0; tick < 10; tick++)
+            {
+                await runner.Keyspace.TickAsync();
+            }
+
+            return runner.Keyspace.Data.Keys;
+        }
+
+        long whileHeld = await countKeysAfterTicksAsync();
+        _store.HoldsCommits = false;
+        await checkpoint;
+        Assert.AreEqual((1L, 0L), (whileHeld, await countKeysAfterTicksAsync()));
     }
 
     private static string Command(string start, string element, int first) =>

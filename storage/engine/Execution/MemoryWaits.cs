@@ -10,14 +10,35 @@ namespace Marekvs.Storage.Engine.Execution;
 /// to drop. Those that have waited go on even if there is not, until together they have written half the working memory of a command.</summary>
 internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
 {
+    /// <summary>A stream continues after this long without a checkpoint, since the node may be closing.</summary>
+    private const int PauseMillisecondsMax = 3000;
+
     private readonly Queue<CallTicket> _waiting = new();
     private volatile bool _holdsPeers;
+    private volatile bool _pausesStreams;
 
     // The end of the journal when the waiting writes were last resumed.
     private long _resumedAt;
 
     /// <summary>Whether peers are not to be asked for more records until the next checkpoint has ended.</summary>
     public bool HoldsPeers => _holdsPeers;
+
+    /// <summary>Whether even the entries that have arrived must wait. A window of small records takes many times its size once applied.</summary>
+    public bool PausesStreams => _pausesStreams;
+
+    private long BytesSinceResume => journal.End - Volatile.Read(ref _resumedAt);
+
+    /// <summary>Blocks while <see cref="PausesStreams"/>; no lock may be held.</summary>
+    public void PauseStream()
+    {
+        lock (_waiting)
+        {
+            if (_pausesStreams && !Monitor.Wait(_waiting, PauseMillisecondsMax))
+            {
+                ResumeStreams();
+            }
+        }
+    }
 
     /// <summary>Records of a peer were joined into a shard, whose lock is held.</summary>
     public void NoteJoined(Shard shard) => NoteJoined(1UL << shard.Index);
@@ -29,6 +50,10 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
         {
             _holdsPeers = true;
             data.Checkpoints.AskNow();
+        }
+        else if (_holdsPeers && BytesSinceResume > Limits.BatchBytes && Any(shards, static (memory, shard) => memory.IsFarExceeded(shard)))
+        {
+            _pausesStreams = true;
         }
     }
 
@@ -46,8 +71,7 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
             return IsExceeded(shards) ? Park(ticket) : null;
         }
 
-        if (ticket.AwaitsCheckpoint && grows && journal.End - Volatile.Read(ref _resumedAt) > Limits.WorkingBytes(data.Memory.BytesMax) / 2 &&
-            IsExceeded(shards))
+        if (ticket.AwaitsCheckpoint && grows && BytesSinceResume > Limits.WorkingBytes(data.Memory.BytesMax) / 2 && IsExceeded(shards))
         {
             return Park(ticket);
         }
@@ -63,6 +87,13 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
         writer.Error(RespErrors.OutOfMemory);
         ticket.Finish();
         return ExecuteOutcome.Done;
+    }
+
+    private void ResumeStreams()
+    {
+        _pausesStreams = false;
+        Volatile.Write(ref _resumedAt, journal.End);
+        Monitor.PulseAll(_waiting);
     }
 
     private bool IsExceeded(ulong shards) => Any(shards, static (memory, shard) => memory.IsExceeded(shard));
@@ -94,9 +125,9 @@ internal sealed class MemoryWaits(KeyspaceData data, JournalLog journal)
     public void Resume()
     {
         _holdsPeers = false;
-        Volatile.Write(ref _resumedAt, journal.End);
         lock (_waiting)
         {
+            ResumeStreams();
             while (_waiting.TryDequeue(out CallTicket? ticket))
             {
                 ticket.Resume();

@@ -18,7 +18,7 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
     {
         while (_outcome is null)
         {
-            if (!TryAdvance(mayWait: false))
+            if (services.Memory is { PausesStreams: true } || !TryAdvance(mayWait: false))
             {
                 return false;
             }
@@ -36,6 +36,12 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
         }
         else if (_outcome is null)
         {
+            // A checkpoint needs that lock.
+            if (!services.Lock.IsHeld)
+            {
+                services.Memory?.PauseStream();
+            }
+
             TryAdvance(mayWait: true);
         }
 
@@ -147,7 +153,11 @@ internal sealed class StreamBatch(BatchServices services, IncomingStream stream,
 /// <param name="EntriesPerStep">The number of entries that an exclusive holder of the lock may have to wait for.</param>
 internal sealed record BatchServices(
     CausalContext Context, ApplyLock Lock, StreamCursors Cursors, OvertakenStreams Overtaken, Pool<EntryApplier> Appliers, DeleteSweep Deletes,
-    int EntriesPerStep);
+    int EntriesPerStep)
+{
+    /// <summary>Null where no checkpoint can run while a batch waits.</summary>
+    public Execution.MemoryWaits? Memory { get; init; }
+}
 
 /// <summary>A peer's stream, from one start to the next.</summary>
 internal sealed class IncomingStream(JournalCursor start)
