@@ -159,7 +159,10 @@ public sealed class MemoryGovernor
 
     private void Compact(long resident)
     {
-        bool hasGrown = resident - _residentLow >= Math.Max(GrowthBytesMin, _heapLow / 16) + Math.Max(0, _residentLow - _targetBytes);
+        // Close to the target, the usual growth would leave no room for the collection itself.
+        long room = _targetBytes - _residentLow;
+        long growth = room > 0 ? Math.Clamp(room / 3, GrowthBytesMin / 2, GrowthBytesMin) : GrowthBytesMin - room;
+        bool hasGrown = resident - _residentLow >= Math.Max(growth, _heapLow / 16);
         if (hasGrown || (_mayRetry && _time.GetElapsedTime(_collectedAt) >= RetryAfter))
         {
             _process.Compact();
