@@ -160,7 +160,7 @@ internal sealed class RangeSweeper(KeyspaceData data, SweepSlices slices, Keyspa
                 return;
             }
 
-            if (sweep.NeedsCheckpoint || data.Memory.FillsBatch(sweep.Partition) ||
+            if (sweep.NeedsCheckpoint || data.Memory.FillsBatch(data.ShardOf(sweep.Partition), sweep.Partition) ||
                 _emptied.Count >= Math.Clamp(data.Memory.BytesMax / BudgetPerEmptied, 1, EmptiedMax))
             {
                 Store();

@@ -1,6 +1,5 @@
 using System.Text;
 using Marekvs.Abstractions.Resp;
-using Marekvs.Storage.Engine.Execution;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests;

@@ -11,7 +11,7 @@ namespace Marekvs.Storage.Engine.Tests;
 
 /// <summary>Writes wait for a checkpoint before they, or the batch that stores them, outgrow memory. No timer runs here.</summary>
 [TestClass]
-public sealed class WriteBackpressureTests
+public sealed class WriteBackpressureTests : IDisposable
 {
     private const int Megabyte = 1024 * 1024;
     private const int Rows = 80_000;
@@ -21,6 +21,8 @@ public sealed class WriteBackpressureTests
     private const int BatchRowsMax = 36_000;
 
     private readonly SortedStore _store = new();
+
+    public void Dispose() => _store.Dispose();
 
     [TestMethod]
     [DataRow("RPUSH k", "1", null, null)]
@@ -77,6 +79,18 @@ public sealed class WriteBackpressureTests
 
         Assert.AreEqual(0, runner.Keyspace.Data.Checkpoints.Completed);
         Assert.IsFalse(runner.Keyspace.Data.Checkpoints.IsPending);
+    }
+
+    [TestMethod]
+    public async Task KeysThatLiveForOneCall_CauseNoCheckpoint()
+    {
+        await using KeyspaceRunner runner = Open();
+        for (int i = 0; i < BatchRowsMax; i++)
+        {
+            await runner.Connection.StartTransaction([["SET", "k", "v"], ["GETDEL", "k"]]);
+        }
+
+        Assert.AreEqual(0, runner.Keyspace.Data.Checkpoints.Completed);
     }
 
     [TestMethod]

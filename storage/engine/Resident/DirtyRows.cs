@@ -9,12 +9,14 @@ internal sealed class DirtyRows(PartitionTable partitions)
     private ushort? _fullest;
 
     /// <summary>The rows of the fullest partition. After a checkpoint has taken that, the next fullest counts from its next write.</summary>
-    public int Most => _fullest is { } partition ? partitions.DirtyRows[partition] : 0;
+    public int Most => _fullest is { } partition ? Of(partition) : 0;
+
+    /// <summary>The estimate may count changes that were undone, and no checkpoint would clear it for a partition that is not queued.</summary>
+    public int Of(ushort partition) => partitions.IsQueued[partition] ? partitions.DirtyRows[partition] : 0;
 
     public void Add(ushort partition, int change)
     {
-        ref int rows = ref partitions.DirtyRows[partition];
-        rows = Math.Max(0, rows + change);
+        int rows = partitions.DirtyRows[partition] = Math.Max(0, Of(partition) + change);
         _fullest = rows > Most ? partition : _fullest;
     }
 

@@ -45,7 +45,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
         Math.Max(BatchRowsMin, Math.Max(Math.Min(BytesMax, BatchBudgetBytes), BytesMax - Volatile.Read(ref _publishedBytes)) / BudgetPerBatchRow);
 
     /// <summary>Whether the changes of a partition call for a checkpoint. Writes wait at twice as many.</summary>
-    public bool FillsBatch(ushort partition) => data.Partitions.DirtyRows[partition] is > BatchRowsMin and int rows && rows > BatchRows;
+    public bool FillsBatch(Shard shard, ushort partition) => shard.DirtyRows.Of(partition) is > BatchRowsMin and int rows && rows > BatchRows;
 
     /// <summary>Drops data when a shard holds more than it may. Its lock is held.</summary>
     public void EvictExcess(Shard shard)

@@ -105,7 +105,7 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
         shard.MarkDirty(entry);
         shard.Account(entry);
         if (entry is { IsFlushing: false, Elements.IsFarAhead: true } or { Index.Counts.Dirty: SliceDirtyKeysMax } ||
-            data.Memory.FillsBatch(entry.Partition))
+            data.Memory.FillsBatch(shard, entry.Partition))
         {
             data.Checkpoints.Ask();
         }
