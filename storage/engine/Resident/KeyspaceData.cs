@@ -35,7 +35,7 @@ internal sealed class KeyspaceData
         Runs = RunRules.For(types, residentElementsMax);
         Shards = [.. Enumerable.Range(0, shards).Select(index => new Shard(index, Partitions, Indexes, types, _hashSeed, residentElementsMax))];
         Memory = new MemoryBound(this, memoryMax);
-        Supplies = new SupplyBudget(Memory);
+        Supplies = new SupplyBudget(() => Memory.BytesMax);
         Packing = new KeyPacking(this);
         Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);

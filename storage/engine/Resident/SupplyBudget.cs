@@ -3,7 +3,7 @@ using Marekvs.Abstractions;
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>The total of the <see cref="CallSupplies"/> of all parked calls. Together they get the working memory of one command.</summary>
-internal sealed class SupplyBudget(MemoryBound memory)
+internal sealed class SupplyBudget(Func<long> memoryMax)
 {
     /// <summary>What a call may always load, and what is not counted.</summary>
     public const int FreeBytes = 32 * 1024;
@@ -12,7 +12,7 @@ internal sealed class SupplyBudget(MemoryBound memory)
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    public bool IsSpent => Bytes > Limits.WorkingBytes(memory.BytesMax);
+    public bool IsSpent => Bytes > Limits.WorkingBytes(memoryMax());
 
     /// <summary>The supplies of one call have changed in size.</summary>
     public void Count(long from, long to)
