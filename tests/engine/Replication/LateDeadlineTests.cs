@@ -1,68 +1,99 @@
-using Marekvs.Abstractions.Crdt;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
 
-/// <summary>A lagging replica receives keys after their TTL has ended, and cannot know yet whether somebody has cancelled it.</summary>
+/// <summary>A deadline that comes when it has passed, to a key that was written before and after it.</summary>
 [TestClass]
 public sealed class LateDeadlineTests
 {
-    private const int Keys = 2000;
-
-    private static readonly RunnerSettings SmallMemory = new(MemoryMax: 2 * 1024 * 1024);
-
     [TestMethod]
-    [DataRow("SET k# v PX 1000")]
-    [DataRow("BAG.PUT k# n v;PEXPIRE k# 1000")]
-    public async Task ManyLateKeys_AreNotAllKeptInMemory(string commands)
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Deadline_AnotherNodeCancelledIt_TakesNothingAlong(bool restarts)
     {
-        await using var sites = new Sites(2, SmallMemory);
-        sites.B.Advance(10_000);
-        for (int round = 0; round < 2; round++)
-        {
-            SendKeys(sites, commands);
-            Assert.IsLessThan(Keys / 2, sites.B.Keyspace.Data.Tombstones.Count);
-            sites.A.Advance(2000);
-        }
-
-        Assert.AreEqual(":0\r\n", sites.B.Run($"EXISTS k0 k{Keys - 1}"));
+        await using Sites sites = await HearLateAsync(restarts);
+        Sites.Pull(sites.A, sites.C);
+        Expect(sites.A, "after", "before");
+        sites.PullAll();
+        sites.ExchangeAll();
+        sites.AssertAll(":2\r\n", "BAG.COUNT bag");
         sites.AssertSame();
     }
 
     [TestMethod]
     [DataRow(false)]
     [DataRow(true)]
-    public async Task LateKey_BehindManyOthers_SurvivesIfItsTtlWasCancelled(bool restarts)
+    public async Task Deadline_NobodyCanHaveCancelledIt_TakesWhatIsOlder(bool restarts)
     {
-        await using var sites = new Sites(3, SmallMemory);
-        sites.B.Advance(3000);
-        SendKeys(sites, "SET k# v PX 1000");
+        await using Sites sites = await HearLateAsync(restarts);
+        await sites.A.Keyspace.TickAsync();
+        Expect(sites.A, "after");
+        Assert.AreEqual(":-1\r\n", sites.A.Run("PTTL bag"));
+
+        sites.A.Cluster.StableThrough = static (_, now) => now;
+        await sites.A.Keyspace.TickAsync();
+        Expect(sites.A, "after");
+        Assert.AreEqual(":-1\r\n", sites.A.Run("PTTL bag"));
+    }
+
+    /// <summary>The store has what is hidden, and does not count its key. A count that is too small hides other keys of the
+    /// store as well.</summary>
+    [TestMethod]
+    [DataRow(1)]
+    [DataRow(2)]
+    public async Task Value_HiddenWhole_IsCountedOnce_AfterARestartToo(int values)
+    {
+        await using var sites = new Sites(3);
+        foreach (KeyspaceRunner site in sites.All[^(values + 1)..])
+        {
+            site.Run("SET s v PX 100");
+        }
+
+        Array.ForEach(sites.All, site => site.Advance(200));
+        Sites.Pull(sites.A, sites.C);
+        sites.B.Run("DEL s");
+        Sites.Pull(sites.A, sites.B);
+        Assert.AreEqual("$-1\r\n", sites.A.Run("GET s"));
+        Assert.AreEqual(0, KeysOf(sites.A));
+
+        await RestartAsync(sites.A);
+        Assert.AreEqual("$-1\r\n", sites.A.Run("GET s"));
+        sites.A.Cluster.StableThrough = static (_, now) => now;
+        await sites.A.Keyspace.TickAsync();
+        Assert.AreEqual(0, KeysOf(sites.A));
+    }
+
+    /// <summary>B gives a bag a deadline and C, which knows, deletes the bag in time. A has heard of neither, and then of
+    /// the deadline alone.</summary>
+    private static async Task<Sites> HearLateAsync(bool restarts)
+    {
+        var sites = new Sites(3);
         sites.A.Run("BAG.PUT bag old v");
-        sites.A.Run("PEXPIRE bag 1000");
-        Sites.Pull(sites.B, sites.A);
+        sites.PullAll();
+        sites.B.Run("PEXPIRE bag 100");
+        Sites.Pull(sites.C, sites.B);
+        sites.C.Run("DEL bag");
+        sites.A.Run("BAG.PUT bag before v");
+        Array.ForEach(sites.All, site => site.Advance(200));
+        sites.A.Run("BAG.PUT bag after v");
+        Sites.Pull(sites.A, sites.B);
         if (restarts)
         {
-            await sites.B.ReopenAsync();
-            (sites.B.Cluster.IsAlone, sites.B.Cluster.StableThrough) = (false, static (_, _) => Stamp.Zero);
+            await RestartAsync(sites.A);
         }
 
-        sites.C.Advance(2000);
-        sites.C.Run("BAG.PUT bag new v");
-        Sites.Pull(sites.B, sites.C);
-        Assert.AreEqual(":1\r\n", sites.B.Run("BAG.COUNT bag"));
-
-        Assert.AreEqual(":1\r\n", sites.A.Run("PERSIST bag"));
-        Sites.Pull(sites.B, sites.A);
-        Assert.AreEqual(":2\r\n", sites.B.Run("BAG.COUNT bag"));
+        return sites;
     }
 
-    private static void SendKeys(Sites sites, string commands)
+    private static async Task RestartAsync(KeyspaceRunner site)
     {
-        for (int i = 0; i < Keys; i++)
-        {
-            Array.ForEach(commands.Replace("#", $"{i}", StringComparison.Ordinal).Split(';'), command => sites.A.Run(command));
-        }
-
-        Sites.Pull(sites.B, sites.A);
+        await site.Keyspace.CheckpointAsync();
+        await site.CrashAsync();
+        site.Cluster.StableThrough = static (_, _) => Abstractions.Crdt.Stamp.Zero;
     }
+
+    private static long KeysOf(KeyspaceRunner site) => site.Keyspace.Data.Shards.Sum(shard => shard.Keys);
+
+    private static void Expect(KeyspaceRunner site, params string[] names) =>
+        Assert.AreEqual(Resp.Bulks(names), site.Run("BAG.NAMES bag"));
 }
