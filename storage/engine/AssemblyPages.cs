@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.InteropServices;
 
@@ -12,6 +13,7 @@ internal static partial class AssemblyPages
     /// <summary>Removes them from the resident set, on Linux. They stay in the page cache, so the next use is a minor fault.</summary>
     /// <remarks>The same call would erase private data. So it covers only read-only mappings without modified pages, of assemblies that
     /// were loaded before the mappings are read and are never unloaded: their addresses cannot be reused meanwhile.</remarks>
+    [UnconditionalSuppressMessage("SingleFile", "IL3000", Justification = "An empty location matches no mapping.")]
     public static void Release()
     {
         if (!File.Exists(MappingsPath))
