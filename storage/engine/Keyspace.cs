@@ -488,6 +488,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         {
             keyspace?._learner.Dispose();
             keyspace?._reader.Dispose();
+            keyspace?._data.Digests.Dispose();
             journal.Dispose();
             throw;
         }
@@ -668,6 +669,7 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
 
         _learner.Dispose();
         _reader.Dispose();
+        _data.Digests.Dispose();
         _syncer.Dispose();
         _journal.Dispose();
         _store.Dispose();

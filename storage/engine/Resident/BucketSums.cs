@@ -36,7 +36,33 @@ internal struct BucketSums
         }
     }
 
+    /// <summary>Whether anything has changed since the last <see cref="Write"/>.</summary>
+    public bool IsDirty { readonly get; private set; }
+
+    /// <summary>The memory of the sums.</summary>
+    public readonly int Bytes => sizeof(ulong) * (_sums?.Length ?? 0);
+
     public void ForgetChanges() => _isChanged = default;
+
+    /// <summary>Starts again from no sums. The same buckets count as changed.</summary>
+    public void Unload() => (_sums, _isPresent, _count) = (null, default, 0);
+
+    /// <summary>Adds the sums that were unloaded.</summary>
+    public void Restore(ReadOnlySpan<ulong> unloaded)
+    {
+        ulong[] sums = unloaded.ToArray();
+        AddTo(sums);
+        (_sums, _isPresent, _count) = (sums, default, 0);
+        for (int bucket = 0; bucket < sums.Length; bucket++)
+        {
+            // A delta row must also list a bucket that has become 0.
+            if (sums[bucket] != 0 || Has(_isChanged, bucket))
+            {
+                sums[_count++] = sums[bucket];
+                _isPresent[bucket / WordBits] |= 1UL << bucket;
+            }
+        }
+    }
 
     /// <summary>Reads to the end, and replaces the buckets that are listed.</summary>
     public void Read(ref RecordReader reader)
@@ -54,6 +80,7 @@ internal struct BucketSums
         int bucket = (int)(keyHash % Limits.DigestBuckets);
         int at = IndexOf(bucket);
         _isChanged[bucket / WordBits] |= 1UL << bucket;
+        IsDirty = true;
         if (Has(_isPresent, bucket))
         {
             _sums![at] ^= contribution;
@@ -98,8 +125,9 @@ internal struct BucketSums
         }
     }
 
-    public readonly void Write(RecordWriter writer, bool changedOnly)
+    public void Write(RecordWriter writer, bool changedOnly)
     {
+        IsDirty = false;
         for (int word = 0, at = 0; at < _count; word++)
         {
             for (ulong bits = _isPresent[word]; bits != 0; bits &= bits - 1)

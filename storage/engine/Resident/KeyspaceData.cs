@@ -29,7 +29,8 @@ internal sealed class KeyspaceData
         _hashSeed = (long)hashSeed;
         Types = types;
         ValuePages = new ValuePageRows(types, Objects);
-        Partitions = new PartitionTable(clock);
+        Digests = new DigestSpill(() => Scratch!.Create(), () => Memory!.BytesMax);
+        Partitions = new PartitionTable(clock, Digests);
         Unswept = new UnsweptSlices(Partitions);
         ResidentElementsMax = residentElementsMax;
         Runs = RunRules.For(types, residentElementsMax);
@@ -48,6 +49,8 @@ internal sealed class KeyspaceData
     public required KindsInUse Kinds { get; init; }
 
     public PartitionTable Partitions { get; }
+
+    public DigestSpill Digests { get; }
 
     public UnsweptSlices Unswept { get; }
 
@@ -191,6 +194,7 @@ internal sealed class KeyspaceData
         }
 
         Partitions.Add(space, partition, added);
+        Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
         Databases.Add(space, partition, added);
         Shard shard = ShardOf(partition);
         shard.Keys += added.Keys;
@@ -217,14 +221,20 @@ internal sealed class KeyspaceData
         Ledger?[partition].Drop(space);
     }
 
-    /// <summary>Writes the slice rows of a partition; the lock of its shard is held.</summary>
+    /// <summary>Writes the changed slices of a partition; the lock of its shard is held.</summary>
     public void WriteSlices(ushort partition, WriteBatch batch, RecordWriter row)
     {
         foreach ((int space, Slice slice) in Partitions.SlicesOf(partition))
         {
             Count(space, partition, slice);
-            SliceRows.Write(StorageKeys.Slice(space, partition), slice, batch, row);
+            if (!slice.IsSaved(row))
+            {
+                Digests.Load(space, partition, slice);
+                SliceRows.Write(StorageKeys.Slice(space, partition), slice, batch, row);
+            }
         }
+
+        Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
     }
 
     /// <summary>Visits all index pages, each under its shard's lock, which is released in between.</summary>

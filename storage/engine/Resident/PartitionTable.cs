@@ -9,7 +9,8 @@ namespace Marekvs.Storage.Engine.Resident;
 /// of a key fall into the key's bucket.
 /// </summary>
 /// <param name="clock">Bounds the timestamps of changes; null for a private table.</param>
-internal sealed class PartitionTable(HybridClock? clock = null)
+/// <param name="spill">Has the digests that are not in memory; null for a private table.</param>
+internal sealed class PartitionTable(HybridClock? clock = null, DigestSpill? spill = null)
 {
     private readonly Lock _growth = new();
     private readonly long[] _versions = new long[Limits.Partitions];
@@ -26,9 +27,16 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     public ReadOnlySpan<ulong> Digest(ushort partition, Span<ulong> buckets)
     {
         buckets.Clear();
+        bool hasSpilled = false;
         foreach (Slice?[]? slices in _slices)
         {
             slices?[partition]?.Digest.AddTo(buckets);
+            hasSpilled |= slices?[partition] is { IsSpilled: true };
+        }
+
+        if (hasSpilled)
+        {
+            spill!.AddTo(partition, SlicesOf(partition), buckets);
         }
 
         return buckets;
@@ -102,6 +110,7 @@ internal sealed class PartitionTable(HybridClock? clock = null)
     public void Remove(int space, ushort partition, Slice slice)
     {
         _slices[space]![partition] = null;
+        spill?.Drop(partition, slice);
         Keys[partition] -= slice.Keys;
         KeysWithDeadline[partition] -= slice.KeysWithDeadline;
         _versions[partition]++;

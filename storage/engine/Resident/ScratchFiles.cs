@@ -1,6 +1,6 @@
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>Temporary files of commands. They are on the data disk, because a container's temporary directory may be memory.</summary>
+/// <summary>Temporary files. They are on the data disk, because a container's temporary directory may be memory.</summary>
 internal sealed class ScratchFiles(string directory)
 {
     private const int BufferBytes = 16 * 1024;

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using Marekvs.Abstractions.Crdt;
 
 namespace Marekvs.Storage.Engine.Resident;
@@ -16,6 +17,9 @@ internal sealed class Slice
     public long KeysWithDeadline;
     public BucketSums Digest;
 
+    /// <summary>Whether <see cref="Digest"/> lacks the part that the <see cref="DigestSpill"/> has.</summary>
+    public bool IsSpilled;
+
     /// <summary>An upper bound of the timestamps in its records; <see cref="Stamp.Latest"/> if unknown.</summary>
     public Stamp ChangedThrough = Stamp.Latest;
 
@@ -31,6 +35,9 @@ internal sealed class Slice
 
     /// <summary>Not stored; used only by whoever writes to the store.</summary>
     public SavedRows Saved;
+
+    /// <summary>The hash of what precedes the digest in the row that was written last.</summary>
+    private ulong _savedHeader;
 
     /// <param name="row">A full row or a delta row.</param>
     /// <param name="digest">The buckets that a delta row overrides; taken over.</param>
@@ -59,13 +66,24 @@ internal sealed class Slice
         Saved = SavedRows.Unknown;
     }
 
+    /// <summary>Whether its rows are current, so that a checkpoint can skip it.</summary>
+    public bool IsSaved(RecordWriter scratch) =>
+        !Digest.IsDirty && Saved is SavedRows.Full or SavedRows.FullAndDelta && WriteHeader(scratch) == _savedHeader;
+
     public void Write(RecordWriter row, bool changedOnly = false)
+    {
+        _savedHeader = WriteHeader(row);
+        Digest.Write(row, changedOnly);
+    }
+
+    /// <returns>Its hash.</returns>
+    private ulong WriteHeader(RecordWriter row)
     {
         row.Clear();
         row.WriteInt64(Keys);
         row.WriteInt64(KeysWithDeadline);
         row.WriteUInt64(ChangedThrough.Value);
         row.WriteByte((byte)((AwaitedFlush > 0 ? UnsweptFlag : 0) | (SharesObjects ? SharesObjectsFlag : 0)));
-        Digest.Write(row, changedOnly);
+        return XxHash3.HashToUInt64(row.Written);
     }
 }

@@ -114,7 +114,7 @@ internal sealed class SliceIndex(int space, ushort partition)
     /// <summary>Releases the pages once the last key has gone.</summary>
     public void ShrinkIfEmpty()
     {
-        if (Counts.Resident == 0 && _directory.Length > 1)
+        if (Counts.Resident == 0 && _directory[0].Capacity > FirstPageKeys)
         {
             Volatile.Write(ref _directory, [FirstPage(partition)]);
             UnsavedPages.Clear();

@@ -1,0 +1,106 @@
+using Marekvs.Abstractions;
+using Marekvs.Abstractions.Storage;
+using Marekvs.Storage.Engine.Resident;
+using Marekvs.Storage.Engine.Tests.Replication;
+using Marekvs.Testing;
+
+namespace Marekvs.Storage.Engine.Tests;
+
+/// <summary>The digests of many databases stay within their share of memory, and stay right.</summary>
+[TestClass]
+public sealed class DigestSpillTests : IAsyncDisposable
+{
+    private const int Databases = 6;
+    private const int Keys = 200;
+    private const int DigestBytes = Limits.DigestBuckets * sizeof(ulong);
+    private static readonly ushort Partition = KeyspaceData.PartitionOf("p"u8);
+
+    private readonly Sites _sites = new(2, new RunnerSettings(Shards: 1, MemoryMax: 4 * 1024 * 1024));
+
+    private KeyspaceRunner Node => _sites.A;
+
+    private int DigestMemory => Node.Keyspace.Data.Partitions.SlicesOf(Partition).Sum(static one => one.Slice.Digest.Bytes);
+
+    [TestInitialize]
+    public Task FillAsync()
+    {
+        _sites.B.Keyspace.MemoryMax = 1L << 32;
+        Enumerable.Range(0, Databases).ToList().ForEach(Fill);
+        return Node.Keyspace.CheckpointAsync();
+    }
+
+    public ValueTask DisposeAsync() => _sites.DisposeAsync();
+
+    [TestMethod]
+    public async Task ManyDatabases_TakeTheMemoryOfOne_AlsoAfterARestart()
+    {
+        Assert.AreEqual(DigestBytes, DigestMemory);
+        await Node.ReopenAsync();
+        Assert.AreEqual(DigestBytes, DigestMemory);
+
+        Node.Run("FLUSHALL");
+        Assert.IsTrue(Node.Keyspace.Data.Digests.IsEmpty);
+    }
+
+    [TestMethod]
+    public async Task Digest_MatchesAPeerThatSpillsNothing_ThroughFlushesFailuresAndRestarts()
+    {
+        var random = new Random(1);
+        for (int step = 1; step <= 200; step++)
+        {
+            Node.Connection.Database = random.Next(Databases);
+            for (int left = random.Next(20); left > 0; left--)
+            {
+                Node.Run($"{(random.Next(2) == 0 ? "DEL" : "SET")} {{p}}{random.Next(Keys)} v");
+            }
+
+            if (step % 15 == 0)
+            {
+                Node.Run("FLUSHDB");
+                Fill(random.Next(Databases));
+            }
+
+            _sites.PullAll();
+            AssertSameDigest();
+            var store = (SortedStore)Node.Store;
+            if (store.FailsCommits = random.Next(4) == 0)
+            {
+                await Assert.ThrowsExactlyAsync<StorageException>(() => Node.Keyspace.CheckpointAsync());
+                store.FailsCommits = false;
+            }
+
+            await (step % 40 == 0 ? Node.ReopenAsync() : Node.Keyspace.CheckpointAsync());
+            Node.Cluster.IsAlone = false;
+            AssertSameDigest();
+            Assert.AreEqual(_sites.B.Keyspace.Data.Keys, Node.Keyspace.Data.Keys);
+        }
+
+        Assert.AreEqual((false, true), (Node.Keyspace.Data.Digests.IsEmpty, _sites.B.Keyspace.Data.Digests.IsEmpty));
+    }
+
+    [TestMethod]
+    public void FullDisk_LeavesTheDigestInMemory()
+    {
+        Slice slice = Node.Keyspace.Data.Partitions.SliceOf(space: 0, Partition);
+        using var spill = new DigestSpill(static () => throw new IOException("no space left"), static () => 0);
+
+        spill.SpillExcess(Partition, [(0, slice), (1, slice)]);
+
+        Assert.AreEqual((true, false, DigestBytes), (spill.IsEmpty, slice.IsSpilled, slice.Digest.Bytes));
+    }
+
+    private void Fill(int database)
+    {
+        Node.Connection.Database = database;
+        Node.Run("MSET " + string.Join(' ', Enumerable.Range(0, Keys).Select(static i => $"{{p}}{i} v")));
+    }
+
+    private void AssertSameDigest() => CollectionAssert.AreEqual(DigestOf(_sites.B), DigestOf(Node));
+
+    private static ulong[] DigestOf(KeyspaceRunner node)
+    {
+        ulong[] buckets = new ulong[Limits.DigestBuckets];
+        node.Keyspace.ReadDigest(Partition, buckets);
+        return buckets;
+    }
+}
