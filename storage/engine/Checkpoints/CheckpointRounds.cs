@@ -150,7 +150,8 @@ internal sealed class CheckpointRounds(
         _wasTight = isTight;
 
         // What expires is not journaled, and must leave the store all the same.
-        bool isBehind = ahead != 0 || data.DirtyKeys > 0 || IsReclaimDue || data.Subscriptions is { HasUnsaved: true };
+        bool isBehind = ahead != 0 || data.DirtyKeys > 0 || data.Tombstones.UnsavedCount > 0 || IsReclaimDue ||
+            data.Subscriptions is { HasUnsaved: true };
         bool isFlushDue = state.AwaitsFlush || (time.GetElapsedTime(_endAt) >= QuietFor && _end != _quietFlushAt &&
             _end - _flushedTo > AheadMaxWhenQuiet);
         if (isRequested || (isTime && (isBehind || ResetSweeper.IsDue(data.Resets))) || ahead >= pace.Bytes || isFlushDue)

@@ -217,18 +217,19 @@ internal sealed class Checkpointer
     private void BeginPurge() => _data.Purge.Begin(_batch);
 
     /// <summary>Writes which records hold tombstones now and which no longer do, behind the records themselves.</summary>
-    private void WriteTombstones(IReadOnlyDictionary<Tombstone, bool> changes)
+    private void WriteTombstones(IReadOnlyDictionary<Tombstone, TombstoneChange> changes)
     {
-        foreach (((KeyEntry entry, byte[] suffix), bool isMarked) in changes)
+        foreach (((KeyEntry entry, byte[] suffix), TombstoneChange change) in changes)
         {
             StorageKeys.WriteTombstone(_key, entry.Partition, entry.Name, suffix);
-            if (isMarked)
+            if (change.IsDeleted)
             {
-                _batch.Put(_key.Written, default);
+                _batch.Delete(_key.Written);
             }
             else
             {
-                _batch.Delete(_key.Written);
+                TombstoneRow.WriteValue(_value, change.Removed);
+                _batch.Put(_key.Written, _value.Written);
             }
 
             // Moved heads must not reach the store before the watermark.

@@ -41,7 +41,7 @@ internal sealed class ResetSweeper(KeyspaceData data, WriteBatch batch)
     /// <returns>False if the next checkpoint has to continue.</returns>
     private bool TrySweep(ResetGroup group)
     {
-        (byte[] from, ResetSummary kept) = group.Sweep ?? (StorageKeys.Resets(group.Partition, group.Origin), new ResetSummary());
+        (byte[] from, RemovalSummary kept) = group.Sweep ?? (StorageKeys.Resets(group.Partition, group.Origin), new RemovalSummary());
         if (DeleteObsolete(group, from, kept) is { } next)
         {
             group.Sweep = (next, kept);
@@ -61,7 +61,7 @@ internal sealed class ResetSweeper(KeyspaceData data, WriteBatch batch)
     }
 
     /// <returns>The first row that it has not seen; null if there is none.</returns>
-    private byte[]? DeleteObsolete(ResetGroup group, byte[] from, ResetSummary kept)
+    private byte[]? DeleteObsolete(ResetGroup group, byte[] from, RemovalSummary kept)
     {
         Stamp obsolete = data.Resets.ObsoleteThrough(group.Partition, group.Origin);
         byte[] end = StorageKeys.ResetsEnd(group.Partition, group.Origin);

@@ -42,6 +42,7 @@ internal static class ClusterRename
     /// </summary>
     public static bool AreReady(KeyspaceData data, ushort partition, byte[] source, byte[] destination, Origin writer) =>
         data.RangeSweeps.Find(source) is null && data.RangeSweeps.Find(destination) is null &&
+        !data.Removals.MayHave(data.HashOf(source)) && !data.Removals.MayHave(data.HashOf(destination)) &&
         !(data.Tombstones.HasIn(partition) && Array.Exists(
             data.Tombstones.In(partition),
             record => (record.Entry.Name.SequenceEqual(source) || record.Entry.Name.SequenceEqual(destination)) &&

@@ -25,7 +25,8 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
     private readonly KeyRange _ranges = new(data, reader);
 
     /// <summary>Whether there is any in a partition; the lock of its shard is held.</summary>
-    public bool HasIn(ushort partition) => data.Tombstones.HasIn(partition) || data.Resets.HasIn(partition) || context.Clears.HasIn(partition);
+    public bool HasIn(ushort partition) =>
+        data.Tombstones.HasIn(partition) || data.Resets.HasIn(partition) || data.Removals.HasIn(partition) || context.Clears.HasIn(partition);
 
     /// <summary>Those of a partition that are in memory; the lock of its shard is held.</summary>
     public List<byte[]> In(ushort partition)
@@ -57,11 +58,14 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
     {
         var chunk = new RecordWriter();
         var preload = new Preload(data, reader);
-        foreach (StoredReset reset in data.Resets.In(partition))
+        IEnumerable<(byte[], byte[], StoredReset?)> stored = data.Resets.In(partition)
+            .Select(static reset => (reset.Name, reset.Suffix, (StoredReset?)reset))
+            .Concat(data.Removals.In(partition).Select(static row => (row.Name, row.Suffix, (StoredReset?)null)));
+        foreach ((byte[] name, byte[] suffix, StoredReset? reset) in stored)
         {
             try
             {
-                while (!TryWrite(reset, preload, chunk))
+                while (!TryWrite(partition, name, suffix, reset, preload, chunk))
                 {
                     preload.Load();
                 }
@@ -71,7 +75,10 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
                 preload.Release();
             }
 
-            yield return chunk.WrittenMemory;
+            if (chunk.Length > 0)
+            {
+                yield return chunk.WrittenMemory;
+            }
         }
     }
 
@@ -120,17 +127,17 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
         return writer.ToArray();
     }
 
-    /// <summary>Writes a reset with the rest of its record, which the peer would otherwise take for deleted.</summary>
+    /// <summary>Writes a whole record, with its reset if it has one: the peer would take anything missing for deleted.</summary>
     /// <returns>False if something has to be loaded first.</returns>
-    private bool TryWrite(StoredReset reset, Preload preload, RecordWriter chunk)
+    private bool TryWrite(ushort partition, byte[] name, byte[] suffix, StoredReset? reset, Preload preload, RecordWriter chunk)
     {
-        lock (data.ShardOf(reset.Partition).Lock)
+        lock (data.ShardOf(partition).Lock)
         {
-            KeyEntry? entry = preload.NeedKey(reset.Partition, reset.Name);
+            KeyEntry? entry = preload.NeedKey(partition, name);
             if (entry is not null)
             {
                 preload.Pin(entry);
-                preload.NeedTombstone(entry, reset.Suffix);
+                preload.NeedTombstone(entry, suffix);
             }
 
             if (!preload.IsComplete)
@@ -138,12 +145,16 @@ internal sealed class RemovalChunks(KeyspaceData data, CausalContext context, Co
                 return false;
             }
 
-            byte[] after = [.. reset.Suffix, 0];
-            RecordState rest = entry is not null && data.RangeSweeps.Filter(reset.Name, _ranges.Read(entry, reset.Suffix, after)) is [var found]
+            byte[] after = [.. suffix, 0];
+            RecordState rest = entry is not null && data.RangeSweeps.Filter(name, _ranges.Read(entry, suffix, after)) is [var found]
                 ? found.State
                 : default;
             chunk.Clear();
-            KeyChunk.Write(chunk, reset.Name, reset.Suffix, after, [new StoredElement(reset.Suffix, reset.AddTo(rest))], WriteRecord);
+            if ((reset?.AddTo(rest) ?? rest) is { IsEmpty: false } record)
+            {
+                KeyChunk.Write(chunk, name, suffix, after, [new StoredElement(suffix, record)], WriteRecord);
+            }
+
             return true;
         }
     }

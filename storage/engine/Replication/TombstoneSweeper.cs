@@ -25,6 +25,7 @@ internal sealed class TombstoneSweeper(
     private readonly CallEffects _effects = new(data, tombstones);
     private readonly PassedDeadlines _deadlines = new(data, context, reader);
     private readonly Preload _preload = new(data, reader);
+    private RemovalSweeper? _removals;
 
     /// <summary>One round, in which no record has more than one turn.</summary>
     /// <exception cref="StorageException">The store failed.</exception>
@@ -35,28 +36,50 @@ internal sealed class TombstoneSweeper(
             left > 0 && kept < KeptPerRoundMax && data.Tombstones.TryTakeTurn(out Tombstone record);
             left--)
         {
-            Shard shard = data.ShardOf(record.Entry.Partition);
-            lock (shard.Lock)
+            bool stays = true;
+            try
             {
-                bool stays = true;
-                try
+                stays = Prune(record);
+            }
+            finally
+            {
+                if (stays)
                 {
-                    LoadUnlocked(shard, record);
-                    stays = data.Unswept.IsStale(record.Entry) || Holds(record);
+                    data.Tombstones.Another(record);
+                    kept++;
                 }
-                finally
+            }
+        }
+
+        (_removals ??= new RemovalSweeper(data, context, reader, record => Prune(record))).Sweep();
+    }
+
+    /// <returns>Whether the record stays in the table.</returns>
+    private bool Prune(Tombstone record)
+    {
+        Shard shard = data.ShardOf(record.Entry.Partition);
+        lock (shard.Lock)
+        {
+            try
+            {
+                LoadUnlocked(shard, record);
+                if (data.Unswept.IsStale(record.Entry))
                 {
-                    _preload.Release();
-                    if (stays)
-                    {
-                        data.Tombstones.Another(record);
-                        kept++;
-                    }
-                    else
-                    {
-                        data.Tombstones.Remove(record);
-                    }
+                    return true;
                 }
+
+                if (Holds(record))
+                {
+                    // A few tombstones can pin much memory, if each is in another key.
+                    return !(data.Memory.IsExceeded(shard) && data.Removals.TryTake(record));
+                }
+
+                data.Tombstones.Remove(record);
+                return false;
+            }
+            finally
+            {
+                _preload.Release();
             }
         }
     }
@@ -196,7 +219,14 @@ internal sealed class TombstoneSweeper(
         using IStoreScan scan = store.Scan([StorageKeys.TombstoneSpace], [StorageKeys.TombstoneSpace + 1]);
         while (scan.MoveNext())
         {
-            (ushort partition, byte[] name, byte[] suffix) = StorageKeys.ReadTombstone(scan.Key);
+            var row = TombstoneRow.Read(scan.Key, scan.Value);
+            (ushort partition, byte[] name, byte[] suffix, Stamp removed) = row;
+            if (!row.IsListed)
+            {
+                data.Removals.Keep(data.HashOf(name), removed);
+                continue;
+            }
+
             Shard shard = data.ShardOf(partition);
             if (entry?.Partition != partition || !entry.Name.AsSpan().SequenceEqual(name))
             {

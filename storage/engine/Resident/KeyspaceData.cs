@@ -41,6 +41,7 @@ internal sealed class KeyspaceData
         Garbage = new GarbageQueue(times);
         Resident = new ResidentKeys(this, clock, times);
         Resets = new StoredResets(types, Tombstones, Checkpoints, ShardOf, () => Memory.BytesMax, _hashSeed, residentElementsMax);
+        Removals = new StoredRemovals(Tombstones, Resets, Checkpoints, () => Memory.BatchRows);
     }
 
     public KeyTypeCatalog Types { get; }
@@ -97,6 +98,8 @@ internal sealed class KeyspaceData
     public GarbageQueue Garbage { get; }
 
     public StoredResets Resets { get; }
+
+    public StoredRemovals Removals { get; }
 
     public ObjectIds Objects { get; } = new();
 

@@ -12,14 +12,14 @@ internal sealed class ResetGroup(ushort partition, Origin origin)
     private Dictionary<byte[], byte[]> _unsaved = new(BytesComparer.Instance);
 
     /// <summary>Covers the rows that the running sweep may not see; between sweeps, those that are not stored.</summary>
-    private ResetSummary _added = new();
+    private RemovalSummary _added = new();
 
     public ushort Partition => partition;
 
     public Origin Origin => origin;
 
     /// <summary>Covers every row that must not be forgotten yet.</summary>
-    public ResetSummary Summary { get; private set; } = new();
+    public RemovalSummary Summary { get; private set; } = new();
 
     /// <summary>The rows that the running checkpoint has taken. They do not change, so it reads them without the lock.</summary>
     public Dictionary<byte[], byte[]>? Saving { get; private set; }
@@ -28,7 +28,7 @@ internal sealed class ResetGroup(ushort partition, Origin origin)
     public IEnumerable<KeyValuePair<byte[], byte[]>> Unstored => _unsaved.Concat(Saving ?? []);
 
     /// <summary>The next row of the running sweep, and a summary of those that it has kept. Only checkpoints use it.</summary>
-    public (byte[] From, ResetSummary Kept)? Sweep { get; set; }
+    public (byte[] From, RemovalSummary Kept)? Sweep { get; set; }
 
     /// <returns>The growth of its memory.</returns>
     public long Add(byte[] key, byte[] value, ulong hash, Stamp version)
@@ -65,48 +65,17 @@ internal sealed class ResetGroup(ushort partition, Origin origin)
         }
 
         Saving = null;
-        _added = _unsaved.Count == 0 && Sweep is null ? new ResetSummary() : _added;
+        _added = _unsaved.Count == 0 && Sweep is null ? new RemovalSummary() : _added;
         return released;
     }
 
     /// <summary>Replaces the summary by one of the rows that are left.</summary>
-    public void EndSweep(ResetSummary kept)
+    public void EndSweep(RemovalSummary kept)
     {
         kept.Add(_added);
         (Summary, Sweep) = (kept, null);
-        _added = _unsaved.Count == 0 ? new ResetSummary() : _added;
+        _added = _unsaved.Count == 0 ? new RemovalSummary() : _added;
     }
 
     private static long CostOf(byte[] key, byte[] value) => RowOverhead + key.Length + value.Length;
-}
-
-/// <summary>A Bloom filter of the keys that have stored resets, and the oldest of those resets.</summary>
-internal sealed class ResetSummary
-{
-    private const int Words = 16;
-
-    private readonly ulong[] _bits = new ulong[Words];
-
-    /// <summary>The least <see cref="Cell.Version"/>.</summary>
-    public Stamp Oldest { get; private set; } = Stamp.Latest;
-
-    public bool IsEmpty => Oldest == Stamp.Latest;
-
-    public bool MayHave(ulong hash) => (_bits[hash / 64 % Words] & (1UL << (int)(hash % 64))) != 0;
-
-    public void Add(ulong hash, Stamp version)
-    {
-        _bits[hash / 64 % Words] |= 1UL << (int)(hash % 64);
-        Oldest = Stamp.Min(Oldest, version);
-    }
-
-    public void Add(ResetSummary other)
-    {
-        for (int i = 0; i < Words; i++)
-        {
-            _bits[i] |= other._bits[i];
-        }
-
-        Oldest = Stamp.Min(Oldest, other.Oldest);
-    }
 }

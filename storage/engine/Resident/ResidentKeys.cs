@@ -86,6 +86,11 @@ internal sealed class ResidentKeys(KeyspaceData data, HybridClock clock, Deadlin
             data.Tombstones.Add(new Tombstone(entry, [StorageKeys.RegisterTag]));
         }
 
+        if (wasCounted && !counted)
+        {
+            data.Removals.Relist(entry);
+        }
+
         if (entry.Elements is { HasDependents: true })
         {
             data.Garbage.Add(entry);

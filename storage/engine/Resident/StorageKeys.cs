@@ -15,7 +15,7 @@ namespace Marekvs.Storage.Engine.Resident;
 /// 0x12 space u16 | hash u64 | key                  a value (a Cell) that is too large for its head row
 /// 0x13 space u16 | partition u16                   key counts and digest, see SliceRows
 /// 0x14 deadline u64 | partition u16 | key          the earliest deadline of a key and its elements; empty value
-/// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones (TombstoneSweeper); empty value
+/// 0x15 partition u16 | klen varint | key | suffix  marks a record that holds tombstones, see TombstoneRow
 /// 0x16 letter                                      'o': ObjectIds; 'm': the cursor of an unfinished migration
 /// 0x17 space u16 | hash u64 | object ID u64 | index u32      a page of a large payload, see StoredValue; the hash is its PagedValue.Home
 /// 0x18 partition u16 | origin u32 | klen varint | key | suffix      the reset of that origin's slot in a counter, see StoredReset
@@ -122,6 +122,9 @@ internal static class StorageKeys
         writer.WriteBytes(name);
         writer.WriteBytes(suffix);
     }
+
+    /// <summary>Where the tombstone rows of a partition begin.</summary>
+    public static byte[] Tombstones(int partition) => [TombstoneSpace, (byte)(partition >> 8), (byte)partition];
 
     /// <summary>Which record a tombstone's row stands for.</summary>
     public static (ushort Partition, byte[] Name, byte[] Suffix) ReadTombstone(ReadOnlySpan<byte> row)

@@ -164,15 +164,10 @@ internal sealed class StoredResets(
             rows = [.. _groups[partition].SelectMany(static group => group.Unstored)];
         }
 
-        for (byte[]? from = HasIn(partition) ? StorageKeys.Resets(partition, default) : null; from is not null || rows.Count > 0;)
+        (byte[] from, byte[] to) = (StorageKeys.Resets(partition, default), StorageKeys.Resets((ushort)(partition + 1), default));
+        foreach ((byte[] key, byte[] value) in rows.Concat(HasIn(partition) ? RowPages.Read(Store, from, to) : []))
         {
-            foreach ((byte[] key, byte[] value) in rows)
-            {
-                yield return StoredReset.Read(key, value);
-            }
-
-            rows.Clear();
-            from = from is null ? null : ReadPage(partition, from, rows);
+            yield return StoredReset.Read(key, value);
         }
     }
 
@@ -225,23 +220,6 @@ internal sealed class StoredResets(
         }
 
         return group;
-    }
-
-    /// <returns>Where the next page starts; null after the last.</returns>
-    private byte[]? ReadPage(ushort partition, byte[] from, List<KeyValuePair<byte[], byte[]>> rows)
-    {
-        using IStoreScan scan = Store.Scan(from, StorageKeys.Resets((ushort)(partition + 1), default));
-        for (long bytes = 0; scan.MoveNext(); bytes += scan.Key.Length + scan.Value.Length)
-        {
-            if (bytes >= Limits.ValuePartBytes)
-            {
-                return scan.Key.ToArray();
-            }
-
-            rows.Add(KeyValuePair.Create(scan.Key.ToArray(), scan.Value.ToArray()));
-        }
-
-        return null;
     }
 
     private void Account(ushort partition, long bytes)

@@ -1,3 +1,5 @@
+using Marekvs.Abstractions.Crdt;
+
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>
@@ -14,23 +16,36 @@ internal sealed class TombstoneTable
     private readonly Queue<Tombstone> _turns = [];
 
     /// <summary>What came or went since the last checkpoint, and not both.</summary>
-    private readonly HashSet<Tombstone> _changed = [];
+    private readonly Dictionary<Tombstone, TombstoneChange> _changed = [];
 
-    /// <summary>What the store has yet to be told: whether a record is one of these.</summary>
-    private readonly Dictionary<Tombstone, bool> _unwritten = [];
+    /// <summary>The changes that a checkpoint has taken and the store may lack.</summary>
+    private readonly Dictionary<Tombstone, TombstoneChange> _unwritten = [];
 
     private int _count;
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>What the checkpoint under way has to write: whether a record is one of these.</summary>
-    public IReadOnlyDictionary<Tombstone, bool> Unwritten => _unwritten;
+    /// <summary>What the checkpoint under way has to write.</summary>
+    public IReadOnlyDictionary<Tombstone, TombstoneChange> Unwritten => _unwritten;
+
+    /// <summary>About how many rows wait for the next checkpoint.</summary>
+    public int UnsavedCount => _changed.Count;
+
+    /// <summary>The number of completed checkpoints.</summary>
+    public long Checkpoints { get; private set; }
 
     /// <summary>Adds a record, which keeps its key in memory. The lock of its shard is held.</summary>
-    public void Add(Tombstone record)
+    /// <param name="record">The record.</param>
+    /// <param name="hasRow">Whether it was one of the <see cref="StoredRemovals"/>, so that its row has to be deleted with it.</param>
+    public void Add(Tombstone record, bool hasRow = false)
     {
         lock (_lock)
         {
+            if (hasRow)
+            {
+                _changed[record] = default;
+            }
+
             if (!_records.TryGetValue(record.Entry.Partition, out HashSet<Tombstone>? records))
             {
                 _records.Add(record.Entry.Partition, records = []);
@@ -39,7 +54,7 @@ internal sealed class TombstoneTable
             if (!records.TryGetValue(record, out Tombstone known))
             {
                 _count++;
-                NoteChange(record);
+                _changed[record] = new TombstoneChange(IsNew: !_changed.ContainsKey(record));
             }
             else if (ReferenceEquals(known.Entry, record.Entry))
             {
@@ -85,8 +100,46 @@ internal sealed class TombstoneTable
             }
 
             _count--;
-            NoteChange(record);
+            if (!(_changed.Remove(record, out TombstoneChange change) && change.IsNew))
+            {
+                _changed[record] = new TombstoneChange(IsDeleted: true);
+            }
+
             Interlocked.Decrement(ref record.Entry.Pins);
+        }
+    }
+
+    /// <summary>Makes a record one of the <see cref="StoredRemovals"/>, whether or not it is listed; the lock of its shard is held.</summary>
+    public void Store(Tombstone record, Stamp removed)
+    {
+        lock (_lock)
+        {
+            Remove(Find(record) ?? record);
+            _changed[record] = new TombstoneChange(Removed: removed);
+        }
+    }
+
+    /// <summary>Has the next checkpoint delete the row of a record that is gone; the lock of its shard is held.</summary>
+    public void DeleteRow(Tombstone record)
+    {
+        lock (_lock)
+        {
+            Remove(Find(record) ?? record);
+            _changed[record] = new TombstoneChange(IsDeleted: true);
+        }
+    }
+
+    /// <summary>The <see cref="StoredRemovals"/> that the store may lack, of one partition or of all.</summary>
+    public List<(Tombstone Record, Stamp Removed)> FindUnsavedRemovals(ushort? partition)
+    {
+        lock (_lock)
+        {
+            return
+            [
+                .. _changed.Concat(_unwritten)
+                    .Where(one => one.Value.Removed != Stamp.Zero && (partition is null || partition == one.Key.Entry.Partition))
+                    .Select(static one => (one.Key, one.Value.Removed)),
+            ];
         }
     }
 
@@ -158,17 +211,26 @@ internal sealed class TombstoneTable
     {
         lock (_lock)
         {
-            foreach (Tombstone record in _changed)
+            foreach ((Tombstone record, TombstoneChange change) in _changed)
             {
-                _unwritten[record] = Find(record) is not null;
+                _unwritten[record] = change;
             }
 
             _changed.Clear();
+            _changed.TrimExcess();
         }
     }
 
     /// <summary>The store has what was untold. After a checkpoint that failed, the next one tells it.</summary>
-    public void EndCheckpoint() => _unwritten.Clear();
+    public void EndCheckpoint()
+    {
+        lock (_lock)
+        {
+            _unwritten.Clear();
+            _unwritten.TrimExcess();
+            Checkpoints++;
+        }
+    }
 
     /// <summary>Whether a record is still one of these; not when its key was dropped and has come again.</summary>
     private bool IsKnown(Tombstone record) => ReferenceEquals(Find(record)?.Entry, record.Entry);
@@ -176,15 +238,13 @@ internal sealed class TombstoneTable
     private Tombstone? Find(Tombstone record) =>
         _records.TryGetValue(record.Entry.Partition, out HashSet<Tombstone>? records) &&
         records.TryGetValue(record, out Tombstone known) ? known : null;
-
-    private void NoteChange(Tombstone record)
-    {
-        if (!_changed.Remove(record))
-        {
-            _changed.Add(record);
-        }
-    }
 }
+
+/// <summary>What a checkpoint has to do with a <see cref="TombstoneRow"/>.</summary>
+/// <param name="Removed">See <see cref="TombstoneRow.Removed"/>.</param>
+/// <param name="IsNew">Whether it has been listed since the last checkpoint, so that there is no row to delete.</param>
+/// <param name="IsDeleted">Whether the row goes.</param>
+internal readonly record struct TombstoneChange(Stamp Removed = default, bool IsNew = false, bool IsDeleted = false);
 
 /// <summary>A record that holds what no reader sees.</summary>
 /// <param name="Entry">Its key.</param>

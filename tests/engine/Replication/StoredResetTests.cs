@@ -1,10 +1,8 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Cluster;
-using Marekvs.Abstractions.Crdt;
-using Marekvs.Abstractions.Records;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
+using static Marekvs.Storage.Engine.Tests.Replication.PacedReplication;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
 
@@ -14,8 +12,6 @@ public sealed class StoredResetTests : IAsyncDisposable
 {
     private const int Budget = 1024 * 1024;
     private const int Counters = 12_000;
-
-    private static readonly ushort Partition = KeyAddress.PartitionOf("z"u8);
 
     private readonly Sites _sites = new(3, new RunnerSettings(Shards: 1, MemoryMax: Budget, ResidentElementsMax: 1024));
     private long _peak;
@@ -132,56 +128,7 @@ public sealed class StoredResetTests : IAsyncDisposable
         Assert.AreEqual(0, A.Keyspace.Data.Shards[0].UnsavedResetBytes);
     }
 
-    private static int Rows(KeyspaceRunner site)
-    {
-        using IStoreScan scan = site.Store.Scan([StorageKeys.CounterResets], [StorageKeys.CounterResets + 1]);
-        int rows = 0;
-        while (scan.MoveNext())
-        {
-            rows++;
-        }
-
-        return rows;
-    }
-
-    private static async Task CrashAsync(KeyspaceRunner site)
-    {
-        await site.Keyspace.CheckpointAsync();
-        await site.CrashAsync();
-        (site.Cluster.IsAlone, site.Cluster.StableThrough) = (false, static (_, _) => Stamp.Zero);
-    }
-
-    /// <summary>Applies a journal as the protocol does, which waits for a checkpoint when the receiver asks for that.</summary>
-    private static async Task PullAsync(KeyspaceRunner to, KeyspaceRunner from)
-    {
-        (IReplica target, IReplica source) = (Sites.Of(to), Sites.Of(from));
-        long position = source.Journal.Resume(target.Streams.CursorOf(source.Origin.Node));
-        target.Streams.Begin(source.Origin, source.Journal.End with { Position = position }, Stamp.Zero, StreamFilter.None);
-        for (var entries = new RecordWriter(); position < source.Journal.End.Position; entries.Clear())
-        {
-            JournalRange range = source.Journal.Read(position, 32 * 1024, PartitionSet.All, entries);
-            Assert.AreEqual(ApplyOutcome.Applied, target.Streams.Apply(source.Origin, range, entries.Written));
-            await (target.AwaitsStore ? to.Keyspace.CheckpointAsync() : Task.CompletedTask);
-            position = range.To;
-        }
-    }
-
-    private static async Task RepairAsync(KeyspaceRunner to, KeyspaceRunner from, bool sendsRemovals)
-    {
-        (IPartitionStore target, IPartitionStore source) = (Sites.Of(to).Partitions, Sites.Of(from).Partitions);
-        byte[] buckets = [.. Enumerable.Repeat(byte.MaxValue, Limits.DigestBuckets / 8)];
-        PartitionContext theirs = source.Read(Partition, new ulong[Limits.DigestBuckets]);
-        IEnumerable<ReadOnlyMemory<byte>> removals =
-            sendsRemovals ? source.ReadStoredRemovals(Partition).Concat(theirs.Removals.Select(static chunk => (ReadOnlyMemory<byte>)chunk)) : [];
-        foreach (ReadOnlyMemory<byte> chunk in removals.Concat(source.ReadDiffering(Partition, buckets, target.ListKeys(Partition, buckets), 64 * 1024)))
-        {
-            Assert.AreEqual(ApplyOutcome.Applied, target.Join(Partition, chunk.Span, theirs.Applied));
-            await (Sites.Of(to).AwaitsStore ? to.Keyspace.CheckpointAsync() : Task.CompletedTask);
-        }
-
-        await to.Keyspace.CheckpointAsync();
-        Assert.IsTrue(target.Adopt([Partition], theirs.Applied));
-    }
+    private static int Rows(KeyspaceRunner site) => CountRows(site, StorageKeys.CounterResets);
 
     /// <summary>From now on the memory of the two other nodes is sampled whenever a checkpoint is about to release some.</summary>
     private async Task FillAsync(Func<int, string> write, int count = Counters)
