@@ -16,15 +16,17 @@ internal static partial class AssemblyPages
     [UnconditionalSuppressMessage("SingleFile", "IL3000", Justification = "An empty location matches no mapping.")]
     public static void Release()
     {
-        if (!File.Exists(MappingsPath))
-        {
-            return;
-        }
-
         HashSet<string> files = [.. AppDomain.CurrentDomain.GetAssemblies().Where(static one => !one.IsCollectible).Select(static one => one.Location)];
-        foreach ((nuint start, nuint end) in FindUnmodified(File.ReadLines(MappingsPath), files))
+        try
         {
-            _ = Advise(start, end - start, DontNeed);
+            foreach ((nuint start, nuint end) in FindUnmodified(File.ReadLines(MappingsPath), files))
+            {
+                _ = Advise(start, end - start, DontNeed);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // This is not Linux, or no file descriptor is left. The pages stay.
         }
     }
 

@@ -17,13 +17,13 @@ internal sealed class RemovalSweeper(KeyspaceData data, CausalContext context, C
     private readonly Preload _preload = new(data, reader);
     private IEnumerator<TombstoneRow>? _rows;
 
-    /// <summary>The value of <see cref="TombstoneTable.Checkpoints"/> when it had to pause, or had seen all rows.</summary>
+    /// <summary>The value of <see cref="CheckpointRequests.Completed"/> when it had to pause, or had seen all rows.</summary>
     private long _pausedAt = -1;
 
     /// <exception cref="StorageException">The store failed; the next round starts from the first row.</exception>
     public void Sweep()
     {
-        long checkpoints = data.Tombstones.Checkpoints;
+        long checkpoints = data.Checkpoints.Completed;
         bool isPaused = _pausedAt == checkpoints && data.Tombstones.UnsavedCount > 0;
         if (isPaused || (_rows is null && !Array.Exists(data.Removals.Oldest(), oldest => IsDue(oldest.Key, oldest.Value))))
         {

@@ -31,9 +31,6 @@ internal sealed class TombstoneTable
     /// <summary>About how many rows wait for the next checkpoint.</summary>
     public int UnsavedCount => _changed.Count;
 
-    /// <summary>The number of completed checkpoints.</summary>
-    public long Checkpoints { get; private set; }
-
     /// <summary>Adds a record, which keeps its key in memory. The lock of its shard is held.</summary>
     /// <param name="record">The record.</param>
     /// <param name="hasRow">Whether it was one of the <see cref="StoredRemovals"/>, so that its row has to be deleted with it.</param>
@@ -228,7 +225,6 @@ internal sealed class TombstoneTable
         {
             _unwritten.Clear();
             _unwritten.TrimExcess();
-            Checkpoints++;
         }
     }
 
