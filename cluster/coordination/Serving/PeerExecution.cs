@@ -157,8 +157,9 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
                 }
 
                 await Ticket.WhenReady();
-                if (Ticket is { MustNotBlock: true, TakesLong: true })
+                if (Ticket.TakesLong)
                 {
+                    // This may be the protocol thread, or the reader that has loaded the call's key.
                     await Task.Yield();
                     Ticket.MustNotBlock = false;
                 }

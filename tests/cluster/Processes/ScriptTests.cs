@@ -50,6 +50,24 @@ public sealed class ScriptTests
         Assert.HasCount(Jobs, taken, "and nothing is given twice");
     }
 
+    /// <summary>The script is resumed by the thread that has read its key, and has to move on from there.</summary>
+    [TestMethod]
+    [Timeout(120_000)]
+    public async Task SlowScript_ForwardedToANodeThatHasItsKeyOnDisk_Completes()
+    {
+        const string Slow = "local n = redis.call('incr', KEYS[1]) for i = 1, 2e7 do end return n";
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: new() { ["MAREKVS_ENABLE_DEBUG_COMMAND"] = "yes" }, isPatient: true);
+        using RespClient first = cluster.Nodes[0].Connect();
+        using RespClient second = cluster.Nodes[1].Connect();
+        for (int run = 1; run <= 10; run++)
+        {
+            RespClient client = run % 2 == 0 ? first : second;
+            Assert.AreEqual(run, client.Call("EVAL", Slow, "1", "runs").Integer);
+            Assert.AreEqual(1, client.Call("WAIT", "1", "0").Integer);
+            Assert.AreEqual(("OK", "OK"), (first.Call("DEBUG", "RELOAD").TextOrNull, second.Call("DEBUG", "RELOAD").TextOrNull));
+        }
+    }
+
     /// <summary>The lock of SET NX, released by the usual script at another node.</summary>
     [TestMethod]
     [Timeout(120_000)]
