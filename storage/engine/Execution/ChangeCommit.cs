@@ -100,6 +100,11 @@ internal sealed class ChangeCommit(KeyspaceData data, Notifications notification
             KeepMemory(effects.Touched);
         }
 
+        if (cause != ChangeCause.Client)
+        {
+            data.Room.PaceThread();
+        }
+
         effects.Reset();
         if (cause is ChangeCause.Peer or ChangeCause.Departure && effects.Changed.Count > 0)
         {

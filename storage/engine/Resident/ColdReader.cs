@@ -376,10 +376,9 @@ internal sealed class ColdReader : IDisposable
     {
         try
         {
-            long before = GC.GetAllocatedBytesForCurrentThread();
             PackEarlierLoads(request);
             _data.Room.Retry(() => Fetch(request, mayEvict: true));
-            _data.Room.Pace(GC.GetAllocatedBytesForCurrentThread() - before);
+            _data.Room.PaceThread();
         }
         catch (Exception e) when (IsFailure(e))
         {

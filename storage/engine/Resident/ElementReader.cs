@@ -21,6 +21,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
     private RecordState Read(KeyEntry entry, Collection elements, ReadOnlySpan<byte> suffix)
     {
         byte[]? value = store.Get(StorageKeys.Element(StoredName.SpaceOf(entry.Name), elements.ObjectId, suffix));
+        room.PaceThread();
         return value is null ? default : elements.Decode(value);
     }
 
@@ -102,6 +103,7 @@ internal sealed class ElementReader(IStore store, HeapRoom room)
         using IStoreScan scan = Open(entry, elements?.ObjectId ?? 0, suffix ?? [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
         while (scan.MoveNext())
         {
+            room.PaceThread();
             yield return new StoredElement(scan.Key[prefix..].ToArray(), elements!.Decode(scan.Value));
         }
     }

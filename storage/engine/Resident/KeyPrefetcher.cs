@@ -34,8 +34,6 @@ internal sealed class KeyPrefetcher(KeyspaceData data, IStore store, KeyReader r
             bytes += entry.Cost;
             Admit(entry, cold[i].Version, mayEvict);
         }
-
-        data.Room.Pace(bytes);
     }
 
     /// <summary>The shard's <see cref="Shard.StoreVersion"/> if only the store can have the key. Does not wait for a script.</summary>

@@ -36,6 +36,7 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             row = attempt < AttemptsMax ? store.Get(RowKey(key)) : throw new RecordFormatException("the row of a large value is missing");
         }
 
+        data.Room.PaceThread();
         return entry;
     }
 

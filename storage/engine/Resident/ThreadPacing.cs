@@ -1,0 +1,20 @@
+using Marekvs.Abstractions;
+
+namespace Marekvs.Storage.Engine.Resident;
+
+/// <summary>Paces work whose garbage is hard to estimate. Decoding and joining records allocates up to a hundred times their size.</summary>
+internal static class ThreadPacing
+{
+    [ThreadStatic]
+    private static long _reported;
+
+    /// <summary>Runs the <see cref="HeapRoom.Pacer"/> if this thread has allocated enough since it last did so here.</summary>
+    public static void PaceThread(this HeapRoom room)
+    {
+        if (room.Pacer is not null && GC.GetAllocatedBytesForCurrentThread() is var allocated && allocated - _reported >= HeapRoom.AskFrom)
+        {
+            _reported = allocated;
+            room.Pace(HeapRoom.AskFrom);
+        }
+    }
+}
