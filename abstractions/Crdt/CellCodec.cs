@@ -224,6 +224,7 @@ public static class CellCodec
         var cell = new Cell();
         if (TryReadSimple(source, out Dot dot, out long deadline, out ReadOnlySpan<byte> payload, out Stamp inserted))
         {
+            cell.DotList.Capacity = 1;
             cell.DotList.Add(new CellDot(dot.Origin, dot.Stamp, DotState.Live, payload.ToArray()) { Inserted = inserted });
             if (deadline != Cell.NoDeadline)
             {
@@ -347,6 +348,13 @@ public static class CellCodec
             : dot with { Payload = reader.ReadBytes(reader.ReadLength()).ToArray() };
     }
 
+    /// <summary>A list would start with room for four, which doubles the memory of the usual cell. The count is not validated yet.</summary>
+    private static int Reserve<T>(List<T> list, int count)
+    {
+        list.Capacity = Math.Min(count, 16);
+        return count;
+    }
+
     private static void ReadMany(Cell cell, ref RecordReader reader)
     {
         byte flags = reader.ReadByte();
@@ -356,7 +364,7 @@ public static class CellCodec
         }
 
         long previous = -1;
-        for (int n = reader.ReadLength(); n > 0; n--)
+        for (int n = Reserve(cell.DotList, reader.ReadLength()); n > 0; n--)
         {
             cell.DotList.Add(ReadDot(ReadOrigin(ref reader, ref previous), ref reader));
         }
@@ -365,7 +373,7 @@ public static class CellCodec
         {
             cell.Version = new Stamp(reader.ReadUInt64());
             previous = -1;
-            for (int n = ReadCount(ref reader); n > 0; n--)
+            for (int n = Reserve(cell.SlotList, ReadCount(ref reader)); n > 0; n--)
             {
                 CounterSlot slot = CounterSlot.Read(ref reader);
                 if (slot.Origin.Value <= previous)
@@ -381,7 +389,7 @@ public static class CellCodec
         if ((flags & DeadlinesFlag) != 0)
         {
             previous = -1;
-            for (int n = ReadCount(ref reader); n > 0; n--)
+            for (int n = Reserve(cell.DeadlineList, ReadCount(ref reader)); n > 0; n--)
             {
                 Origin origin = ReadOrigin(ref reader, ref previous);
                 cell.DeadlineList.Add(new CellDeadline(origin, new Stamp(reader.ReadUInt64()), reader.ReadInt64()));

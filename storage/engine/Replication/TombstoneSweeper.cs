@@ -63,15 +63,9 @@ internal sealed class TombstoneSweeper(
             try
             {
                 LoadUnlocked(shard, record);
-                if (data.Unswept.IsStale(record.Entry))
+                if (data.Unswept.IsStale(record.Entry) || Holds(record))
                 {
                     return true;
-                }
-
-                if (Holds(record))
-                {
-                    // A few tombstones can pin much memory, if each is in another key.
-                    return !(data.Memory.IsExceeded(shard) && data.Removals.TryTake(record));
                 }
 
                 data.Tombstones.Remove(record);

@@ -177,17 +177,17 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
 
         CollectionRow summary = CollectionRow.Read(head.Summary);
-        Collection elements = entry.Elements =
-            data.NeedsPaging(summary.Elements, summary.PayloadBytes) ? Collection.Paged(data.Types, summary) : new Collection(data.Types);
-        (elements.ObjectId, elements.Register, elements.DigestSum) = (head.ObjectId, register, summary.DigestSum);
-        (elements.DigestSeed, elements.Restamp) = (summary.DigestSeed, summary.Restamp);
-        if (elements.IsPaged)
+        ulong objectId = head.ObjectId;
+        Collection attach(Collection elements)
         {
-            ReadRuns(entry, elements);
+            (elements.ObjectId, elements.Register, elements.DigestSum) = (objectId, register, summary.DigestSum);
+            (elements.DigestSeed, elements.Restamp) = (summary.DigestSeed, summary.Restamp);
+            return entry.Elements = elements;
         }
-        else
+
+        if (data.NeedsPaging(summary.Elements, summary.PayloadBytes) || !TryReadElements(entry, attach(new Collection(data.Types))))
         {
-            ReadElements(entry, elements);
+            ReadRuns(entry, attach(Collection.Paged(data.Types, summary)));
         }
     }
 
@@ -204,7 +204,8 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
         }
     }
 
-    private void ReadElements(KeyEntry entry, Collection elements)
+    /// <returns>False if it has too many tombstones, which its head row does not count.</returns>
+    private bool TryReadElements(KeyEntry entry, Collection elements)
     {
         using IStoreScan scan = elementReader.Open(entry, [], [StorageKeys.BehindAllTags], reverse: false, out int prefix);
         while (scan.MoveNext())
@@ -217,7 +218,13 @@ internal sealed class KeyReader(KeyspaceData data, IStore store, ElementReader e
             else
             {
                 elements.Load(suffix, elements.Decode(scan.Value), data.Types.KindOf(suffix[0]) is { IsQueued: true });
+                if (elements.Tree.Count - elements.Counts.Total > data.ResidentElementsMax)
+                {
+                    return false;
+                }
             }
         }
+
+        return true;
     }
 }

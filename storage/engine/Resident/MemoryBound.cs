@@ -21,6 +21,9 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     /// <summary>A small row takes about 128 bytes in a batch, so the rows of a full one take an eighth of the budget.</summary>
     private const int BudgetPerBatchRow = 1024;
 
+    /// <summary>Paging a smaller collection saves nothing.</summary>
+    private const int PagedBytesMin = 2048;
+
     private const int BatchRowsMin = 16 * 1024;
 
     /// <summary>Beyond this, a batch gets its share only of the memory that keys do not use.</summary>
@@ -205,7 +208,7 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
     private void Evict(Shard shard, KeyEntry entry, long limit)
     {
         if (entry.Elements is { IsBundled: false } elements && !entry.IsFlushing && !entry.IsTouched &&
-            (elements.IsPaged || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes)))
+            (elements.IsPaged || data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes) || IsPinnedForLong(shard, entry, limit)))
         {
             Trim(shard, entry, elements, limit);
             if (data.NeedsPaging(elements.Tree.Count, elements.Tree.Bytes))
@@ -231,6 +234,11 @@ internal sealed class MemoryBound(KeyspaceData data, long bytesMax)
             Drop(shard, KeyTable.SlotOf(entry));
         }
     }
+
+    /// <summary>Whether a collection has to be paged although it is small: a tombstone can keep its key in memory for minutes.</summary>
+    private bool IsPinnedForLong(Shard shard, KeyEntry entry, long limit) =>
+        entry is { IsHeld: true, Doubt: null, Elements: { ObjectId: not 0, Tree.Bytes: > PagedBytesMin } } &&
+        shard.ResidentBytes > limit + (limit / 16) && data.Tombstones.HasIn(entry.Partition);
 
     private void Trim(Shard shard, KeyEntry entry, Collection elements, long limit)
     {

@@ -20,7 +20,7 @@ internal sealed class StoredRemovals(TombstoneTable table, StoredResets resets, 
     private Dictionary<ushort, RemovalSummary>? _next;
 
     /// <summary>The size of the table from which final removals are stored. The other half is for tombstones that cannot be.</summary>
-    public long ListedMax => resets.TombstonesMax / 2;
+    private long ListedMax => resets.TombstonesMax / 2;
 
     public bool HasIn(ushort partition) => Find(partition) is not null;
 
@@ -55,31 +55,6 @@ internal sealed class StoredRemovals(TombstoneTable table, StoredResets resets, 
         {
             marked.RemoveAll(record => TryTake(new Tombstone(record.Entry, record.Suffix)));
         }
-    }
-
-    /// <summary>Stores a record's listing if it is a final removal in a key that exists; its shard is locked.</summary>
-    public bool TryTake(Tombstone record)
-    {
-        (KeyEntry entry, byte[] suffix) = record;
-        if (entry is not { IsDropped: false, Elements: { HasContent: true } elements } || !resets.MayStore(entry.Partition) ||
-            elements.Get(suffix).Cell is not { Slots: [] } cell || !cell.Dots.Any(static dot => dot.State == DotState.Final))
-        {
-            return false;
-        }
-
-        Stamp newest = cell.Dots.Max(static dot => dot.Stamp);
-        lock (_lock)
-        {
-            table.Store(record, newest);
-            Keep(entry.Hash, newest);
-        }
-
-        if (table.UnsavedCount > batchRows())
-        {
-            checkpoints.Ask();
-        }
-
-        return true;
     }
 
     /// <summary>Lists those of a small collection again that has lost its content, since such a key must stay in memory. A checkpoint
@@ -138,6 +113,31 @@ internal sealed class StoredRemovals(TombstoneTable table, StoredResets resets, 
         {
             (_summaries, _next) = (_next, null);
         }
+    }
+
+    /// <summary>Stores a record's listing if it is a final removal in a key that exists.</summary>
+    private bool TryTake(Tombstone record)
+    {
+        (KeyEntry entry, byte[] suffix) = record;
+        if (entry is not { IsDropped: false, Elements: { HasContent: true } elements } || !resets.MayStore(entry.Partition) ||
+            elements.Get(suffix).Cell is not { Slots: [] } cell || !cell.Dots.Any(static dot => dot.State == DotState.Final))
+        {
+            return false;
+        }
+
+        Stamp newest = cell.Dots.Max(static dot => dot.Stamp);
+        lock (_lock)
+        {
+            table.Store(record, newest);
+            Keep(entry.Hash, newest);
+        }
+
+        if (table.UnsavedCount > batchRows())
+        {
+            checkpoints.Ask();
+        }
+
+        return true;
     }
 
     private static void Add(Dictionary<ushort, RemovalSummary> summaries, ulong keyHash, Stamp removed)

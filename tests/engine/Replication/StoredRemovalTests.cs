@@ -46,6 +46,41 @@ public sealed class StoredRemovalTests : IAsyncDisposable
         }
     }
 
+    /// <summary>The removals overtake what they remove, so each key is pinned by one ordinary tombstone.</summary>
+    [TestMethod]
+    public async Task FewTombstones_InManyKeys_DoNotKeepAllElementsInMemory()
+    {
+        string[] keys = [.. Enumerable.Range(0, 60).Select(static number => $"z{number}")];
+        string members = string.Join(' ', Enumerable.Range(0, 300).Select(static number => $"1 {number:D100}"));
+        Array.ForEach(keys, key => C.Run($"ZADD {key} 1 early"));
+        await PullAsync(A, C);
+        Array.ForEach(keys, key => Assert.AreEqual(":300\r\n:1\r\n", A.Run($"ZADD {key} {members}") + A.Run($"ZREM {key} early")));
+
+        await PullAsync(B, A);
+
+        await AssertBoundedAsync(B);
+        Assert.AreEqual(keys.Length, B.Keyspace.Data.Tombstones.Count);
+        await PullAsync(B, C);
+        Array.ForEach(keys, key => Assert.AreEqual(A.Run($"ZRANGE {key} 0 -1"), B.Run($"ZRANGE {key} 0 -1")));
+    }
+
+    [TestMethod]
+    public async Task TrimmedStream_IsNotLoadedWithAllItsTombstones()
+    {
+        await AcknowledgeAsync(streams: 1);
+        for (int left = Entries - 100; left > 0; left -= 100)
+        {
+            A.Run($"XTRIM {{z}}0 MAXLEN {left}");
+        }
+
+        await A.Keyspace.CheckpointAsync();
+        await A.ReopenAsync();
+
+        Assert.IsLessThan(Budget / 4, A.Keyspace.Statistics.ResidentBytes);
+        Assert.AreEqual(":100\r\n", A.Run("XLEN {z}0"));
+        Assert.StartsWith("*100\r\n", A.Run("XRANGE {z}0 - +"));
+    }
+
     [TestMethod]
     public async Task AcknowledgedEntry_CanBeDeliveredAgain()
     {
