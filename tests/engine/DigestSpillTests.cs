@@ -56,7 +56,8 @@ public sealed class DigestSpillTests : IAsyncDisposable
 
             if (step % 15 == 0)
             {
-                Node.Run("FLUSHDB");
+                Node.Run(step == 90 ? "FLUSHALL" : "FLUSHDB");
+                Fill(random.Next(Databases));
                 Fill(random.Next(Databases));
             }
 

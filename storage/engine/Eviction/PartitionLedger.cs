@@ -82,6 +82,8 @@ internal sealed class PartitionLedger
 
     public void Drop(int space) => _tables = Array.FindAll(_tables, table => table.Space != space);
 
+    public void DropAll() => _tables = [];
+
     /// <summary>Samples each table in proportion to its candidates.</summary>
     public void Sample(EvictionPolicy policy, int wanted, Random random, List<LedgerRow> drawn)
     {

@@ -20,7 +20,7 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
     {
         ClearVector vector = flush.Vector;
         data.Unswept.LatestFlush++;
-        List<int> emptied = [];
+        List<int> emptied = vector.Space is null && data.Unswept.IsEmpty && (isOwn || CoversAll(vector)) ? DropAll() : [];
         foreach (int space in data.Partitions.Spaces)
         {
             if ((vector.Space ?? space) == space && Apply(space, vector, isOwn))
@@ -49,6 +49,36 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
         data.Subscriptions?.NoteFlush(vector.Space);
         data.Checkpoints.Ask();
         return emptied;
+    }
+
+    /// <summary>Dropping the slices one by one would take 2 ms for each database.</summary>
+    private List<int> DropAll()
+    {
+        List<int> spaces = [];
+        foreach (int space in data.Partitions.Spaces)
+        {
+            bool[] isDropped = new bool[Limits.Partitions];
+            isDropped.AsSpan().Fill(true);
+            data.Purge.Request(space, isDropped, withDeadlines: spaces.Count == 0);
+            spaces.Add(space);
+        }
+
+        data.DropAll();
+        return spaces;
+    }
+
+    [MethodImpl(MethodImplOptions.NoOptimization)]
+    private bool CoversAll(ClearVector vector)
+    {
+        Stamp common = CoveredThrough(context.Applied.Base, vector.Common);
+        bool covers = true;
+        for (ushort partition = 0; covers && partition < Limits.Partitions; partition++)
+        {
+            data.Partitions.FindNewest(partition, out Stamp written, out Stamp changed);
+            covers = IsCovered(partition, data.Partitions.Keys[partition], written, changed, vector.In(partition), common);
+        }
+
+        return covers;
     }
 
     /// <remarks>Not optimized, or the JIT would recompile its loops while all shards are locked, which takes ten times as long as they do.</remarks>
@@ -90,9 +120,12 @@ internal sealed class FlushCommit(KeyspaceData data, CausalContext context, Chan
 
     private bool IsCovered(int space, ushort partition, VersionVector vector, Stamp common) =>
         data.Partitions.Find(space, partition) is not { } slice ||
-        (data.CountIn(space, partition) == 0 && !data.Tombstones.HasIn(partition)) ||
-        (context.Presence.IsHeld(partition) && context.Applied.IsAttached(partition) && slice.WrittenThrough <= vector[context.Origin] &&
-            slice.ChangedThrough <= (context.Applied.SeenIn(partition) is { } seen ? CoveredThrough(seen, vector) : common));
+        IsCovered(partition, data.CountIn(space, partition), slice.WrittenThrough, slice.ChangedThrough, vector, common);
+
+    private bool IsCovered(ushort partition, long keys, Stamp written, Stamp changed, VersionVector vector, Stamp common) =>
+        (keys == 0 && !data.Tombstones.HasIn(partition)) ||
+        (context.Presence.IsHeld(partition) && context.Applied.IsAttached(partition) && written <= vector[context.Origin] &&
+            changed <= (context.Applied.SeenIn(partition) is { } seen ? CoveredThrough(seen, vector) : common));
 
     /// <summary>The timestamp up to which a flush covers all writes of other origins that this node has seen.</summary>
     private Stamp CoveredThrough(VersionVector seen, VersionVector flush)

@@ -102,6 +102,13 @@ internal sealed class DigestSpill(Func<FileStream> createFile, Func<long> memory
         }
     }
 
+    /// <summary>The same for all slices; all shards are locked.</summary>
+    public void Clear()
+    {
+        Array.Clear(_sums);
+        Volatile.Write(ref _count, 0);
+    }
+
     /// <summary>Returns the disk space if nothing is spilled any more; needs no lock shard.</summary>
     public void CloseIfEmpty()
     {

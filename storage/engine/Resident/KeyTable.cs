@@ -260,6 +260,17 @@ internal sealed class KeyTable(SliceIndexes slices, KeyBlocks blocks)
         return index;
     }
 
+    /// <summary>The same for all slices, which the caller removes from the <see cref="SliceIndexes"/>.</summary>
+    public void DetachAll()
+    {
+        foreach (SliceIndex index in Slices)
+        {
+            index.IsDetached = true;
+        }
+
+        _counts = default;
+    }
+
     private static int ShareOf(SliceIndex index) => index.IsDetached ? 0 : 1;
 
     private uint Enlist(SliceIndex index, KeyEntry entry)

@@ -224,6 +224,19 @@ internal sealed class KeyspaceData
         Ledger?[partition].Drop(space);
     }
 
+    /// <summary>The same for all slices, none of which is unswept; all shards are locked.</summary>
+    public void DropAll()
+    {
+        Array.ForEach(Shards, static shard => shard.DetachAll());
+        Indexes.Clear();
+        Partitions.Clear();
+        Databases.Clear();
+        for (ushort partition = 0; Ledger is { } ledger && partition < Limits.Partitions; partition++)
+        {
+            ledger[partition].DropAll();
+        }
+    }
+
     /// <summary>Writes the changed slices of a partition; the lock of its shard is held.</summary>
     public void WriteSlices(ushort partition, WriteBatch batch, RecordWriter row)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 
@@ -118,6 +119,34 @@ internal sealed class PartitionTable(HybridClock? clock = null, DigestSpill? spi
 
     /// <summary>Forgets a space that has no slices left; all shards are locked.</summary>
     public void Remove(int space) => _slices[space] = null;
+
+    /// <summary>Forgets all slices; all shards are locked.</summary>
+    [MethodImpl(MethodImplOptions.NoOptimization)]
+    public void Clear()
+    {
+        Array.Clear(_slices);
+        Array.Clear(Keys);
+        Array.Clear(KeysWithDeadline);
+        spill?.Clear();
+        for (int partition = 0; partition < _versions.Length; partition++)
+        {
+            // Zero means that nothing was ever there.
+            _versions[partition] += _versions[partition] == 0 ? 0 : 1;
+        }
+    }
+
+    /// <summary>The latest <see cref="Slice.WrittenThrough"/> and <see cref="Slice.ChangedThrough"/> in a partition.</summary>
+    public void FindNewest(ushort partition, out Stamp written, out Stamp changed)
+    {
+        written = changed = Stamp.Zero;
+        foreach (Slice?[]? slices in _slices)
+        {
+            if (slices?[partition] is { } slice)
+            {
+                (written, changed) = (Stamp.Max(written, slice.WrittenThrough), Stamp.Max(changed, slice.ChangedThrough));
+            }
+        }
+    }
 
     /// <summary>Replaces unknown timestamp bounds by the clock, which must have observed all records of the partition.</summary>
     public void BoundByClock(ushort partition)

@@ -14,7 +14,7 @@ internal sealed class Shard
     private readonly KeyTypeCatalog _types;
     private readonly RecordDigests _digests;
     private readonly int _bundledMax;
-    private readonly Queue<SliceIndex> _detached = new();
+    private Queue<SliceIndex> _detached = new();
     private ulong _freedThrough;
     private long _dirtyBlockBytes;
     private StoredKeyFilter? _nextFilter;
@@ -277,6 +277,14 @@ internal sealed class Shard
         {
             _detached.Enqueue(index);
         }
+    }
+
+    /// <summary>The same for all slices; their keys are no longer counted.</summary>
+    public void DetachAll()
+    {
+        StoreVersion++;
+        Table.DetachAll();
+        (_detached, _freedThrough, Keys, KeysWithDeadline) = (new Queue<SliceIndex>(Table.Slices), 0, 0, 0);
     }
 
     /// <summary>Frees about so many keys of detached slices.</summary>

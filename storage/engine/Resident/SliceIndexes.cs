@@ -17,6 +17,15 @@ internal sealed class SliceIndexes
 
     public void Set(int space, ushort partition, SliceIndex? index) => (PartitionsOf(space) ?? AddSpace(space))[partition] = index;
 
+    /// <summary>All shards are locked.</summary>
+    public void Clear()
+    {
+        foreach (int space in _spaces)
+        {
+            Array.Clear(PartitionsOf(space)!);
+        }
+    }
+
     /// <summary>The slices of a partition.</summary>
     public IEnumerable<SliceIndex> Of(ushort partition)
     {
