@@ -96,7 +96,12 @@ internal sealed class TombstoneTable
                 _records.Remove(record.Entry.Partition);
             }
 
-            _count--;
+            if (--_count == 0)
+            {
+                // No round would take the turns of records that were removed early.
+                _turns.Clear();
+            }
+
             if (!(_changed.Remove(record, out TombstoneChange change) && change.IsNew))
             {
                 _changed[record] = new TombstoneChange(IsDeleted: true);

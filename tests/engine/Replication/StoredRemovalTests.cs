@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions.Storage;
 using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
@@ -125,6 +126,26 @@ public sealed class StoredRemovalTests : IAsyncDisposable
         }
 
         Assert.AreEqual(Sites.Of(A).Partitions.RootOf(Partition), Sites.Of(B).Partitions.RootOf(Partition));
+    }
+
+    [TestMethod]
+    public void RecordPrunedBeforeItsTurn_DoesNotRetainItsKey()
+    {
+        var table = new TombstoneTable();
+        WeakReference key = AddAndRemove(table);
+
+        GC.Collect();
+
+        Assert.AreEqual((false, 0), (key.IsAlive, table.Count));
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference AddAndRemove(TombstoneTable table)
+    {
+        var record = new Tombstone(new KeyEntry([1], hash: 1, Partition), [1]);
+        table.Add(record);
+        table.Remove(record);
+        return new WeakReference(record.Entry);
     }
 
     private static async Task AssertBoundedAsync(KeyspaceRunner site)
