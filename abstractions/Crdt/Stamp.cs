@@ -22,9 +22,10 @@ public readonly record struct Stamp(ulong Value) : IComparable<Stamp>
     public long UnixMilliseconds => (long)(Value >> LogicalBits);
 
     /// <summary>The smallest stamp of a millisecond.</summary>
-    /// <param name="unixMilliseconds">Unix time in milliseconds, not negative.</param>
+    /// <param name="unixMilliseconds">Unix time in milliseconds; clamped to what 48 unsigned bits hold.</param>
     /// <returns>The stamp with a logical counter of zero.</returns>
-    public static Stamp FromUnixMilliseconds(long unixMilliseconds) => new((ulong)unixMilliseconds << LogicalBits);
+    public static Stamp FromUnixMilliseconds(long unixMilliseconds) =>
+        new((ulong)Math.Clamp(unixMilliseconds, 0, (long)(ulong.MaxValue >> LogicalBits)) << LogicalBits);
 
     /// <inheritdoc/>
     public int CompareTo(Stamp other) => Value.CompareTo(other.Value);

@@ -1,6 +1,7 @@
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Modules.Hashes;
 using Marekvs.Storage.Engine.Replication;
+using Marekvs.Storage.Engine.Resident;
 using Marekvs.Testing;
 
 namespace Marekvs.Storage.Engine.Tests.Replication;
@@ -8,6 +9,27 @@ namespace Marekvs.Storage.Engine.Tests.Replication;
 [TestClass]
 public sealed class RecordCheckTests
 {
+    [TestMethod]
+    [DataRow(-1_000_000L)]
+    [DataRow(long.MinValue + 46_571_873_952_252)]
+    public async Task KeyWithANegativeDeadline_Expires_WithoutMovingTheClock(long deadline)
+    {
+        await using var sites = new Sites(1);
+        KeyspaceRunner node = sites.A;
+        byte[] name = "k"u8.ToArray();
+        var value = new RecordWriter();
+        CellCodec.WriteSimple(value, new Dot(Stamp.FromUnixMilliseconds(node.Now), new Origin(2, 1)), deadline, "v"u8);
+        var chunk = new RecordWriter();
+        StoredElement record = new([node.Modules.Types.Single!.Kind.Tag], RecordState.Read(value.Written));
+        KeyChunk.Write(chunk, name, from: [], to: null, [record], static (one, writer) => one.State.Write(writer));
+        Sites.Of(node).Partitions.Join(KeyspaceData.PartitionOf(name), chunk.Written, new VersionVector());
+        Assert.AreEqual(1, node.Keyspace.Data.Keys);
+
+        await node.Keyspace.TickAsync();
+
+        Assert.AreEqual((0, node.Now), (node.Keyspace.Data.Keys, node.Keyspace.Clock.Last.UnixMilliseconds));
+    }
+
     [TestMethod]
     public async Task Element_WithANegativeDeadline_IsRefused()
     {
