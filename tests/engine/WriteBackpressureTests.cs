@@ -168,20 +168,22 @@ public sealed class WriteBackpressureTests : IDisposable
         _store.HoldsCommits = true;
         runner.Keyspace.Data.Checkpoints.Ask();
         Task checkpoint = runner.Keyspace.Upkeep.CheckpointIfDueAsync();
-        async Task<long> countKeysAfterTicksAsync()
+        for (int tick = 0; tick < 10; tick++)
         {
-            for (int tick = 0; tick < 10; tick++)
-            {
-                await runner.Keyspace.TickAsync();
-            }
-
-            return runner.Keyspace.Data.Keys;
+            await runner.Keyspace.TickAsync();
         }
 
-        long whileHeld = await countKeysAfterTicksAsync();
+        long whileHeld = runner.Keyspace.Data.Keys;
         _store.HoldsCommits = false;
         await checkpoint;
-        Assert.AreEqual((1L, 0L), (whileHeld, await countKeysAfterTicksAsync()));
+        for (int tick = 0; tick < 10; tick++)
+        {
+            // A tick does not wait for a checkpoint that runs in the background.
+            await runner.Keyspace.CheckpointAsync();
+            await runner.Keyspace.TickAsync();
+        }
+
+        Assert.AreEqual((1L, 0L), (whileHeld, runner.Keyspace.Data.Keys));
     }
 
     private static string Command(string start, string element, int first) =>
