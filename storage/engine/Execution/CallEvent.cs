@@ -3,7 +3,8 @@ using Marekvs.Abstractions.Records;
 namespace Marekvs.Storage.Engine.Execution;
 
 /// <summary>What a call wants told once it is over: a notification, or an effect outside the keyspace.</summary>
-internal readonly struct CallEvent
+/// <remarks>A list of structs would be compiled during the first flush, with all shards locked.</remarks>
+internal sealed class CallEvent
 {
     private readonly KeyspaceEvents _class;
     private readonly string? _name;
