@@ -72,7 +72,7 @@ internal sealed class ClockWatch(Func<long> clock, Queue<Outgoing> outbox, Func<
         long now = elapsed?.Invoke() ?? _tickedAt;
         foreach ((ushort node, long offset) in _offsets)
         {
-            horizon.Raise(new Origin(node, 0), Stamp.FromUnixMilliseconds(Math.Max(0, now + offset - ErrorMilliseconds)));
+            horizon.Raise(new Origin(node, 0), Stamp.FromUnixMilliseconds(now + offset - ErrorMilliseconds));
         }
     }
 

@@ -90,7 +90,7 @@ internal sealed class CausalContext
 
     /// <summary>What is stamped later is refused: a clock is wrong.</summary>
     public Stamp LatestAcceptable =>
-        Stamp.FromUnixMilliseconds(Math.Max(0, _time.GetUtcNow().ToUnixTimeMilliseconds() + _skewMax));
+        Stamp.FromUnixMilliseconds(_time.GetUtcNow().ToUnixTimeMilliseconds() + _skewMax);
 
     /// <summary>Timestamps a write under the lock of its first shard. The timestamp is not closed before <see cref="EndWrite"/>.</summary>
     public Dot BeginWrite(Shard first, long now)

@@ -2,7 +2,7 @@ using Marekvs.Abstractions;
 
 namespace Marekvs.Storage.Engine.Resident;
 
-/// <summary>Paces work whose garbage is hard to estimate. Decoding and joining records allocates up to a hundred times their size.</summary>
+/// <summary>Paces work whose garbage is hard to estimate, such as decoding and joining records.</summary>
 internal static class ThreadPacing
 {
     [ThreadStatic]

@@ -112,24 +112,10 @@ internal sealed class TombstoneTable
     }
 
     /// <summary>Makes a record one of the <see cref="StoredRemovals"/>, whether or not it is listed; the lock of its shard is held.</summary>
-    public void Store(Tombstone record, Stamp removed)
-    {
-        lock (_lock)
-        {
-            Remove(Find(record) ?? record);
-            _changed[record] = new TombstoneChange(Removed: removed);
-        }
-    }
+    public void Store(Tombstone record, Stamp removed) => Unlist(record, new TombstoneChange(Removed: removed));
 
     /// <summary>Has the next checkpoint delete the row of a record that is gone; the lock of its shard is held.</summary>
-    public void DeleteRow(Tombstone record)
-    {
-        lock (_lock)
-        {
-            Remove(Find(record) ?? record);
-            _changed[record] = new TombstoneChange(IsDeleted: true);
-        }
-    }
+    public void DeleteRow(Tombstone record) => Unlist(record, new TombstoneChange(IsDeleted: true));
 
     /// <summary>The <see cref="StoredRemovals"/> that the store may lack, of one partition or of all.</summary>
     public List<(Tombstone Record, Stamp Removed)> FindUnsavedRemovals(ushort? partition)
@@ -230,6 +216,15 @@ internal sealed class TombstoneTable
         {
             _unwritten.Clear();
             _unwritten.TrimExcess();
+        }
+    }
+
+    private void Unlist(Tombstone record, TombstoneChange change)
+    {
+        lock (_lock)
+        {
+            Remove(Find(record) ?? record);
+            _changed[record] = change;
         }
     }
 
