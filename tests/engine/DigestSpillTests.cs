@@ -39,7 +39,31 @@ public sealed class DigestSpillTests : IAsyncDisposable
         Assert.AreEqual(DigestBytes, DigestMemory);
 
         Node.Run("FLUSHALL");
-        Assert.IsTrue(Node.Keyspace.Data.Digests.IsEmpty);
+        await Node.Keyspace.CheckpointAsync();
+        Assert.AreEqual(0, Node.Keyspace.Data.Digests.FileBytes);
+    }
+
+    [TestMethod]
+    [DataRow("FLUSHDB")]
+    [DataRow("DEL")]
+    public async Task EmptiedDatabases_ReturnTheDiskAndMemoryOfTheirDigests(string command)
+    {
+        long before = Node.Keyspace.Data.Digests.FileBytes;
+        foreach (int database in Enumerable.Range(0, Databases - 1))
+        {
+            Node.Connection.Database = database;
+            foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(10))
+            {
+                Node.Run(command == "DEL" ? "DEL " + string.Join(' ', keys.Select(static i => $"{{p}}{i}")) : command);
+                await Node.Keyspace.CheckpointAsync();
+            }
+        }
+
+        Assert.IsInRange(1, before / (Databases - 1), Node.Keyspace.Data.Digests.FileBytes);
+        Assert.AreEqual(0, DigestMemory);
+        _sites.PullAll();
+        await Node.ReopenAsync();
+        AssertSameDigest();
     }
 
     [TestMethod]
@@ -76,7 +100,7 @@ public sealed class DigestSpillTests : IAsyncDisposable
             Assert.AreEqual(_sites.B.Keyspace.Data.Keys, Node.Keyspace.Data.Keys);
         }
 
-        Assert.AreEqual((false, true), (Node.Keyspace.Data.Digests.IsEmpty, _sites.B.Keyspace.Data.Digests.IsEmpty));
+        Assert.AreEqual((true, false), (Node.Keyspace.Data.Digests.FileBytes > 0, _sites.B.Keyspace.Data.Digests.FileBytes > 0));
     }
 
     [TestMethod]
@@ -87,7 +111,7 @@ public sealed class DigestSpillTests : IAsyncDisposable
 
         spill.SpillExcess(Partition, [(0, slice), (1, slice)]);
 
-        Assert.AreEqual((true, false, DigestBytes), (spill.IsEmpty, slice.IsSpilled, slice.Digest.Bytes));
+        Assert.AreEqual((false, DigestBytes), (slice.IsSpilled, slice.Digest.Bytes));
     }
 
     private void Fill(int database)

@@ -94,7 +94,7 @@ internal sealed class Checkpointer
             _data.Moves.Write(_batch);
             Commit();
             _data.Tombstones.EndCheckpoint();
-            _data.Digests.CloseIfEmpty();
+            _data.Digests.CloseEmptyFiles();
             _data.StoredDeadlines.NoteCheckpoint(_firstDeadline);
             _firstDeadline = Cell.NoDeadline;
             ForEachShard(static shard => shard.BlockDeadlines.EndCheckpoint());

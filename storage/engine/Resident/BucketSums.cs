@@ -42,7 +42,17 @@ internal struct BucketSums
     /// <summary>The memory of the sums.</summary>
     public readonly int Bytes => sizeof(ulong) * (_sums?.Length ?? 0);
 
-    public void ForgetChanges() => _isChanged = default;
+    public readonly bool IsZero => !_sums.AsSpan(0, _count).ContainsAnyExcept(0UL);
+
+    /// <summary>Also frees the sums if all keys have been deleted.</summary>
+    public void ForgetChanges()
+    {
+        _isChanged = default;
+        if (IsZero)
+        {
+            Unload();
+        }
+    }
 
     /// <summary>Starts again from no sums. The same buckets count as changed.</summary>
     public void Unload() => (_sums, _isPresent, _count) = (null, default, 0);

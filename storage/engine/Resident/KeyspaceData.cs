@@ -197,7 +197,11 @@ internal sealed class KeyspaceData
         }
 
         Partitions.Add(space, partition, added);
-        Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
+        if (DigestSpill.IsWorthSpilling(Partitions.SliceOf(space, partition)))
+        {
+            Digests.SpillExcess(partition, Partitions.SlicesOf(partition));
+        }
+
         Databases.Add(space, partition, added);
         Shard shard = ShardOf(partition);
         shard.Keys += added.Keys;

@@ -111,7 +111,7 @@ internal sealed class PartitionTable(HybridClock? clock = null, DigestSpill? spi
     public void Remove(int space, ushort partition, Slice slice)
     {
         _slices[space]![partition] = null;
-        spill?.Drop(partition, slice);
+        spill?.Drop(space, partition, slice);
         Keys[partition] -= slice.Keys;
         KeysWithDeadline[partition] -= slice.KeysWithDeadline;
         _versions[partition]++;

@@ -40,7 +40,7 @@ internal static class SliceRows
     /// <summary>Writes a slice for a checkpoint; the lock of its shard is held.</summary>
     public static void Write(byte[] key, Slice slice, WriteBatch batch, RecordWriter row)
     {
-        if (slice is { Saved: SavedRows.Full or SavedRows.FullAndDelta, Digest.HasFewChanges: true })
+        if (slice is { Saved: SavedRows.Full or SavedRows.FullAndDelta, Digest: { HasFewChanges: true, IsZero: false } })
         {
             slice.Write(row, changedOnly: true);
             batch.Put([.. key, 0], row.Written);
