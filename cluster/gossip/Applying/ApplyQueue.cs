@@ -16,6 +16,9 @@ internal sealed class ApplyQueue(IReplica replica, Action<ApplyQueue>? schedule 
     private readonly ConcurrentQueue<Posted> _runnable = new();
     private int _runnableCount;
 
+    /// <summary>Dequeued before its first step: after a peek, a concurrent queue retains its finished items, and so their messages.</summary>
+    private Posted? _running;
+
     public bool IsIdle => _posted.Count == 0;
 
     public int Count => _posted.Count;
@@ -67,9 +70,14 @@ internal sealed class ApplyQueue(IReplica replica, Action<ApplyQueue>? schedule 
     /// <returns>Whether there is more work.</returns>
     public bool Step(out bool isJobDone)
     {
-        _runnable.TryPeek(out Posted? posted);
-        posted!.Run(posted.Job.Step!);
-        isJobDone = posted.IsDone && _runnable.TryDequeue(out _);
+        if (_running is null)
+        {
+            _runnable.TryDequeue(out _running);
+        }
+
+        _running!.Run(_running.Job.Step!);
+        isJobDone = _running.IsDone;
+        _running = isJobDone ? null : _running;
         return !isJobDone || Interlocked.Decrement(ref _runnableCount) > 0;
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Applying;
@@ -38,6 +39,17 @@ public sealed class OrderedInboxTests : IAsyncDisposable
         _log.Clear();
         ApplyAll();
         Assert.AreEqual("2:Batch 2:Published 2:Batch", Log);
+    }
+
+    [TestMethod]
+    public void FinishedJob_DoesNotRetainItsMessage()
+    {
+        var queue = new ApplyQueue(_node.Keyspace, _scheduled.Enqueue);
+        WeakReference message = ApplyOne(queue);
+
+        GC.Collect();
+
+        Assert.AreEqual((false, true), (message.IsAlive, queue.IsIdle));
     }
 
     [TestMethod]
@@ -84,6 +96,16 @@ public sealed class OrderedInboxTests : IAsyncDisposable
         }
 
         Assert.AreEqual("2:Batch down up", Log);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference ApplyOne(ApplyQueue queue)
+    {
+        byte[] message = [(byte)MessageKind.Batch];
+        queue.Post(new ApplyJob(static _ => { }) { Step = () => message.Length > 0 }, now: 0);
+        queue.Step(out _);
+        queue.Complete(now: 0);
+        return new WeakReference(message);
     }
 
     private void Receive(ushort node, params MessageKind[] kinds) => Array.ForEach(kinds, kind => _inbox.Receive(node, [(byte)kind], now: 0));
