@@ -36,7 +36,8 @@ const string Usage = """
       size      memory per key or element, insert rate, latency and restart time, compared with redis-server
                   --count 1000000        keys or elements per shape
                   --shapes hashes,...    small keys: hashes, sets, zsets, lists, strings, counters; elements of one
-                                         large key: members, fields, elements, entries
+                                         large key: members, fields, elements, entries; collections of 100 IDs, a tenth
+                                         as many: hashes100, sets100, zsets100, lists100
                   --rounds 1             interleaved rounds; the table shows medians
                   --valkey PROGRAM       also measure this valkey-server
                   --garnet PROGRAM       also measure this garnet-server

@@ -19,11 +19,12 @@ internal static class SizeRun
         var table = new SizeTable();
         foreach (SizeShape shape in options.Shapes)
         {
-            var load = new SizeLoad(shape, options.Count);
+            int count = Math.Max(1, options.Count / shape.CountDivisor);
+            var load = new SizeLoad(shape, count);
             foreach (Task<ServerProcess> started in Enumerable.Range(0, options.Rounds).SelectMany(_ => StartEach(options)))
             {
                 using ServerProcess server = await started;
-                double[]? figures = await MeasureAsync(server, shape, load, options.Count);
+                double[]? figures = await MeasureAsync(server, shape, load, count);
                 Console.Error.WriteLine($"{shape.Name} {server.Name}: {(figures is null ? "refused" : SizeTable.Describe(figures))}");
                 if (figures is not null)
                 {

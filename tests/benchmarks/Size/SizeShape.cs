@@ -24,8 +24,23 @@ internal sealed record SizeShape(string Name, Func<int, string[]> Write, params 
         new("fields", i => ["HSET", "hash", $"field:{i}", $"value:{i}"], "HLEN", "hash"),
         new("elements", i => ["RPUSH", "list", $"element:{i}"], "LLEN", "list"),
         new("entries", i => ["XADD", "stream", "*", "a", $"{i}", "b", "some text"], "XLEN", "stream") { ReplyLines = 2 },
+        OfIds("hashes100", "HSET", static id => [id, "1"]),
+        OfIds("sets100", "SADD", static id => [id]),
+        OfIds("zsets100", "ZADD", static id => [id[^2..], id]),
+        OfIds("lists100", "RPUSH", static id => [id]),
     ];
 
     /// <summary>Lines of the answer to <see cref="Write"/>.</summary>
     public int ReplyLines { get; init; } = 1;
+
+    /// <summary>Divides <c>--count</c>, for items that are large.</summary>
+    public int CountDivisor { get; init; } = 1;
+
+    /// <summary>Collections of 100 scattered seven-digit IDs.</summary>
+    private static SizeShape OfIds(string name, string command, Func<string, string[]> element)
+    {
+        string[] write(int key) =>
+            [command, $"ids:{key}", .. Enumerable.Range(100 * key, 100).SelectMany(i => element($"{1_000_000 + (i * 5_562_307L % 9_000_000)}"))];
+        return new(name, write, "DBSIZE") { CountDivisor = 10 };
+    }
 }
