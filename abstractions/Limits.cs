@@ -550,6 +550,12 @@ public static class Limits
     /// <summary>A peer gets no pub/sub message, key event or usage report while more bytes wait to be sent to it.</summary>
     public const int NotificationBacklogBytesMax = 8 * 1024 * 1024;
 
+    /// <summary>A node drops those that arrive while so many bytes of them wait for delivery.</summary>
+    public const int NotificationsReceivedBytesMax = 128 * 1024 * 1024;
+
+    /// <summary>They take at most one in this many bytes of the heap, as do pub/sub messages that wait for the protocol thread.</summary>
+    public const int NotificationHeapShare = 8;
+
     /// <summary>Attempts to load a key for a peer's request, after which the request is refused.</summary>
     public const int BackgroundLoadsMax = 4;
 

@@ -1,3 +1,4 @@
+using Marekvs.Abstractions;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Cluster.Gossip.Replication;
 
@@ -13,7 +14,9 @@ internal sealed class Outbound(Action hasWork)
     /// <summary>Bytes that may wait; one message may, whatever its size.</summary>
     public const long BytesMax = 32 * 1024 * 1024;
 
-    private readonly BestEffortQueue<PublishedItem> _queue = new(BytesMax);
+    private const int ItemOverheadBytes = 64;
+
+    private readonly BestEffortQueue<PublishedItem> _queue = new(Math.Min(BytesMax, HeapRoom.OfProcess.Capacity / Limits.NotificationHeapShare));
     private Wanted _wanted = new(InterestFilter.For(0), []);
 
     /// <summary>Messages that found no room.</summary>
@@ -30,7 +33,7 @@ internal sealed class Outbound(Action hasWork)
         if ((wanted.Filter.MayHave(hash) || PeerInterest.Begins(channel, wanted.Prefixes)) && _queue.Admit((long)channel.Length + message.Length))
         {
             PublishedItem item = PublishedMessages.Encode(kind, hash, channel, message);
-            _queue.Add(item, item.Bytes.Length);
+            _queue.Add(item, item.Bytes.Length + ItemOverheadBytes);
             hasWork();
         }
     }

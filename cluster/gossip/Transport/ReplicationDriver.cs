@@ -278,6 +278,12 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     bool IMeshSink.TryReceive(ushort node, byte[] message)
     {
+        HeapRoom.OfProcess.Pace(message.Length);
+        if (!_ordered.Notifications.Admit(message))
+        {
+            return true;
+        }
+
         // Who sends more than can be taken in is cut off, and goes on from where it is.
         int weight = MeshFrames.WeightOf(message);
         if (Interlocked.Add(ref _inboxBytes, weight) + _ordered.HeldBytes > InboxBytesMax)
@@ -287,6 +293,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         Add(new MeshEvent(node, MeshEventKind.Message, message));
+        _ordered.Notifications.Add(message);
         return true;
     }
 
@@ -449,6 +456,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private void Receive(ushort node, byte[] message)
     {
         Interlocked.Add(ref _inboxBytes, -MeshFrames.WeightOf(message));
+        _ordered.Notifications.Remove(message);
         if (_conversations.Receive(node, message, Now) is string mistake)
         {
             Refuse(node, mistake);
@@ -678,6 +686,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 _conversations.Refused),
             new("replication_inbox_bytes", "Bytes received from peers and not yet applied.",
                 Interlocked.Read(ref _inboxBytes) + _ordered.HeldBytes),
+            new("notification_batches_dropped_total", "Batches of pub/sub messages, key events and usage reports dropped on arrival.",
+                _ordered.Notifications.Dropped),
             new("throttled_seconds_total", "Time that writes were delayed by backpressure from a lagging peer.",
                 _replicator.ThrottledMilliseconds / 1000.0),
             new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),

@@ -38,6 +38,36 @@ public sealed class PublishTests
         Assert.AreEqual(0, ProcessCluster.Figure(cluster.Nodes[0], "cluster_publish_dropped_total"));
     }
 
+    [TestMethod]
+    [Timeout(300_000)]
+    public async Task Flood_BehindAWriteThatCannotBeApplied_IsDroppedBeyondItsShareOfMemory()
+    {
+        const int Megabyte = 1024 * 1024;
+        using ProcessCluster cluster = await ProcessCluster.StartAsync(2, settings: new() { ["MAREKVS_MEMORY_LIMIT"] = "256mb" }, isPatient: true);
+        (NodeProcess sender, NodeProcess receiver) = (cluster.Nodes[0], cluster.Nodes[1]);
+        using RespClient publisher = sender.Connect(), subscriber = receiver.Connect(), script = receiver.Connect(), other = receiver.Connect();
+        subscriber.Call("SUBSCRIBE", "news");
+        await Eventually.HoldsAsync("the subscription is known", () => publisher.Call("PUBLISH", "news", "x").Integer == 1);
+        script.Call("CONFIG", "SET", "busy-reply-threshold", "10");
+        script.Send("EVAL_RO", "while true do end", "1", "k");
+        await Eventually.HoldsAsync("the script has locked the key", () => other.Call("GET", "k").IsError);
+        publisher.Call("SET", "k", "v");
+
+        // Several times what the receiver may hold, even without those that are still on their way.
+        string message = new('m', Megabyte);
+        await Eventually.HoldsAsync("the flood is sent", () => !publisher.Call("PUBLISH", "news", message).IsError &&
+            ProcessCluster.Figure(sender, "cluster_mesh_sent_bytes_total") > 64 * Megabyte);
+        Assert.IsFalse(other.Call("SCRIPT", "KILL").IsError);
+        Assert.IsTrue(script.Read().IsError);
+
+        await Eventually.HoldsAsync("messages were dropped", () => ProcessCluster.Figure(receiver, "cluster_notification_batches_dropped_total") > 0);
+        await Eventually.HoldsAsync("the write is applied", () => other.Call("GET", "k").TextOrNull == "v");
+        other.Call("SUBSCRIBE", "later");
+        Task<string> later = Task.Run(() => Read(other, 2).First());
+        await Eventually.HoldsAsync("messages are delivered again", () => !publisher.Call("PUBLISH", "later", "x").IsError && later.IsCompleted);
+        Assert.AreEqual("x", await later);
+    }
+
     /// <summary>Servers that work together ask one node how many of them listen, and wait for as many
     /// answers.</summary>
     [TestMethod]
