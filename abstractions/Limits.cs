@@ -553,8 +553,8 @@ public static class Limits
     /// <summary>A node drops those that arrive while so many bytes of them wait for delivery.</summary>
     public const int NotificationsReceivedBytesMax = 128 * 1024 * 1024;
 
-    /// <summary>They take at most one in this many bytes of the heap, as do pub/sub messages that wait for the protocol thread.</summary>
-    public const int NotificationHeapShare = 8;
+    /// <summary>Received notifications, unsent pub/sub messages, and the leases given and taken each get one in this many bytes of the heap.</summary>
+    public const int PeerHeapShare = 8;
 
     /// <summary>Attempts to load a key for a peer's request, after which the request is refused.</summary>
     public const int BackgroundLoadsMax = 4;

@@ -9,6 +9,9 @@ internal sealed class ApplyQueues(IReplica replica, Action<ApplyQueue>? schedule
 {
     private readonly Dictionary<(ushort, Lane), ApplyQueue> _queues = [];
 
+    /// <summary>What waits before these queues, in the transport's inbox and the <see cref="OrderedInbox"/>.</summary>
+    public UndeliveredMessages Undelivered { get; } = new();
+
     public ApplyQueue Of(ushort node, Lane lane) => _queues.TryGetValue((node, lane), out ApplyQueue? queue)
         ? queue
         : _queues[(node, lane)] = new ApplyQueue(replica, schedule, inlineBytes);

@@ -27,9 +27,6 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
     /// <summary>The memory of the messages held back; any thread may ask.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
 
-    /// <summary>Counts those that are held here; the transport adds those that are still in its queue.</summary>
-    public WaitingNotifications Notifications { get; } = new(HeapRoom.OfProcess);
-
     public bool IsIdle => _busy.Count == 0;
 
     /// <summary>Whether <see cref="Advance"/> has left messages for the next turn.</summary>
@@ -49,7 +46,7 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
         else
         {
             lane.Held.Enqueue(message);
-            Notifications.Add(message);
+            applies.Undelivered.Add(node, message);
             Interlocked.Add(ref _heldBytes, WeightOf(message));
         }
 
@@ -99,7 +96,7 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
     private byte[] TakeHeld(PeerLane lane)
     {
         Interlocked.Add(ref _heldBytes, -WeightOf(lane.Held.Peek()));
-        Notifications.Remove(lane.Held.Peek());
+        applies.Undelivered.Remove(lane.Node, lane.Held.Peek());
         return lane.Held.Dequeue();
     }
 

@@ -16,7 +16,7 @@ internal sealed class Outbound(Action hasWork)
 
     private const int ItemOverheadBytes = 64;
 
-    private readonly BestEffortQueue<PublishedItem> _queue = new(Math.Min(BytesMax, HeapRoom.OfProcess.Capacity / Limits.NotificationHeapShare));
+    private readonly BestEffortQueue<PublishedItem> _queue = new(Math.Min(BytesMax, HeapRoom.OfProcess.Capacity / Limits.PeerHeapShare));
     private Wanted _wanted = new(InterestFilter.For(0), []);
 
     /// <summary>Messages that found no room.</summary>

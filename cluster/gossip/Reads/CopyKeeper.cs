@@ -12,11 +12,13 @@ internal sealed class CopyKeeper(
     private readonly Queue<IdleCopy> _idle = new();
     private readonly Queue<(IdleCopy Copy, KeptKey Kept)> _coming = new();
 
+    private bool IsFull => table.Count > options.CopiesMax;
+
     /// <summary>Sets when a key is looked at.</summary>
     public void LookAt(KeyLease lease, long at)
     {
-        lease.LookAt = at;
-        _due.Enqueue(lease, at);
+        lease.LookAt = IsFull ? Math.Min(at, table.Now + options.DropBlindAfterMilliseconds) : at;
+        _due.Enqueue(lease, lease.LookAt);
     }
 
     /// <param name="now">Milliseconds.</param>
@@ -83,7 +85,7 @@ internal sealed class CopyKeeper(
         Grant? grant = lease.Grant;
         bool isValid = table.IsValid(lease, now);
         long end = grant is null ? now : table.EndOf(partition, grant);
-        bool isIdle = now - lease.UsedAt >= options.DropAfterMilliseconds;
+        bool isIdle = now - lease.UsedAt >= (IsFull ? options.DropBlindAfterMilliseconds : options.DropAfterMilliseconds);
         if (isValid && !isIdle && end - options.RenewBeforeMilliseconds > now)
         {
             // The whole partition is leased, and that longer.

@@ -1,8 +1,13 @@
+using Marekvs.Abstractions;
+
 namespace Marekvs.Cluster.Gossip.Reads;
 
 /// <summary>The times and bounds of reading keys from their owners.</summary>
 internal sealed record ReadOptions
 {
+    /// <summary>About what a lease with a short name takes, with its index entries.</summary>
+    private const int LeaseBytes = 256;
+
     /// <summary>How long a lease lasts.</summary>
     public long LeaseMilliseconds { get; init; } = 60_000;
 
@@ -16,10 +21,13 @@ internal sealed record ReadOptions
     public int RecentKeysMax { get; init; } = 500_000;
 
     /// <summary>Leases that one owner gives; the least recently renewed go first.</summary>
-    public int LeasesMax { get; init; } = 1_000_000;
+    public int LeasesMax { get; init; } = LeasesInShare;
+
+    /// <summary>While more remote keys are cached, they are dropped after <see cref="DropBlindAfterMilliseconds"/> without use.</summary>
+    public int CopiesMax { get; init; } = LeasesInShare;
 
     /// <summary>Names that these leases may take together, in bytes.</summary>
-    public long LeasedNameBytesMax { get; init; } = 256 * 1024 * 1024;
+    public long LeasedNameBytesMax { get; init; } = (long)LeasesInShare * LeaseBytes;
 
     /// <summary>An owner that has not answered for so long is not waited for: the next one is asked as well.</summary>
     public long NextOwnerMilliseconds { get; init; } = 300;
@@ -125,4 +133,6 @@ internal sealed record ReadOptions
 
     /// <summary>A mistake that a test plants.</summary>
     public ReadFault Fault { get; init; }
+
+    private static int LeasesInShare => (int)Math.Min(1_000_000, HeapRoom.OfProcess.Capacity / Limits.PeerHeapShare / LeaseBytes);
 }

@@ -14,7 +14,11 @@ internal sealed class PeerSession(
 
     public StreamSender Sender { get; } = new(replica, options);
 
-    public StreamReceiver Receiver { get; } = new(node, replica, keeper.Wants, options) { Applies = applies.Of(node, Lane.Prompt) };
+    public StreamReceiver Receiver { get; } = new(node, replica, keeper.Wants, options)
+    {
+        Applies = applies.Of(node, Lane.Prompt),
+        Undelivered = applies.Undelivered,
+    };
 
     public PartitionComparison Comparison { get; } = new(replica, keeper.With(node), options, background) { Applies = applies.Of(node, Lane.Bulk) };
 

@@ -35,11 +35,16 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     /// <summary>Runs the batches. By default the calling thread does.</summary>
     public ApplyQueue Applies { get; init; } = new(replica);
 
+    public UndeliveredMessages Undelivered { get; init; } = new();
+
     /// <summary>Called when <see cref="Obstacle"/> has changed.</summary>
     public Action ObstacleChanged { get; set; } = static () => { };
 
     /// <summary>See <see cref="StreamSender.MayIdle"/>.</summary>
     public bool MayIdle { get; set; } = true;
+
+    /// <summary>Each request brings another window, so the previous one must be gone. Heartbeats keep coming, and must not prevent that.</summary>
+    private bool IsDrained => Applies.IsIdle && Undelivered.BatchBytesOf(node) <= options.WindowBytes / 8;
 
     private long SlowestBeat => MayIdle ? options.IdleBeatMilliseconds : options.BeatMilliseconds;
 
@@ -154,7 +159,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     public byte[]? Next(long now)
     {
         _message.Clear();
-        if ((now >= _askAt && Applies.IsIdle) || _asked.Version != wants.Version)
+        if ((now >= _askAt && IsDrained) || _asked.Version != wants.Version)
         {
             // The answer may be long and under way: asked for again and again, it would begin anew each time.
             _askAt = now + _patience;

@@ -279,7 +279,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     bool IMeshSink.TryReceive(ushort node, byte[] message)
     {
         HeapRoom.OfProcess.Pace(message.Length);
-        if (!_ordered.Notifications.Admit(message))
+        if (!_replicator.Applies.Undelivered.Admit(message))
         {
             return true;
         }
@@ -293,7 +293,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         }
 
         Add(new MeshEvent(node, MeshEventKind.Message, message));
-        _ordered.Notifications.Add(message);
+        _replicator.Applies.Undelivered.Add(node, message);
         return true;
     }
 
@@ -456,7 +456,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private void Receive(ushort node, byte[] message)
     {
         Interlocked.Add(ref _inboxBytes, -MeshFrames.WeightOf(message));
-        _ordered.Notifications.Remove(message);
+        _replicator.Applies.Undelivered.Remove(node, message);
         if (_conversations.Receive(node, message, Now) is string mistake)
         {
             Refuse(node, mistake);
@@ -687,7 +687,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new("replication_inbox_bytes", "Bytes received from peers and not yet applied.",
                 Interlocked.Read(ref _inboxBytes) + _ordered.HeldBytes),
             new("notification_batches_dropped_total", "Batches of pub/sub messages, key events and usage reports dropped on arrival.",
-                _ordered.Notifications.Dropped),
+                _replicator.Applies.Undelivered.Dropped),
             new("throttled_seconds_total", "Time that writes were delayed by backpressure from a lagging peer.",
                 _replicator.ThrottledMilliseconds / 1000.0),
             new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),

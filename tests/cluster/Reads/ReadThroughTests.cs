@@ -115,6 +115,24 @@ public sealed class ReadThroughTests
     }
 
     [TestMethod]
+    [DataRow(10, 10)]
+    [DataRow(100, 50)]
+    public async Task CachedKeys_BeyondTheLimit_AreDroppedEarly(int limit, int expected)
+    {
+        await using var sites = new Sites(new ReadOptions { CopiesMax = limit });
+        for (int i = 0; i < 50; i++)
+        {
+            sites.First.Runner.Run($"SADD s{i} a");
+            Assert.AreEqual(":1\r\n:1\r\n", sites.Run($"SCARD s{i}") + sites.Run($"SCARD s{i}"));
+        }
+
+        sites.Advance(10_000);
+
+        Assert.AreEqual(expected, sites.Copier.Reads.Table.Count);
+        Assert.AreEqual(":1\r\n", sites.Run("SCARD s49"));
+    }
+
+    [TestMethod]
     public async Task Sweep_SparesAKeyThatIsAskedFor()
     {
         await using var sites = new Sites(new ReadOptions { DropAfterMilliseconds = 1000 });

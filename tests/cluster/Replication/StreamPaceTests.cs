@@ -37,6 +37,21 @@ public sealed class StreamPaceTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public void Timeout_WhileBatchesWaitInTheInbox_RequestsNoFurtherWindow()
+    {
+        byte[] batch = [(byte)MessageKind.Batch, .. new byte[Options.WindowBytes / 4]];
+        _receiver.Undelivered.Add(1, batch);
+        _receiver.Undelivered.Add(1, [(byte)MessageKind.Batch]);
+        _receiver.Undelivered.Add(3, batch);
+        _now += 60_000;
+        Assert.AreNotEqual((byte)MessageKind.Resume, _receiver.Next(_now)?[0]);
+
+        _receiver.Undelivered.Remove(1, batch);
+
+        Assert.AreEqual((byte)MessageKind.Resume, _receiver.Next(_now)?[0]);
+    }
+
+    [TestMethod]
     public void WhatIsWrittenInQuickSuccession_GoesOutTogether()
     {
         _writer.Site.Run("SET a 1");
