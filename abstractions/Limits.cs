@@ -553,8 +553,11 @@ public static class Limits
     /// <summary>A node drops those that arrive while so many bytes of them wait for delivery.</summary>
     public const int NotificationsReceivedBytesMax = 128 * 1024 * 1024;
 
-    /// <summary>Received notifications, unsent pub/sub messages, and the leases given and taken each get one in this many bytes of the heap.</summary>
+    /// <summary>Queued notifications, replies held for a peer, and the lease tables each get one in this many bytes of the heap.</summary>
     public const int PeerHeapShare = 8;
+
+    /// <summary>A flow control window to one peer is at most one in this many bytes of the heap. The peer is assumed to have as much.</summary>
+    public const int WindowHeapShare = 64;
 
     /// <summary>Attempts to load a key for a peer's request, after which the request is refused.</summary>
     public const int BackgroundLoadsMax = 4;

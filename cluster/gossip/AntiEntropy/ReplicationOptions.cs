@@ -16,7 +16,7 @@ internal sealed record ReplicationOptions
     public long AcknowledgeMilliseconds { get; init; } = 10;
 
     /// <summary>Journal bytes a peer may be behind before its stream waits for it.</summary>
-    public long WindowBytes { get; init; } = 4 * 1024 * 1024;
+    public long WindowBytes { get; init; } = Math.Min(4 * 1024 * 1024, HeapRoom.OfProcess.Capacity / Limits.WindowHeapShare);
 
     /// <summary>The round-trip time that the windows are sized for. Between regions they grow in proportion beyond it.</summary>
     public long WindowRoundTripMilliseconds { get; init; } = 30;

@@ -36,7 +36,7 @@ internal sealed record ReadOptions
     public long HedgeMilliseconds { get; init; } = 50;
 
     /// <summary>The size of the table of <see cref="WritePermits"/>, at four bytes each.</summary>
-    public int PermitSlots { get; init; } = 2 * 1024 * 1024;
+    public int PermitSlots { get; init; } = Math.Min(2 * 1024 * 1024, 8 * LeasesInShare);
 
     /// <summary>So long an owner is looked for that can answer, before a key is answered from what is here: owners change,
     /// and who has just come back needs a moment. Owners that are gone for so long already are not looked for.</summary>
@@ -77,7 +77,7 @@ internal sealed record ReadOptions
     public int TogetherBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>Bytes under way to one asker.</summary>
-    public long WindowBytes { get; init; } = 4 * 1024 * 1024;
+    public long WindowBytes { get; init; } = Math.Min(4 * 1024 * 1024, HeapRoom.OfProcess.Capacity / Limits.WindowHeapShare);
 
     /// <summary>Pieces of one key under way. Each takes milliseconds to join, and what clients wait for stands behind them.</summary>
     public int PiecesUnderWayMax { get; init; } = 4;

@@ -219,7 +219,12 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
         long until = now + (_entries.Length / BytesPerMillisecond);
         _underWay = until > _underWay.Until ? (_sent, until) : _underWay;
         _sent = _read;
-        return _message.ToArray();
+        byte[] batch = _message.ToArray();
+
+        // Frees the copies of a large entry, which would stay while the window is full.
+        _entries.Clear();
+        _message.Clear();
+        return batch;
     }
 
     /// <summary>Each message has its price, on both ends. Who has much to catch up with gets one after the other.</summary>

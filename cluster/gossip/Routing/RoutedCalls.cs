@@ -16,6 +16,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
 
     private readonly SortedDictionary<ulong, Call> _calls = [];
     private readonly List<Call> _arrived = [];
+    private readonly SortedList<ushort, RequestWindow> _windows = [];
     private ulong _lastId;
     private long _lookAt;
 
@@ -48,11 +49,12 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
             streams.Hurry(node);
         }
 
-        var call = new Call(++_lastId, node, caller) { After = command.After };
+        RequestWindow window = _windows.GetValueOrDefault(node) ?? (_windows[node] = new RequestWindow(options.WindowBytes));
+        var call = new Call(++_lastId, node, caller) { After = command.After, Unsent = command };
         RestartTimeout(call, now);
         _calls.Add(call.Id, call);
-        Sent++;
-        send(new Outgoing(node, Lane.Prompt, RequestMessage.Write(call.Id, command)));
+        window.Enqueue(call.Id);
+        SendWaiting(window, now);
         return call.Id;
     }
 
@@ -64,7 +66,12 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
             return;
         }
 
-        send(new Outgoing(call.Node, Lane.Prompt, SignalMessage.Stop(id, how)));
+        call.Stop = how;
+        if (call.Unsent is null)
+        {
+            send(new Outgoing(call.Node, Lane.Prompt, SignalMessage.Stop(id, how)));
+        }
+
         if (how == CallStop.Abandon)
         {
             End(call, RoutedEnd.InDoubt);
@@ -78,8 +85,9 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         foreach (Call call in _calls.Values.Where(call => call.Node == node).ToArray())
         {
             bool isAnswered = call.IsComplete;
-            InDoubt += isAnswered || call.Waits ? 0 : 1;
-            End(call, isAnswered ? RoutedEnd.Answered : call.Waits ? RoutedEnd.NotRun : RoutedEnd.InDoubt);
+            bool hasNotRun = call.Waits || call.Unsent is not null;
+            InDoubt += isAnswered || hasNotRun ? 0 : 1;
+            End(call, isAnswered ? RoutedEnd.Answered : hasNotRun ? RoutedEnd.NotRun : RoutedEnd.InDoubt);
         }
     }
 
@@ -89,6 +97,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         if (Find(node, id) is { } call)
         {
             call.Waits = true;
+            _windows[node].Release(id);
         }
     }
 
@@ -97,6 +106,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         if (Find(node, id) is { } call)
         {
             RestartTimeout(call, now);
+            _windows[node].Release(id);
         }
     }
 
@@ -120,6 +130,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         }
 
         // From now on it has had its effect.
+        _windows[node].Release(call.Id);
         call.Waits = false;
         call.Written = reply.Written;
         call.Reach = reply.Reach;
@@ -146,6 +157,11 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
     /// <summary>Gives the replies whose effects are here by now, and gives up what takes too long.</summary>
     public void Tick(long now)
     {
+        for (int i = 0; i < _windows.Count; i++)
+        {
+            SendWaiting(_windows.GetValueAtIndex(i), now);
+        }
+
         if (_arrived.Count > 0)
         {
             foreach (Call call in _arrived.ToArray())
@@ -171,9 +187,29 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         _lookAt = now + LookEvery;
         foreach (Call call in _calls.Values.Where(call => !call.IsComplete && !call.Waits && HasTimedOut(call, now)).ToArray())
         {
-            send(new Outgoing(call.Node, Lane.Prompt, SignalMessage.Stop(call.Id, CallStop.Abandon)));
             InDoubt++;
-            End(call, RoutedEnd.InDoubt);
+            Stop(call.Id, CallStop.Abandon);
+        }
+    }
+
+    private void SendWaiting(RequestWindow window, long now)
+    {
+        while (window.TryTake(out ulong id))
+        {
+            if (_calls.GetValueOrDefault(id) is not { Unsent: { } command } call)
+            {
+                continue;
+            }
+
+            call.Unsent = null;
+            Sent++;
+            RestartTimeout(call, now);
+            window.NoteSent(id, command.Arguments.Length);
+            send(new Outgoing(call.Node, Lane.Prompt, RequestMessage.Write(id, command)));
+            if (call.Stop is { } how)
+            {
+                Stop(id, how);
+            }
         }
     }
 
@@ -221,6 +257,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
     private void End(Call call, RoutedEnd end)
     {
         _calls.Remove(call.Id);
+        _windows[call.Node].Release(call.Id);
         _arrived.Remove(call);
         call.Caller.Complete(end == RoutedEnd.Answered
             ? new RoutedReply(end, [.. call.Reply!], call.Written) { Reach = call.Reach }
@@ -234,6 +271,11 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         public ushort Node => node;
 
         public IRoutedCaller Caller => caller;
+
+        /// <summary>The command, while it waits in the <see cref="RequestWindow"/>.</summary>
+        public RoutedCommand? Unsent { get; set; }
+
+        public CallStop? Stop { get; set; }
 
         public bool Waits { get; set; }
 

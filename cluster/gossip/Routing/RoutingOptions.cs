@@ -15,6 +15,9 @@ internal sealed record RoutingOptions
     /// <summary>The largest command that is sent.</summary>
     public int RequestBytesMax { get; init; } = Limits.EntryBytesMax;
 
+    /// <summary>See <see cref="RequestWindow"/>.</summary>
+    public long WindowBytes { get; init; } = HeapRoom.OfProcess.Capacity / Limits.WindowHeapShare;
+
     /// <summary>Messages are held back while so many bytes wait for the network.</summary>
     public long BacklogBytesMax { get; init; } = 16 * 1024 * 1024;
 
@@ -29,5 +32,5 @@ internal sealed record RoutingOptions
     public int RunsMax { get; init; } = 1024 * 1024;
 
     /// <summary>Bytes of replies that may be held here for one peer; its next commands wait until it has them.</summary>
-    public long HeldBytesMax { get; init; } = 64 * 1024 * 1024;
+    public long HeldBytesMax { get; init; } = Math.Min(64 * 1024 * 1024, HeapRoom.OfProcess.Capacity / Limits.PeerHeapShare);
 }

@@ -55,9 +55,11 @@ internal sealed class Site : IStreamProgress, IRoutingSink
 
     IReadOnlyList<Origin> IStreamProgress.ConnectedWriters => [];
 
-    public static Site[] Cluster(params ushort[] numbers)
+    public static Site[] Cluster(params ushort[] numbers) => Cluster(new RoutingOptions(), numbers);
+
+    public static Site[] Cluster(RoutingOptions options, params ushort[] numbers)
     {
-        Site[] sites = [.. numbers.Select(n => new Site(n))];
+        Site[] sites = [.. numbers.Select(n => new Site(n, options))];
         Array.ForEach(sites, site => site.Follow(numbers));
         foreach (Site one in sites)
         {
