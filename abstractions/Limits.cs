@@ -553,11 +553,20 @@ public static class Limits
     /// <summary>A node drops those that arrive while so many bytes of them wait for delivery.</summary>
     public const int NotificationsReceivedBytesMax = 128 * 1024 * 1024;
 
-    /// <summary>Queued notifications, replies held for a peer, and the lease tables each get one in this many bytes of the heap.</summary>
+    /// <summary>Queued notifications and the lease tables each get one in this many bytes of the heap.</summary>
     public const int PeerHeapShare = 8;
 
     /// <summary>A flow control window to one peer is at most one in this many bytes of the heap. The peer is assumed to have as much.</summary>
     public const int WindowHeapShare = 64;
+
+    /// <summary>More peers divide the windows of this many among themselves.</summary>
+    public const int FullWindowPeersMax = 3;
+
+    /// <summary>The smallest flow control window.</summary>
+    public const int WindowBytesMin = 128 * 1024;
+
+    /// <summary>The largest window of a replication stream or of remote reads within a region.</summary>
+    public const int WindowBytesMax = 4 * 1024 * 1024;
 
     /// <summary>Attempts to load a key for a peer's request, after which the request is refused.</summary>
     public const int BackgroundLoadsMax = 4;

@@ -8,7 +8,7 @@ namespace Marekvs.Host.Settings;
 /// target = runtime + block cache + write buffers + heap
 /// heap   = keys (with their filter) + checkpoint batches + client and peer buffers + garbage
 /// </code>
-/// The filter and the batches are fractions of <see cref="KeyBytes"/>, and the buffers of <see cref="HeapBytes"/>.
+/// The filter and the batches are fractions of <see cref="KeyBytes"/>, and the buffers of <see cref="HeapShareBytes"/>.
 /// </summary>
 /// <param name="MachineBytes">The memory of the machine or container.</param>
 /// <param name="LimitBytes"><c>memory.limit</c> or the container's limit; 0 for none.</param>
@@ -40,7 +40,10 @@ internal sealed record MemoryBudget(long MachineBytes, long LimitBytes, long Giv
     public long TargetBytes => LimitBytes > 0 || PlannedBytes == 0 ? PlannedBytes : PlannedBytes + Math.Max(0, Store.Bytes - StoreOffer.Bytes);
 
     /// <summary>The hard limit for the managed heap and packed keys together; 0 for none.</summary>
-    public long HeapBytes => LimitBytes == 0 ? 0 : Math.Max(LeftForHeap, PlannedBytes / 3);
+    public long HeapBytes => LimitBytes == 0 ? 0 : HeapShareBytes;
+
+    /// <summary>The heap's share of the target, whether or not it is a hard limit.</summary>
+    public long HeapShareBytes => PlannedBytes == 0 ? MachineBytes : Math.Max(LeftForHeap, PlannedBytes / 3);
 
     /// <summary>The allocation between two collections of the youngest generation.</summary>
     public long YoungBytes => Share(16);

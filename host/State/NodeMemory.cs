@@ -20,6 +20,9 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
 
     public MemoryBudget Budget { get; private set; } = settings.Budget;
 
+    /// <summary>The heap size from which the limits of buffers are derived.</summary>
+    public long HeapBytes => Math.Min(Budget.HeapShareBytes, HeapRoom.OfProcess.Capacity);
+
     public MemoryGovernor Governor { get; } = new(time);
 
     /// <summary>Whether the node has the process to itself, and may limit its heap.</summary>

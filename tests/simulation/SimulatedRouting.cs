@@ -20,7 +20,7 @@ internal sealed class SimulatedRouting : SynchronizationContext, IRoutingHost, I
 
     public SimulatedRouting(SimulatedNode node, SimulationOptions options, Queue<Outgoing> outbox)
     {
-        _traffic = new RoutedTraffic(node.Number, this, node.Replicator, outbox, wake: static () => { });
+        _traffic = new RoutedTraffic(node.Number, this, new RoutingOptions(), node.Replicator, outbox, wake: static () => { });
         var context = new RoutingContext(node.Keyspace, this, new RoutingRules(options.Routing), node.Time, NullLogger.Instance);
         Requests = new PeerRequests(() => node.View, () => node.Keyspace.JournalPositions.End, node.Time);
         Requests.Connect(_traffic);

@@ -50,6 +50,9 @@ public sealed record ClusterContext(
     /// <summary>How connections between nodes are to be encrypted now; gives null while they are not. It changes while the
     /// node runs.</summary>
     public Func<PeerTls?> Tls { get; init; } = static () => null;
+
+    /// <summary>The heap's share of the node's memory budget, by which a provider sizes its buffers. It can change while the node runs.</summary>
+    public Func<long> HeapBytes { get; init; } = static () => HeapRoom.OfProcess.Capacity;
 }
 
 /// <summary>The cluster cannot be opened.</summary>

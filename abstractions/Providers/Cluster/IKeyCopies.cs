@@ -187,6 +187,12 @@ public interface IKeyCopies
     /// <param name="name">The key.</param>
     bool MayDrop(ushort partition, ReadOnlySpan<byte> name) => true;
 
+    /// <summary>Frees what was remembered for the next attempt to drop a copy.</summary>
+    /// <param name="key">The key; its partition is locked.</param>
+    void CancelDrop(KeyName key)
+    {
+    }
+
     /// <summary>What this node wrote in a partition while it did not hold it, and may still have.</summary>
     /// <param name="partition">A partition that is not held.</param>
     CopyWrites WrittenIn(ushort partition);

@@ -1,10 +1,14 @@
 using Marekvs.Abstractions;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.AntiEntropy;
 
 /// <summary>The times and bounds of replication.</summary>
 internal sealed record ReplicationOptions
 {
+    /// <summary>Sizes the buffers whose limits are not given.</summary>
+    public PeerBudget Budget { get; init; } = PeerBudget.Unlimited;
+
     /// <summary>A batch is closed at about this size. The runtime treats arrays beyond 85,000 bytes as large: they are
     /// freed only by collecting everything, which costs more than all else that streams do.</summary>
     public int BatchBytes { get; init; } = 64 * 1024;
@@ -16,7 +20,7 @@ internal sealed record ReplicationOptions
     public long AcknowledgeMilliseconds { get; init; } = 10;
 
     /// <summary>Journal bytes a peer may be behind before its stream waits for it.</summary>
-    public long WindowBytes { get; init; } = Math.Min(4 * 1024 * 1024, HeapRoom.OfProcess.Capacity / Limits.WindowHeapShare);
+    public long WindowBytes { get => field > 0 ? field : Math.Min(Limits.WindowBytesMax, Budget.WindowBytes); init; }
 
     /// <summary>The round-trip time that the windows are sized for. Between regions they grow in proportion beyond it.</summary>
     public long WindowRoundTripMilliseconds { get; init; } = 30;
@@ -72,7 +76,7 @@ internal sealed record ReplicationOptions
     public int ChunkBytes { get; init; } = 64 * 1024;
 
     /// <summary>Bytes of records on their way to one peer, or being joined there.</summary>
-    public long BulkWindowBytes { get; init; } = 1024 * 1024;
+    public long BulkWindowBytes { get => field > 0 ? field : Math.Min(1024 * 1024, Budget.WindowBytes); init; }
 
     /// <summary>Bytes a second sent for repair and bootstrap, to all peers together; 0 for no bound.</summary>
     public long BulkBytesPerSecond { get; init; }
@@ -87,7 +91,7 @@ internal sealed record ReplicationOptions
     public long EvictMilliseconds { get; init; } = 600_000;
 
     /// <summary>The windows of all senders to one peer in another region, which is taken to have as much memory as this node.</summary>
-    public long RegionWindowsBytes { get; init; } = Math.Min(Limits.RegionWindowsBytesMax, HeapRoom.OfProcess.Capacity / 8);
+    public long RegionWindowsBytes { get => field > 0 ? field : Math.Min(Limits.RegionWindowsBytesMax, Budget.SharedBytes); init; }
 
     /// <summary>A mistake that a test plants.</summary>
     public ExchangeFault Fault { get; init; }

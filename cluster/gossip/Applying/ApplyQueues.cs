@@ -10,7 +10,7 @@ internal sealed class ApplyQueues(IReplica replica, Action<ApplyQueue>? schedule
     private readonly Dictionary<(ushort, Lane), ApplyQueue> _queues = [];
 
     /// <summary>What waits before these queues, in the transport's inbox and the <see cref="OrderedInbox"/>.</summary>
-    public UndeliveredMessages Undelivered { get; } = new();
+    public UndeliveredMessages Undelivered { get; init; } = new(PeerBudget.Unlimited);
 
     public ApplyQueue Of(ushort node, Lane lane) => _queues.TryGetValue((node, lane), out ApplyQueue? queue)
         ? queue

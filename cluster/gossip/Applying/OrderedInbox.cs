@@ -17,15 +17,8 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
     private const int BulkPerTurn = 4;
     private const int PromptPerTurn = 64;
 
-    private const int MessageOverheadBytes = 64;
-    private const int WeightMax = 4 * 1024 * 1024;
-
     private readonly Dictionary<(ushort, Lane), PeerLane> _lanes = [];
     private readonly List<PeerLane> _busy = [];
-    private long _heldBytes;
-
-    /// <summary>The memory of the messages held back; any thread may ask.</summary>
-    public long HeldBytes => Volatile.Read(ref _heldBytes);
 
     public bool IsIdle => _busy.Count == 0;
 
@@ -47,7 +40,6 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
         {
             lane.Held.Enqueue(message);
             applies.Undelivered.Add(node, message);
-            Interlocked.Add(ref _heldBytes, WeightOf(message));
         }
 
         if (!lane.IsIdle && !_busy.Contains(lane))
@@ -90,12 +82,8 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
         }
     }
 
-    /// <summary>One very large value must not count as a flood.</summary>
-    private static int WeightOf(byte[] message) => Math.Min(message.Length, WeightMax) + MessageOverheadBytes;
-
     private byte[] TakeHeld(PeerLane lane)
     {
-        Interlocked.Add(ref _heldBytes, -WeightOf(lane.Held.Peek()));
         applies.Undelivered.Remove(lane.Node, lane.Held.Peek());
         return lane.Held.Dequeue();
     }
@@ -138,7 +126,7 @@ internal sealed class OrderedInbox(ApplyQueues applies, Action<ushort, byte[], l
         /// the opposite stream, and would interrupt that all the time.</summary>
         public bool Admits(byte[] message) => jobs.IsIdle || (HasOnlyBatches && message switch
         {
-            [(byte)MessageKind.Batch, ..] => jobs.Bytes + (jobs.Count * MessageOverheadBytes) < Limits.ApplyQueueBytesMax,
+            [(byte)MessageKind.Batch, ..] => jobs.Bytes + (jobs.Count * PeerBudget.MessageOverheadBytes) < Limits.ApplyQueueBytesMax,
             [(byte)MessageKind.Acknowledge or (byte)MessageKind.Clock, ..] => true,
             _ => false,
         });

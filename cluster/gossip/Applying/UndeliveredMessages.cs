@@ -5,18 +5,21 @@ using Marekvs.Cluster.Gossip.Wire;
 namespace Marekvs.Cluster.Gossip.Applying;
 
 /// <summary>Measures the messages that have arrived and not yet reached their protocol. Any thread may call it.</summary>
-internal sealed class UndeliveredMessages
+internal sealed class UndeliveredMessages(PeerBudget budget)
 {
-    private const int MessageOverheadBytes = 64;
+    /// <summary>One very large value must not count as a flood.</summary>
+    private const int WeightMax = 4 * 1024 * 1024;
 
     private readonly ConcurrentDictionary<ushort, long> _batchBytes = new();
+    private long _bytes;
     private long _notificationBytes;
     private long _dropped;
 
+    /// <summary>The size of all messages, each counted up to 4 MiB.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
+
     /// <summary>Batches of notifications that were not admitted.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
-
-    private static long NotificationBytesMax => Math.Min(Limits.NotificationsReceivedBytesMax, HeapRoom.OfProcess.Capacity / Limits.PeerHeapShare);
 
     /// <summary>The size of the batches of a peer's replication stream.</summary>
     public long BatchBytesOf(ushort node) => _batchBytes.GetValueOrDefault(node);
@@ -24,7 +27,8 @@ internal sealed class UndeliveredMessages
     /// <summary>Whether a message may be queued. Notifications have no flow control, so the excess is dropped.</summary>
     public bool Admit(byte[] message)
     {
-        bool isFull = IsNotification(message) && Interlocked.Read(ref _notificationBytes) >= NotificationBytesMax;
+        bool isFull = IsNotification(message) &&
+            Interlocked.Read(ref _notificationBytes) >= Math.Min(Limits.NotificationsReceivedBytesMax, budget.SharedBytes);
         if (isFull)
         {
             Interlocked.Increment(ref _dropped);
@@ -42,13 +46,14 @@ internal sealed class UndeliveredMessages
 
     private void Count(ushort node, byte[] message, long sign)
     {
+        Interlocked.Add(ref _bytes, sign * (Math.Min(message.Length, WeightMax) + PeerBudget.MessageOverheadBytes));
         if (message is [(byte)MessageKind.Batch, ..])
         {
             _batchBytes.AddOrUpdate(node, static (_, change) => change, static (_, bytes, change) => bytes + change, sign * message.Length);
         }
         else if (IsNotification(message))
         {
-            Interlocked.Add(ref _notificationBytes, sign * (message.LongLength + MessageOverheadBytes));
+            Interlocked.Add(ref _notificationBytes, sign * (message.LongLength + PeerBudget.MessageOverheadBytes));
         }
     }
 }

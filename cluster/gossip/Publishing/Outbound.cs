@@ -1,6 +1,6 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Messaging;
 using Marekvs.Cluster.Gossip.Replication;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Publishing;
 
@@ -8,15 +8,14 @@ namespace Marekvs.Cluster.Gossip.Publishing;
 /// Published messages that wait for the thread that talks to the peers. Who publishes never waits: what is more than may
 /// wait is dropped and counted, and what no peer listens to is not even copied.
 /// </summary>
+/// <param name="budget">Limits the queue.</param>
 /// <param name="hasWork">Called when there is something again.</param>
-internal sealed class Outbound(Action hasWork)
+internal sealed class Outbound(PeerBudget budget, Action hasWork)
 {
     /// <summary>Bytes that may wait; one message may, whatever its size.</summary>
     public const long BytesMax = 32 * 1024 * 1024;
 
-    private const int ItemOverheadBytes = 64;
-
-    private readonly BestEffortQueue<PublishedItem> _queue = new(Math.Min(BytesMax, HeapRoom.OfProcess.Capacity / Limits.PeerHeapShare));
+    private readonly BestEffortQueue<PublishedItem> _queue = new(() => Math.Min(BytesMax, budget.SharedBytes));
     private Wanted _wanted = new(InterestFilter.For(0), []);
 
     /// <summary>Messages that found no room.</summary>
@@ -33,7 +32,7 @@ internal sealed class Outbound(Action hasWork)
         if ((wanted.Filter.MayHave(hash) || PeerInterest.Begins(channel, wanted.Prefixes)) && _queue.Admit((long)channel.Length + message.Length))
         {
             PublishedItem item = PublishedMessages.Encode(kind, hash, channel, message);
-            _queue.Add(item, item.Bytes.Length + ItemOverheadBytes);
+            _queue.Add(item, item.Bytes.Length + PeerBudget.MessageOverheadBytes);
             hasWork();
         }
     }

@@ -20,16 +20,17 @@ namespace Marekvs.Cluster.Gossip.Publishing;
 /// </summary>
 /// <param name="hub">Who listens on this node.</param>
 /// <param name="outbox">Receives what to send.</param>
-/// <param name="backlog">Bytes that wait for a peer already.</param>
+/// <param name="budget">Limits the queue of published messages.</param>
+/// <param name="room">The bytes that may still be queued for a peer.</param>
 /// <param name="hasWork">Called by any thread when <see cref="Tick"/> has something to do.</param>
 internal sealed class Publication(
-    MessageHub hub, Queue<Outgoing> outbox, Func<ushort, long> backlog, Action hasWork) : IPeerProtocol, IMessageRelay
+    MessageHub hub, Queue<Outgoing> outbox, PeerBudget budget, Func<ushort, long> room, Action hasWork) : IPeerProtocol, IMessageRelay
 {
     private const long BytesPerTurn = 4 * 1024 * 1024;
 
     private readonly OwnInterest _own = new();
-    private readonly Outbound _outbound = new(hasWork);
-    private readonly BestEffortSender _sender = new(MessageKind.Published, outbox) { Backlog = backlog };
+    private readonly Outbound _outbound = new(budget, hasWork);
+    private readonly BestEffortSender _sender = new(MessageKind.Published, outbox) { Room = room };
     private readonly SortedDictionary<ushort, PeerInterest> _peers = [];
     private InterestFilter _wanted = InterestFilter.For(0);
     private PeerInterest[] _told = [];

@@ -14,6 +14,7 @@ internal sealed class BlindWrites(LeaseTable table, IKeyCopies copies) : IBlindW
     private const byte FirstVersion = 8;
 
     private readonly ConcurrentQueue<(KeyName Key, Dot Write)> _written = new();
+    private readonly Dictionary<ushort, (Dot Dot, long Position)> _untracked = [];
     private readonly HashSet<ushort> _oldPeers = [];
     private volatile bool _hasOldPeers;
 
@@ -50,10 +51,32 @@ internal sealed class BlindWrites(LeaseTable table, IKeyCopies copies) : IBlindW
         {
             if (table.Find(written.Key.Name) is not { } lease)
             {
+                if (!table.HasRoom)
+                {
+                    NoteUntracked(written.Key.Partition, (written.Write, copies.End));
+                    continue;
+                }
+
                 adopt(lease = table.GetOrAdd(written.Key));
             }
 
             (lease.HasBlindWrite, lease.BlindWrite) = (true, (written.Write, copies.End));
+        }
+    }
+
+    /// <summary>Keeps only the partition's latest write for the keys that are not in the lease table.</summary>
+    public void NoteUntracked(ushort partition, (Dot Dot, long Position) write)
+    {
+        (Dot dot, long position) = _untracked.GetValueOrDefault(partition);
+        _untracked[partition] = (dot.Stamp > write.Dot.Stamp ? dot : write.Dot, Math.Max(position, write.Position));
+    }
+
+    /// <summary>Assumes that this write was to a key that enters the table, until all owners have it.</summary>
+    public void Restore(KeyLease lease)
+    {
+        if (_untracked.TryGetValue(lease.Key.Partition, out (Dot Dot, long) write) && write.Dot.Stamp > table.SeenThrough(lease.Key.Partition))
+        {
+            (lease.HasBlindWrite, lease.BlindWrite) = (true, write);
         }
     }
 }

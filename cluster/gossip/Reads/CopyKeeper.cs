@@ -14,10 +14,15 @@ internal sealed class CopyKeeper(
 
     private bool IsFull => table.Count > options.CopiesMax;
 
+    private bool IsOverCapacity => table.Count > options.TrackedCopiesMax;
+
+    private long IdleMilliseconds =>
+        IsOverCapacity ? options.EvictAfterMilliseconds : IsFull ? options.DropBlindAfterMilliseconds : options.DropAfterMilliseconds;
+
     /// <summary>Sets when a key is looked at.</summary>
     public void LookAt(KeyLease lease, long at)
     {
-        lease.LookAt = IsFull ? Math.Min(at, table.Now + options.DropBlindAfterMilliseconds) : at;
+        lease.LookAt = IsFull ? Math.Min(at, table.Now + IdleMilliseconds) : at;
         _due.Enqueue(lease, lease.LookAt);
     }
 
@@ -38,19 +43,20 @@ internal sealed class CopyKeeper(
             _due.Dequeue();
             if (IsCurrent(lease, at))
             {
-                Look(lease, now, renew);
+                Look(lease, now, renew, release);
             }
-        }
-
-        for (; left > 0 && strays.TryTake(now, out KeyName stray); left--)
-        {
-            Adopt(stray, now);
         }
 
         int drops = options.CopiesPerTurn;
         while (drops > 0 && TryDropNext(now, release))
         {
             drops--;
+        }
+
+        // Strays get the room that was just freed, or a flood of writes would keep them on disk.
+        for (; left > 0 && table.HasRoom && strays.TryTake(now, out KeyName stray); left--)
+        {
+            Adopt(stray, now);
         }
 
         if (left == 0 || drops == 0)
@@ -66,7 +72,7 @@ internal sealed class CopyKeeper(
         LookAt(lease, table.Now + options.DropBlindAfterMilliseconds);
     });
 
-    private void Look(KeyLease lease, long now, Action<KeyLease> renew)
+    private void Look(KeyLease lease, long now, Action<KeyLease> renew, Action<KeyName, Grant?> release)
     {
         (ushort partition, byte[] name) = (lease.Key.Partition, lease.Key.Name);
         if (replica.Holdings.IsHeld(partition))
@@ -85,7 +91,7 @@ internal sealed class CopyKeeper(
         Grant? grant = lease.Grant;
         bool isValid = table.IsValid(lease, now);
         long end = grant is null ? now : table.EndOf(partition, grant);
-        bool isIdle = now - lease.UsedAt >= (IsFull ? options.DropBlindAfterMilliseconds : options.DropAfterMilliseconds);
+        bool isIdle = now - lease.UsedAt >= IdleMilliseconds;
         if (isValid && !isIdle && end - options.RenewBeforeMilliseconds > now)
         {
             // The whole partition is leased, and that longer.
@@ -104,7 +110,7 @@ internal sealed class CopyKeeper(
         {
             _idle.Enqueue(new IdleCopy(lease, lease.LookAt, lease.UsedAt));
         }
-        else
+        else if (!TryEvict(lease, release))
         {
             LookAt(lease, now + options.RenewBeforeMilliseconds);
         }
@@ -132,8 +138,8 @@ internal sealed class CopyKeeper(
 
         using KeptKey kept = _coming.Dequeue().Kept;
         (KeyLease lease, long lookAt, long usedAt) = first.Copy;
-        if (IsCurrent(lease, lookAt) &&
-            !(lease.UsedAt == usedAt && !kept.HasFailed && partitions.HasCopies(lease.Key.Partition) && TryDrop(lease, release)))
+        bool mayDrop = !kept.HasFailed && partitions.HasCopies(lease.Key.Partition);
+        if (IsCurrent(lease, lookAt) && !(lease.UsedAt == usedAt && ((mayDrop && TryDrop(lease, release)) || TryEvict(lease, release))))
         {
             // A collection under constant blind writes can never be dropped whole, and never learns of removals.
             bool isTrimmed = lease is { HasBlindWrite: true, IsFetching: false, IsUpdating: false } && partitions.HasCopies(lease.Key.Partition) &&
@@ -168,6 +174,26 @@ internal sealed class CopyKeeper(
         return true;
     }
 
+    /// <summary>Makes room in the table at the cost of an idle copy that cannot be dropped yet, which becomes a stray.</summary>
+    private bool TryEvict(KeyLease lease, Action<KeyName, Grant?> release)
+    {
+        if (!IsOverCapacity || lease is not { IsFetching: false, IsUpdating: false, Requests: 0 })
+        {
+            return false;
+        }
+
+        if (lease.HasBlindWrite)
+        {
+            table.BlindWrites?.NoteUntracked(lease.Key.Partition, lease.BlindWrite);
+        }
+
+        replica.Copies.CancelDrop(lease.Key);
+        (Grant? grant, lease.Grant) = (lease.Grant, null);
+        table.Remove(lease);
+        release(lease.Key, grant);
+        return true;
+    }
+
     /// <summary>Whether a key has not been given another time to be looked at, and has not gone.</summary>
     private bool IsCurrent(KeyLease lease, long lookAt) => lease.LookAt == lookAt && table.Find(lease.Key.Name) == lease;
 
@@ -177,7 +203,7 @@ internal sealed class CopyKeeper(
 
     private void Adopt(KeyName key, long now)
     {
-        if (table.Find(key.Name) is null)
+        if (table.HasRoom && table.Find(key.Name) is null)
         {
             LookAt(table.GetOrAdd(key), now + options.DropAfterMilliseconds);
         }

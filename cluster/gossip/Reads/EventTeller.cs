@@ -11,7 +11,7 @@ internal sealed class EventTeller(IKeyCopies copies, ReadOptions options, Queue<
     private const int EventBytes = 32;
 
     private readonly SortedList<ushort, EventInterest> _listeners = [];
-    private readonly BestEffortQueue<(KeyEvent Event, ushort Writer)> _events = new(options.EventBytesMax);
+    private readonly BestEffortQueue<(KeyEvent Event, ushort Writer)> _events = new(() => options.EventBytesMax);
     private readonly List<(KeyEvent Event, ushort Writer)> _gathered = [];
     private readonly RecordWriter _item = new();
 

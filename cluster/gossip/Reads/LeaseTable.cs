@@ -29,6 +29,9 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
     /// <summary>Keys there are, or may be, copies of.</summary>
     public int Count => _keys.Count;
 
+    /// <summary>Whether a key that no call needs may be added. Otherwise <see cref="StrayCopies"/> finds it later.</summary>
+    public bool HasRoom => Count < options.TrackedCopiesMax;
+
     public long KeptMilliseconds => options.DropAfterMilliseconds;
 
     /// <summary>Whether calls have asked for keys, surveys or fences since the last turn.</summary>
@@ -138,6 +141,7 @@ internal sealed class LeaseTable(ReadOptions options, long seed, LockTable locks
         if (Find(key.Name) is not { } lease)
         {
             lease = new KeyLease(key, Now);
+            BlindWrites?.Restore(lease);
             _keys.Add(lease);
             _counts[key.Partition]++;
         }

@@ -1,4 +1,5 @@
 using Marekvs.Abstractions;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
@@ -7,6 +8,9 @@ internal sealed record ReadOptions
 {
     /// <summary>About what a lease with a short name takes, with its index entries.</summary>
     private const int LeaseBytes = 256;
+
+    /// <summary>Sizes the buffers whose limits are not given.</summary>
+    public PeerBudget Budget { get; init; } = PeerBudget.Unlimited;
 
     /// <summary>How long a lease lasts.</summary>
     public long LeaseMilliseconds { get; init; } = 60_000;
@@ -21,13 +25,16 @@ internal sealed record ReadOptions
     public int RecentKeysMax { get; init; } = 500_000;
 
     /// <summary>Leases that one owner gives; the least recently renewed go first.</summary>
-    public int LeasesMax { get; init; } = LeasesInShare;
+    public int LeasesMax { get => field > 0 ? field : LeasesIn(Budget.SharedBytes); init; }
 
     /// <summary>While more remote keys are cached, they are dropped after <see cref="DropBlindAfterMilliseconds"/> without use.</summary>
-    public int CopiesMax { get; init; } = LeasesInShare;
+    public int CopiesMax { get => field > 0 ? field : LeasesIn(Budget.SharedBytes / 2); init; }
+
+    /// <summary>The capacity of the lease table. Further keys stay in it only while they are in use.</summary>
+    public int TrackedCopiesMax => 2 * CopiesMax;
 
     /// <summary>Names that these leases may take together, in bytes.</summary>
-    public long LeasedNameBytesMax { get; init; } = (long)LeasesInShare * LeaseBytes;
+    public long LeasedNameBytesMax { get => field > 0 ? field : (long)LeasesIn(Budget.SharedBytes) * LeaseBytes; init; }
 
     /// <summary>An owner that has not answered for so long is not waited for: the next one is asked as well.</summary>
     public long NextOwnerMilliseconds { get; init; } = 300;
@@ -36,7 +43,7 @@ internal sealed record ReadOptions
     public long HedgeMilliseconds { get; init; } = 50;
 
     /// <summary>The size of the table of <see cref="WritePermits"/>, at four bytes each.</summary>
-    public int PermitSlots { get; init; } = Math.Min(2 * 1024 * 1024, 8 * LeasesInShare);
+    public int PermitSlots { get => field > 0 ? field : Math.Min(2 * 1024 * 1024, 8 * LeasesIn(Budget.SharedBytes)); init; }
 
     /// <summary>So long an owner is looked for that can answer, before a key is answered from what is here: owners change,
     /// and who has just come back needs a moment. Owners that are gone for so long already are not looked for.</summary>
@@ -63,6 +70,9 @@ internal sealed record ReadOptions
     /// <summary>The same for a copy that holds only blind writes; the owners have normally confirmed them by then.</summary>
     public long DropBlindAfterMilliseconds { get; init; } = 3000;
 
+    /// <summary>The same while the lease table exceeds its capacity.</summary>
+    public long EvictAfterMilliseconds => DropBlindAfterMilliseconds / 6;
+
     /// <summary>Time between signs of life of one who has given leases.</summary>
     public long BeatMilliseconds { get; init; } = 250;
 
@@ -77,7 +87,7 @@ internal sealed record ReadOptions
     public int TogetherBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>Bytes under way to one asker.</summary>
-    public long WindowBytes { get; init; } = Math.Min(4 * 1024 * 1024, HeapRoom.OfProcess.Capacity / Limits.WindowHeapShare);
+    public long WindowBytes { get => field > 0 ? field : Math.Min(Limits.WindowBytesMax, Budget.WindowBytes); init; }
 
     /// <summary>Pieces of one key under way. Each takes milliseconds to join, and what clients wait for stands behind them.</summary>
     public int PiecesUnderWayMax { get; init; } = 4;
@@ -86,7 +96,7 @@ internal sealed record ReadOptions
     public int ChangesMax { get; init; } = 65_536;
 
     /// <summary>Bytes of their names.</summary>
-    public long ChangesBytesMax { get; init; } = 32 * 1024 * 1024;
+    public long ChangesBytesMax { get => field > 0 ? field : Math.Min(32 * 1024 * 1024, Budget.QueueBytes); init; }
 
     /// <summary>Fetches that one asker may have waiting here; more are refused.</summary>
     public int FetchesMax { get; init; } = 65_536;
@@ -134,5 +144,5 @@ internal sealed record ReadOptions
     /// <summary>A mistake that a test plants.</summary>
     public ReadFault Fault { get; init; }
 
-    private static int LeasesInShare => (int)Math.Min(1_000_000, HeapRoom.OfProcess.Capacity / Limits.PeerHeapShare / LeaseBytes);
+    private static int LeasesIn(long bytes) => (int)Math.Min(1_000_000, bytes / LeaseBytes);
 }

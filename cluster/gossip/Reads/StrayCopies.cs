@@ -5,7 +5,7 @@ using Marekvs.Cluster.Gossip.Ownership;
 
 namespace Marekvs.Cluster.Gossip.Reads;
 
-/// <summary>Finds copies that nobody remembers: a restart leaves them behind, and so does the drop of a partition in use.</summary>
+/// <summary>Finds copies that nobody remembers: they are left by a restart, the drop of a partition in use, or a full lease table.</summary>
 /// <remarks>However few they are, the store may have to pass over the removed rows of all that was dropped.</remarks>
 internal sealed class StrayCopies(IReplica replica, ReadOptions options, PartitionKeeper partitions, BackgroundReader background)
 {

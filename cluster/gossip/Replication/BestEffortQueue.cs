@@ -4,7 +4,7 @@ namespace Marekvs.Cluster.Gossip.Replication;
 
 /// <summary>Notifications on their way from any thread to the protocol thread. A producer never waits: beyond the limit its item is
 /// dropped. An empty queue takes an item of any size.</summary>
-internal sealed class BestEffortQueue<T>(long bytesMax)
+internal sealed class BestEffortQueue<T>(Func<long> bytesMax)
 {
     private readonly ConcurrentQueue<(T Item, int Bytes)> _items = new();
     private long _bytes;
@@ -17,7 +17,7 @@ internal sealed class BestEffortQueue<T>(long bytesMax)
     /// <summary>Asked before an item is built. A refusal counts as a dropped item.</summary>
     public bool Admit(long bytes)
     {
-        bool isFull = Interlocked.Read(ref _bytes) is > 0 and long waiting && waiting + bytes > bytesMax;
+        bool isFull = Interlocked.Read(ref _bytes) is > 0 and long waiting && waiting + bytes > bytesMax();
         if (isFull)
         {
             Interlocked.Increment(ref _dropped);

@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
 using Marekvs.Cluster.Gossip.Wire;
 
@@ -13,8 +12,8 @@ internal sealed class BestEffortSender(MessageKind kind, Queue<Outgoing> outbox)
 {
     private readonly SortedList<ushort, Batch> _batches = [];
 
-    /// <summary>The bytes that wait to be sent to a peer.</summary>
-    public Func<ushort, long> Backlog { get; set; } = static _ => 0;
+    /// <summary>The bytes that may still be queued for a peer.</summary>
+    public Func<ushort, long> Room { get; set; } = static _ => long.MaxValue;
 
     /// <summary>A batch of this size is sent without waiting for <see cref="Flush()"/>.</summary>
     public int BatchBytes { get; init; } = 64 * 1024;
@@ -30,8 +29,8 @@ internal sealed class BestEffortSender(MessageKind kind, Queue<Outgoing> outbox)
             _batches.Add(node, batch = new Batch(node));
         }
 
-        batch.Backlog ??= Backlog(node);
-        if (batch.Backlog > Limits.NotificationBacklogBytesMax)
+        batch.Room ??= Room(node);
+        if (batch.Room < 0)
         {
             Dropped++;
             return;
@@ -43,7 +42,7 @@ internal sealed class BestEffortSender(MessageKind kind, Queue<Outgoing> outbox)
         }
 
         batch.Message.WriteBytes(item);
-        batch.Backlog += item.Length;
+        batch.Room -= item.Length;
         Sent++;
         if (batch.Message.Length >= BatchBytes)
         {
@@ -58,7 +57,7 @@ internal sealed class BestEffortSender(MessageKind kind, Queue<Outgoing> outbox)
         {
             Batch batch = _batches.GetValueAtIndex(i);
             Send(batch);
-            batch.Backlog = null;
+            batch.Room = null;
         }
     }
 
@@ -77,7 +76,7 @@ internal sealed class BestEffortSender(MessageKind kind, Queue<Outgoing> outbox)
 
         public RecordWriter Message { get; } = new();
 
-        /// <summary>Read once per turn, and raised by what the turn adds.</summary>
-        public long? Backlog { get; set; }
+        /// <summary>Read once per turn, and lowered by what the turn adds.</summary>
+        public long? Room { get; set; }
     }
 }

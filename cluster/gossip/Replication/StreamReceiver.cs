@@ -35,7 +35,7 @@ internal sealed class StreamReceiver(ushort node, IReplica replica, WantedPartit
     /// <summary>Runs the batches. By default the calling thread does.</summary>
     public ApplyQueue Applies { get; init; } = new(replica);
 
-    public UndeliveredMessages Undelivered { get; init; } = new();
+    public UndeliveredMessages Undelivered { get; init; } = new(options.Budget);
 
     /// <summary>Called when <see cref="Obstacle"/> has changed.</summary>
     public Action ObstacleChanged { get; set; } = static () => { };

@@ -4,8 +4,7 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// Flow control for the commands forwarded to one peer, which has to hold each until it has run. The others wait here in order, because
 /// the peer accepts only ascending IDs.
 /// </summary>
-/// <param name="bytesMax">The size of the unanswered requests from which further ones wait.</param>
-internal sealed class RequestWindow(long bytesMax)
+internal sealed class RequestWindow(RoutingOptions options)
 {
     /// <summary>So that one huge, slow command does not hold up all others.</summary>
     private const int RequestsMin = 2;
@@ -20,10 +19,10 @@ internal sealed class RequestWindow(long bytesMax)
     public bool TryTake(out ulong id)
     {
         id = 0;
-        return _bytes < bytesMax && _waiting.TryDequeue(out id);
+        return _bytes < options.WindowBytes && _waiting.TryDequeue(out id);
     }
 
-    public void NoteSent(ulong id, int bytes) => _bytes += _inFlight[id] = Math.Min(bytes, 1 + (bytesMax / RequestsMin));
+    public void NoteSent(ulong id, int bytes) => _bytes += _inFlight[id] = Math.Min(bytes, 1 + (options.WindowBytes / RequestsMin));
 
     /// <summary>A request has been answered, or may take any time, like a blocking command.</summary>
     public void Release(ulong id) => _bytes -= _inFlight.Remove(id, out long bytes) ? bytes : 0;

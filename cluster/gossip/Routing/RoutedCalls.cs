@@ -49,7 +49,7 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
             streams.Hurry(node);
         }
 
-        RequestWindow window = _windows.GetValueOrDefault(node) ?? (_windows[node] = new RequestWindow(options.WindowBytes));
+        RequestWindow window = _windows.GetValueOrDefault(node) ?? (_windows[node] = new RequestWindow(options));
         var call = new Call(++_lastId, node, caller) { After = command.After, Unsent = command };
         RestartTimeout(call, now);
         _calls.Add(call.Id, call);

@@ -1,10 +1,14 @@
 using Marekvs.Abstractions;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Routing;
 
 /// <summary>The times and bounds of routing.</summary>
 internal sealed record RoutingOptions
 {
+    /// <summary>Sizes the buffers whose limits are not given.</summary>
+    public PeerBudget Budget { get; init; } = PeerBudget.Unlimited;
+
     /// <summary>A command that does not wait for keys and is not answered for so long is in doubt, though its node is
     /// connected.</summary>
     public long AnswerMilliseconds { get; init; } = 10_000;
@@ -16,7 +20,7 @@ internal sealed record RoutingOptions
     public int RequestBytesMax { get; init; } = Limits.EntryBytesMax;
 
     /// <summary>See <see cref="RequestWindow"/>.</summary>
-    public long WindowBytes { get; init; } = HeapRoom.OfProcess.Capacity / Limits.WindowHeapShare;
+    public long WindowBytes { get => field > 0 ? field : Budget.WindowBytes; init; }
 
     /// <summary>Messages are held back while so many bytes wait for the network.</summary>
     public long BacklogBytesMax { get; init; } = 16 * 1024 * 1024;
@@ -32,5 +36,5 @@ internal sealed record RoutingOptions
     public int RunsMax { get; init; } = 1024 * 1024;
 
     /// <summary>Bytes of replies that may be held here for one peer; its next commands wait until it has them.</summary>
-    public long HeldBytesMax { get; init; } = Math.Min(64 * 1024 * 1024, HeapRoom.OfProcess.Capacity / Limits.PeerHeapShare);
+    public long HeldBytesMax { get => field > 0 ? field : Math.Min(64 * 1024 * 1024, Budget.QueueBytes); init; }
 }

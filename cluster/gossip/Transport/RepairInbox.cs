@@ -1,4 +1,3 @@
-using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport;
@@ -44,12 +43,12 @@ internal sealed class RepairInbox
     }
 
     /// <summary>A connection has ended: what was said on it must not be heard on the next.</summary>
-    /// <returns>The weight of what is lost.</returns>
-    public long Drop(ushort node)
+    /// <returns>The dropped messages.</returns>
+    public List<byte[]> Drop(ushort node)
     {
-        long weight = MessagesOf(node)?.Sum(message => (long)MeshFrames.WeightOf(message)) ?? 0;
+        List<byte[]> dropped = [.. MessagesOf(node) ?? []];
         _turns.RemoveAll(turn => turn.Node == node);
-        return weight;
+        return dropped;
     }
 
     private Queue<byte[]>? MessagesOf(ushort node) => _turns.Find(turn => turn.Node == node).Messages;

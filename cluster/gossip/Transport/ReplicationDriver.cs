@@ -11,6 +11,7 @@ using Marekvs.Cluster.Gossip.Ownership;
 using Marekvs.Cluster.Gossip.Publishing;
 using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Replication;
+using Marekvs.Cluster.Gossip.Routing;
 using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Marekvs.Cluster.Gossip.Wire;
 using Microsoft.Extensions.Logging;
@@ -58,6 +59,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private readonly Complaints _complaints;
     private readonly ComparisonThread _comparisons;
     private readonly ApplyThreads _applyThreads;
+    private readonly PeerBudget _budget;
+    private readonly UndeliveredMessages _undelivered;
     private readonly OrderedInbox _ordered;
     private readonly PostponedEvents<MeshEvent> _postponed;
     private readonly long _startedTicks;
@@ -68,7 +71,6 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     private volatile Members? _members;
     private volatile bool _hasSeenAllPartitions;
     private bool _isDispensable;
-    private long _inboxBytes;
     private long _figuresAt;
     private int _membersInStep;
     private long _progressAt = ProgressEvery;
@@ -84,6 +86,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         (_context, _settings, _identity) = (context, settings, identity);
         Replicator.TakeSafeIncarnation(context.Replica, context.Random);
         var outbox = new Queue<Outgoing>();
+        _budget = new PeerBudget(context.HeapBytes);
+        _undelivered = new UndeliveredMessages(_budget);
         _keeper = new PartitionKeeper(
             context.Replica,
             new OwnershipOptions
@@ -103,28 +107,28 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
         _comparisons = new ComparisonThread(_complaints, Wake);
         _applyThreads = new ApplyThreads(Wake);
         _replicator = new Replicator(
-            context.Replica, _keeper, new ReplicationOptions { BulkBytesPerSecond = settings.BulkBytesPerSecond },
+            context.Replica, _keeper, new ReplicationOptions { Budget = _budget, BulkBytesPerSecond = settings.BulkBytesPerSecond },
             new Random(context.Random.Next()), outbox)
         {
             Background = _comparisons.Read,
-            Applies = new ApplyQueues(context.Replica, _applyThreads.Schedule),
+            Applies = new ApplyQueues(context.Replica, _applyThreads.Schedule) { Undelivered = _undelivered },
             Wake = Wake,
         };
-        _publication = new Publication(context.Messages, outbox, Backlog, Wake);
-        _routed = new RoutedTraffic(context, _replicator, outbox, Wake);
+        _publication = new Publication(context.Messages, outbox, _budget, NotificationRoom, Wake);
+        _routed = new RoutedTraffic(context.Replica.Origin.Node, context.Executor, new RoutingOptions { Budget = _budget }, _replicator, outbox, Wake);
         _routed.Protocol.Unsent.Backlog = Backlog;
         _acknowledgements = new JournalAcknowledgements(() => _members?.View, Wake);
         _reads = new ReadThrough(
-            context.Replica, new ReadOptions(), outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
+            context.Replica, new ReadOptions { Budget = _budget }, outbox, context.Random.NextInt64(), _keeper, _replicator, _comparisons.Read, Wake);
         context.Replica.History.AskWritersWith(_replicator.Barrier.AfterAllWriters);
         _reads.Holder.Applies = _replicator.Applies;
-        _reads.Teller.Sender.Backlog = Backlog;
+        _reads.Teller.Sender.Room = NotificationRoom;
         _reads.UncachedReader.SendAtOnce = _batches.SendAtOnce;
         _clocks = new ClockWatch(ReadClock, outbox, () => Now) { RoundTrips = _replicator.RoundTrips };
         _reads.BlindWrites.Clocks = _clocks;
         _conversations = new Conversations(
             outbox, _keeper, _replicator, _replicator.Barrier, _reads, _publication, _routed.Protocol, _clocks,
-            new UsageReports(context.Replica.Usage, _keeper, outbox) { Sender = { Backlog = Backlog } });
+            new UsageReports(context.Replica.Usage, _keeper, outbox) { Sender = { Room = NotificationRoom } });
         _catchUp = new CatchUp(context.Replica, _keeper);
         _ordered = _conversations.DeferApplies(_replicator.Applies, Refuse);
         _postponed = new PostponedEvents<MeshEvent>(_ordered.IsBehind);
@@ -279,21 +283,19 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
     bool IMeshSink.TryReceive(ushort node, byte[] message)
     {
         HeapRoom.OfProcess.Pace(message.Length);
-        if (!_replicator.Applies.Undelivered.Admit(message))
+        if (!_undelivered.Admit(message))
         {
             return true;
         }
 
         // Who sends more than can be taken in is cut off, and goes on from where it is.
-        int weight = MeshFrames.WeightOf(message);
-        if (Interlocked.Add(ref _inboxBytes, weight) + _ordered.HeldBytes > InboxBytesMax)
+        if (_undelivered.Bytes > InboxBytesMax)
         {
-            Interlocked.Add(ref _inboxBytes, -weight);
             return false;
         }
 
         Add(new MeshEvent(node, MeshEventKind.Message, message));
-        _replicator.Applies.Undelivered.Add(node, message);
+        _undelivered.Add(node, message);
         return true;
     }
 
@@ -455,13 +457,14 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
 
     private void Receive(ushort node, byte[] message)
     {
-        Interlocked.Add(ref _inboxBytes, -MeshFrames.WeightOf(message));
-        _replicator.Applies.Undelivered.Remove(node, message);
+        _undelivered.Remove(node, message);
         if (_conversations.Receive(node, message, Now) is string mistake)
         {
             Refuse(node, mistake);
         }
     }
+
+    private void DropRepairs(ushort node) => _repairs.Drop(node).ForEach(message => _undelivered.Remove(node, message));
 
     private void Refuse(ushort node, string reason)
     {
@@ -499,7 +502,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 _conversations.Expect(happened.Node, Now);
                 break;
             case MeshEventKind.Down:
-                Interlocked.Add(ref _inboxBytes, -_repairs.Drop(happened.Node));
+                DropRepairs(happened.Node);
                 _batches.Disconnect(happened.Node);
                 _conversations.Disconnect(happened.Node);
                 break;
@@ -508,6 +511,8 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
                 break;
         }
     }
+
+    private long NotificationRoom(ushort node) => Math.Min(Limits.NotificationBacklogBytesMax, _budget.QueueBytes) - Backlog(node);
 
     private void FollowView(long now)
     {
@@ -521,6 +526,7 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             // Figures of partitions tell of this view, and are there before the node serves.
             _figuresAt = now;
             _view = members.View;
+            _budget.Peers = _view.Members.Count(static member => member is { IsSelf: false, State: not MemberState.Left });
             _conversations.Follow(_view, now);
             foreach (ushort node in _view.Removed)
             {
@@ -685,9 +691,9 @@ internal sealed class ReplicationDriver : IMeshSink, IAsyncDisposable
             new("replication_refused_total", "Malformed or invalid messages from peers.",
                 _conversations.Refused),
             new("replication_inbox_bytes", "Bytes received from peers and not yet applied.",
-                Interlocked.Read(ref _inboxBytes) + _ordered.HeldBytes),
+                _undelivered.Bytes),
             new("notification_batches_dropped_total", "Batches of pub/sub messages, key events and usage reports dropped on arrival.",
-                _replicator.Applies.Undelivered.Dropped),
+                _undelivered.Dropped),
             new("throttled_seconds_total", "Time that writes were delayed by backpressure from a lagging peer.",
                 _replicator.ThrottledMilliseconds / 1000.0),
             new("partitions_loaded_total", "Partitions received completely by bulk load.", _replicator.Load.Loaded),

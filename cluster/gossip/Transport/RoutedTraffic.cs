@@ -19,19 +19,16 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
     private Action _ownersChanged = () => { };
     private long _local;
 
-    /// <param name="context">The node.</param>
+    /// <param name="self">This node.</param>
+    /// <param name="executor">Runs the commands of peers.</param>
+    /// <param name="options">Timeouts and limits.</param>
     /// <param name="streams">The streams, whose protocol comes first.</param>
     /// <param name="outbox">Receives messages.</param>
     /// <param name="wake">Lets the thread of the protocols look up, from any thread.</param>
-    public RoutedTraffic(ClusterContext context, IStreamProgress streams, Queue<Outgoing> outbox, Action wake)
-        : this(context.Replica.Origin.Node, context.Executor, streams, outbox, wake)
-    {
-    }
-
-    public RoutedTraffic(ushort self, ICommandExecutor? executor, IStreamProgress streams, Queue<Outgoing> outbox, Action wake)
+    public RoutedTraffic(ushort self, ICommandExecutor? executor, RoutingOptions options, IStreamProgress streams, Queue<Outgoing> outbox, Action wake)
     {
         (_executor, _wake) = (executor, wake);
-        Protocol = new RoutingProtocol(self, new RoutingOptions(), this, streams, outbox);
+        Protocol = new RoutingProtocol(self, options, this, streams, outbox);
     }
 
     public RoutingProtocol Protocol { get; }

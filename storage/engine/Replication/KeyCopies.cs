@@ -306,6 +306,8 @@ internal sealed class KeyCopies(
         }
     }
 
+    public void CancelDrop(KeyName key) => stamps.Forget(key.Partition, data.HashOf(key.Name));
+
     public CopyWrites WrittenIn(ushort partition)
     {
         if (Volatile.Read(ref data.Partitions.Keys[partition]) == 0 && data.Tombstones.Count == 0 && context.Clears.IsEmpty)

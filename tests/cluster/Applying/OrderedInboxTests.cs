@@ -62,9 +62,9 @@ public sealed class OrderedInboxTests : IAsyncDisposable
         }
 
         Assert.AreEqual(4, _applies.Of(2, Lane.Prompt).Count);
-        Assert.IsGreaterThanOrEqualTo(36L * batch.Length, _inbox.HeldBytes);
+        Assert.IsGreaterThanOrEqualTo(36L * batch.Length, _applies.Undelivered.Bytes);
         ApplyAll();
-        Assert.AreEqual((40, 0L), (_log.Count, _inbox.HeldBytes));
+        Assert.AreEqual((40, 0L), (_log.Count, _applies.Undelivered.Bytes));
     }
 
     [TestMethod]

@@ -40,7 +40,7 @@ internal sealed class Node : IRoutingSink, IAsyncDisposable
             new ReadThrough(
                 Site.Keyspace, new ReadOptions(), outbox, seed: number, keeper, replicator, replicator.Background, wake: static () => { }),
             new UsageReports(((IReplica)Site.Keyspace).Usage, keeper, outbox),
-            new Publication(new MessageHub(), outbox, static _ => 0, static () => { }),
+            new Publication(new MessageHub(), outbox, PeerBudget.Unlimited, static _ => long.MaxValue, static () => { }),
             new RoutingProtocol(number, new RoutingOptions(), this, replicator, outbox),
             new ClockWatch(() => Site.Now, outbox));
     }

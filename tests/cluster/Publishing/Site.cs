@@ -12,7 +12,7 @@ internal sealed class Site
     public Site(ushort number)
     {
         Number = number;
-        Publication = new Publication(Hub, Outbox, _ => Backlog, () => Woken++);
+        Publication = new Publication(Hub, Outbox, PeerBudget.Unlimited, _ => Abstractions.Limits.NotificationBacklogBytesMax - Backlog, () => Woken++);
         Hub.Relay = Publication;
         Conversations = new Conversations(Outbox, Publication);
     }

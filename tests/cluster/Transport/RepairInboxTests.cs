@@ -1,5 +1,4 @@
 using Marekvs.Cluster.Gossip.Transport;
-using Marekvs.Cluster.Gossip.Transport.Mesh;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Cluster.Tests.Reads;
 
@@ -39,7 +38,7 @@ public sealed class RepairInboxTests
     {
         Add(1, "ab");
         Add(2, "x");
-        Assert.AreEqual(2L * MeshFrames.WeightOf(new byte[2]), _inbox.Drop(1));
+        Assert.HasCount(2, _inbox.Drop(1));
         Add(1, "c");
         Assert.AreEqual("2x 1c", string.Join(' ', TakeAll()));
     }

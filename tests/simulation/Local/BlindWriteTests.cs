@@ -1,3 +1,4 @@
+using Marekvs.Cluster.Gossip.Reads;
 using Marekvs.Cluster.Gossip.Wire;
 using Marekvs.Simulation.Tests.Reads;
 
@@ -198,6 +199,49 @@ public sealed class BlindWriteTests
         Assert.IsLessThan(2, mode.Owners.Max(owner => owner.Keyspace.Data.Tombstones.Count));
         mode.Expect("EXISTS $k", ":0");
         Assert.IsLessThan(10_000, mode.Cluster.Network.Traffic.Bytes(_ => true));
+    }
+
+    [TestMethod]
+    [DataRow("SET {$k}# v", false)]
+    [DataRow("SET {$k}# v", true)]
+    [DataRow("SET {$k}# v; GET {$k}#", false)]
+    public void NewKeys_DuringANetworkPartition_DoNotGrowTheLeaseTable_AndAreDroppedAfterIt(string write, bool isCold)
+    {
+        using var mode = new LocalMode(isCold, new ReadOptions { CopiesMax = 10, SweepPartitions = 4096, DropAfterMilliseconds = 3000 });
+        mode.Cluster.CutOff(mode.Writer);
+        mode.Cluster.Run(4000);
+        for (int i = 0; i < 80; i++)
+        {
+            Array.ForEach(write.Replace("#", $"{i}", StringComparison.Ordinal).Split("; "), command => mode.Run(mode.Writer, command));
+        }
+
+        mode.Cluster.Run(2000);
+        Assert.AreEqual(20, mode.Writer.Reads!.Table.Count);
+
+        mode.Cluster.Heal();
+        Assert.IsTrue(mode.Cluster.RunUntil(() => mode.Writer.Keyspace.Data.Partitions.Keys.All(static keys => keys == 0), 60_000));
+        Assert.AreEqual(80, mode.Owners.Min(static owner => owner.Keyspace.Statistics.Keys));
+    }
+
+    [TestMethod]
+    [DataRow("SET $k 10", "10")]
+    [DataRow("DEL $k", "")]
+    public void Read_OfAWriteThatTheFullLeaseTableDoesNotTrack_SeesIt(string write, string expected)
+    {
+        using var mode = new LocalMode(reads: new ReadOptions { CopiesMax = 1 });
+        mode.Run(mode.Owners[0], "INCRBY $k 5");
+        mode.Cluster.Run(3000);
+        HoldStreams(mode, (from, _) => from == mode.Writer.Number);
+        mode.RunAtOnce(mode.Writer, "MSET {$k}1 v {$k}2 v");
+        mode.RunAtOnce(mode.Writer, write);
+        mode.Cluster.Step();
+        Assert.AreEqual(2, mode.Writer.Reads!.Table.Count);
+
+        SteppedClient reader = mode.Send(mode.Writer, "GET $k");
+        mode.Cluster.RunUntil(reader.GoOn, 200);
+        mode.Cluster.Network.Release(mode.Cluster.Now);
+
+        Assert.AreEqual(expected, mode.Finish(reader));
     }
 
     [TestMethod]

@@ -9,9 +9,9 @@ namespace Marekvs.Simulation.Tests.Local;
 /// are separated by semicolons.</summary>
 internal sealed class LocalMode : IDisposable
 {
-    public LocalMode(bool isCold = false)
+    public LocalMode(bool isCold = false, ReadOptions? reads = null)
     {
-        SimulationOptions options = MovingOptions.Hasty() with { Reads = new ReadOptions(), ClockSpread = 0, IsCold = isCold };
+        SimulationOptions options = MovingOptions.Hasty() with { Reads = reads ?? new ReadOptions(), ClockSpread = 0, IsCold = isCold };
         Cluster = new MovingCluster(options, replicas: 2) { Started = Enable, DownAfter = 60_000 };
         SimulatedNode[] nodes = Cluster.Form(4);
         Cluster.Settle();

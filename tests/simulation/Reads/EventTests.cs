@@ -73,7 +73,7 @@ public sealed class EventTests
         using var story = new Story();
         (SimulatedNode listener, SimulatedNode holder) = (story.Client(1).Node, story.Client(2).Node);
         (listener.Keyspace.EnabledEvents, listener.Keyspace.NotifiesRemote) = (All, true);
-        holder.Reads!.Teller.Sender.Backlog = _ => long.MaxValue;
+        holder.Reads!.Teller.Sender.Room = _ => -1;
         story.Cluster.Run(200);
         story.Run(2, $"SET {story.KeyOf(2)} v");
         story.Cluster.Run(200);
