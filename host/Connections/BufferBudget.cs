@@ -23,19 +23,25 @@ internal sealed class BufferBudget
     /// <summary>The heap.</summary>
     public HeapRoom Room { get; set; } = HeapRoom.OfProcess;
 
+    /// <summary>The heap's share of the memory budget. With <c>memory.max</c> alone it is less than the heap's limit.</summary>
+    public Func<long> HeapShareBytes { get; set; } = static () => long.MaxValue;
+
     public LargeRequestQueue LargeRequests { get; } = new();
 
     /// <summary>What clients that do not read may hold together.</summary>
     public long Limit => Room.Capacity / 100 * Limits.UnreadOutputPercent;
 
-    /// <summary>The output of other clients above which a read with a large reply waits.</summary>
+    /// <summary>The output of other clients above which stalled ones are evicted for a read with a large reply.</summary>
     public long OutputBytesMax => Limit / 2;
 
     /// <summary>The reply buffers that connections keep for reuse. They are not part of the total.</summary>
-    public long IdleBytesMax => Limit / 4;
+    public long IdleBytesMax => SoftLimit / 4;
 
     /// <summary>The part of the output that cannot be evicted. Nobody waits for it, since it may never be read.</summary>
     public long ExemptBytes { get; set; }
+
+    /// <summary>The output of the other clients that were stalled at the last check.</summary>
+    public long StalledBytes { get; set; }
 
     /// <summary>Whether the heap was nearly full at the last check.</summary>
     public bool IsHeapShort { get; set; }
@@ -52,7 +58,7 @@ internal sealed class BufferBudget
     public long Bytes => Volatile.Read(ref _inputBytes) + Volatile.Read(ref _outputBytes);
 
     /// <summary>Whether a client's commands have to wait as soon as its socket is full.</summary>
-    public bool IsBacklogFull => IsHeapShort || Bytes > Math.Min(Limits.ReplyBytesAheadOfAllMax, Limit / 4);
+    public bool IsBacklogFull => IsHeapShort || Bytes > Math.Min(Limits.ReplyBytesAheadOfAllMax, SoftLimit / 4);
 
     /// <summary>Whether a client may collect a request of more than a few kilobytes.</summary>
     public bool HasRoomForRequest => Volatile.Read(ref _cappedBytes) <= RefusalBytes;
@@ -60,11 +66,17 @@ internal sealed class BufferBudget
     /// <summary>The commands that wait for memory for their reply.</summary>
     public int WaitingCount => _waitingCount;
 
+    /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down.</summary>
+    private long SoftLimit => Math.Min(Limit, HeapShareBytes() / 100 * Limits.UnreadOutputPercent);
+
+    /// <summary>The output above which large reads wait. They wait for stalled clients only where those get evicted.</summary>
+    private long WaitBytes => Math.Min(OutputBytesMax, (SoftLimit / 2) + StalledBytes);
+
     /// <summary>Above this, what cannot wait is refused.</summary>
     private long RefusalBytes => Limit + (Limit / 2);
 
     /// <summary>Whether a client's large request has to join <see cref="LargeRequests"/>.</summary>
-    public bool IsInputFullFor(BufferAccount account) => Volatile.Read(ref _inputBytes) - account.InputBytes > Limit / 4;
+    public bool IsInputFullFor(BufferAccount account) => Volatile.Read(ref _inputBytes) - account.InputBytes > SoftLimit / 4;
 
     public void CountCapped(long change) => Interlocked.Add(ref _cappedBytes, change);
 
@@ -101,7 +113,7 @@ internal sealed class BufferBudget
             }
 
             bool isGranted = canWait
-                ? !reclaims && (_admitted == account || HasRoomFor(account) || (!isLarge && Volatile.Read(ref _cappedBytes) <= OutputBytesMax))
+                ? !reclaims && (_admitted == account || HasRoomFor(account) || (!isLarge && Volatile.Read(ref _cappedBytes) <= WaitBytes))
                 : !isLarge || (IsReclaimDue ? others <= Limit / 4 : bytes <= Share || others <= RefusalBytes);
             account.SetReply(isGranted ? bytes : 0);
             return isGranted;
@@ -172,7 +184,7 @@ internal sealed class BufferBudget
     }
 
     private bool HasRoomFor(BufferAccount account) =>
-        !IsReclaimDue && Volatile.Read(ref _outputBytes) - account.OutputBytes - ExemptBytes <= OutputBytesMax;
+        !IsReclaimDue && Volatile.Read(ref _outputBytes) - account.OutputBytes - ExemptBytes <= WaitBytes;
 
     /// <summary>The newest among those with the most round trips.</summary>
     private LinkedListNode<(BufferAccount Account, TaskCompletionSource Turn)>? FindLikeliestReader()

@@ -378,9 +378,9 @@ internal sealed class ConnectionLoop
         Task ahead = _session.Ticket.HasMissedCopies
             ? PipelineKeys.CopyAsync(_dispatcher, _session, _input.Segment.Span, _input.Offset)
             : Task.CompletedTask;
-        _session.Buffers.IsThrottled = _session.Ticket.IsThrottled;
+        (_session.Buffers.IsParked, _session.Buffers.IsThrottled) = (true, _session.Ticket.IsThrottled);
         await _session.Ticket.WhenReady();
-        _session.Buffers.IsThrottled = false;
+        _session.Buffers.IsParked = _session.Buffers.IsThrottled = false;
         await ahead;
         if (_session.Ticket.TakesLong && !Thread.CurrentThread.IsThreadPoolThread)
         {

@@ -42,14 +42,15 @@ internal sealed class LargeRequestQueue
         }
     }
 
-    /// <summary>Passes the turn on if one client has had it since the last sweep, unless the node itself throttles that client. If that
-    /// does not help, all continue: otherwise every stalled client would add to the delay.</summary>
+    /// <summary>Passes the turn on if one client has had it since the last sweep, unless the node itself throttles that client. If several
+    /// in a row have not finished sending, all continue: otherwise every stalled client would add to the delay.</summary>
     public void Sweep()
     {
         lock (_lock)
         {
-            _stalls = _clients is [{ Account.IsThrottled: false } first, ..] && first.Turn == _firstAtSweep ? _stalls + 1 : 0;
-            Remove(0, _stalls < StallsMax ? Math.Min(_stalls, 1) : _clients.Count);
+            bool isSlow = _clients is [{ Account.IsThrottled: false } first, ..] && first.Turn == _firstAtSweep;
+            _stalls = isSlow && !_clients[0].Account.IsParked ? _stalls + 1 : 0;
+            Remove(0, _stalls >= StallsMax ? _clients.Count : isSlow ? 1 : 0);
             _firstAtSweep = _clients.FirstOrDefault().Turn;
         }
     }

@@ -56,6 +56,7 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             BusyMilliseconds = settings.Get(SettingTable.BusyMilliseconds),
         };
         Clients = new ClientRegistry(Live, new ServerStatistics(), time, logs.CreateLogger<ClientRegistry>()) { Scripts = scripts };
+        Clients.Memory.Budget.HeapShareBytes = () => Memory.HeapBytes;
         Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
         Data = new NodeKeyspace(settings, Live, Memory.Governor, Run.StartedAt)
         {

@@ -66,6 +66,39 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task LargeReads_UnderMemoryMaxAlone_Wait_ButNotForStalledClients_AndEvictNobody()
+    {
+        Budget.Room = new HeapRoom(1000L * HeapBytes, static () => 0, static () => { }, _node.Time);
+        Budget.HeapShareBytes = static () => HeapBytes;
+        await ConnectAsync(2, Read);
+        await Eventually.HoldsAsync("both stall", () => _node.Clients.Sessions.Count(static session => session.Output.WaitingBytes > 0) == 2);
+        MemoryConnection reader = _node.Connect();
+        await reader.SendAsync(Read);
+        await Eventually.HoldsAsync("the reader waits", () => Budget.WaitingCount == 1);
+
+        _node.Time.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.IsTrue(Reply == await reader.ReceiveAsync(Reply.Length));
+        Assert.AreEqual(0, _node.Statistics.EvictedClients);
+    }
+
+    [TestMethod]
+    [DataRow(false, 0)]
+    [DataRow(true, Clients - 4)]
+    public void QueuedRequests_AllContinueBehindStalledSenders_ButNotBehindSlowCommands(bool isParked, int waiting)
+    {
+        var queue = new LargeRequestQueue();
+        Task[] turns = [.. Enumerable.Range(0, Clients).Select(_ => queue.Enter(new BufferAccount(Budget) { IsParked = isParked }))];
+
+        for (int i = 0; i < 4; i++)
+        {
+            queue.Sweep();
+        }
+
+        Assert.AreEqual(waiting, turns.Count(static turn => !turn.IsCompleted));
+    }
+
+    [TestMethod]
     public async Task OneLargeReply_DoesNotHoldUpMediumRequestsAndReplies()
     {
         await ConnectAsync(1, $"PROBE.FILL {2 * Limit}\r\n");
