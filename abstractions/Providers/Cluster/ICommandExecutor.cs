@@ -26,6 +26,11 @@ public interface IExecutionListener
     /// <summary>It has had no effect yet and waits for keys.</summary>
     void Waits();
 
+    /// <summary>Asks for memory for a large reply before it is allocated. The caller may hold any lock.</summary>
+    /// <param name="bytes">The size of the reply so far.</param>
+    /// <returns>Null if it is granted. Otherwise the command rolls back, and runs again when the task completes.</returns>
+    Task? Reserve(long bytes) => null;
+
     /// <summary>It is over.</summary>
     /// <param name="reply">The whole reply; null when it had no effect: it was abandoned, or is no command that runs for
     /// others.</param>

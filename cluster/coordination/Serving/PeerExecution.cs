@@ -21,11 +21,14 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
     private CallPartitions _readSet;
     private volatile int _stop = NotStopped;
     private Task? _heldUntil;
+    private volatile Task? _replyTurn;
+    private bool _hasBlocked;
 
     public PeerExecution(RoutingContext context, PeerCall call, IExecutionListener listener)
     {
         (_context, _call, _listener, _readSet) = (context, call, listener, call.Partitions);
         _writer.ProtocolVersion = call.Request.ProtocolVersion;
+        _writer.Reserving = ReserveReply;
         Ticket = new CallTicket
         {
             // At a replica this makes cached remote keys include the client's writes.
@@ -53,7 +56,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
 
     public bool IsFast => _call.IsFast;
 
-    public bool IsLongRunning => Ticket.IsLongRunning;
+    public bool IsLongRunning => Ticket.IsLongRunning || _replyTurn is not null;
 
     /// <summary>No connection has this ID.</summary>
     long ISession.Id => 0;
@@ -96,7 +99,7 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
         long id = Coordinators?.Add(Guard) ?? 0;
         try
         {
-            reply = await TryRunAsync() && await TryCompleteReplyAsync() ? _writer.Written.ToArray() : null;
+            reply = await TryReplyAsync() ? _writer.Written.ToArray() : null;
         }
         catch (StorageException failure)
         {
@@ -125,11 +128,51 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
         _listener.Ended(reply, HasWritten ? Ticket.JournalPosition : 0);
     }
 
+    /// <summary>Runs the call, and again whenever its reply has had to wait for memory.</summary>
+    private async ValueTask<bool> TryReplyAsync()
+    {
+        while (true)
+        {
+            try
+            {
+                return await TryRunAsync() && await TryCompleteReplyAsync();
+            }
+            catch (InsufficientMemoryException) when (_replyTurn is { } turn)
+            {
+                Ticket.EndStream();
+                Guard.Leave();
+                _writer.Reset(0);
+                await turn;
+                (_replyTurn, Ticket.WaitedMilliseconds) = (null, _call.Request.WaitedMilliseconds);
+            }
+        }
+    }
+
+    private void ReserveReply(long bytes)
+    {
+        if (CanRunAgain(_call.Call) && (_replyTurn = _listener.Reserve(bytes)) is not null)
+        {
+            throw new InsufficientMemoryException("Other replies to the peer leave no room for this one.");
+        }
+    }
+
+    /// <summary>A call that was blocked would lose its state, such as the ID behind XREAD's <c>$</c>.</summary>
+    private bool CanRunAgain(in Call call)
+    {
+        bool can = !_hasBlocked && !Ticket.IsSliced && !HasWritten;
+        for (int i = 0; can && i < call.Count; i++)
+        {
+            can = call[i].Command.CanRunAgain;
+        }
+
+        return can;
+    }
+
     /// <returns>False if the call is refused, and has had no effect.</returns>
     private async ValueTask<bool> TryRunAsync()
     {
         await ((_call.Destination?.Role == Role.CrossRegionCoordinator ? PeerScope.AcrossRegions(Prepare) : Prepare()) ?? Task.CompletedTask);
-        for (bool hasBlocked = false; ;)
+        while (true)
         {
             HandoffResult admission = Coordinators is null || (Guard.IsEntered && !Ticket.IsBlocked)
                 ? HandoffResult.Done
@@ -152,8 +195,8 @@ internal sealed class PeerExecution : IExecution, IRoutedSession, IThreadPoolWor
             {
                 if (Ticket.IsBlocked)
                 {
-                    Block(isFirst: !hasBlocked);
-                    hasBlocked = true;
+                    Block(isFirst: !_hasBlocked);
+                    _hasBlocked = true;
                 }
 
                 await Ticket.WhenReady();

@@ -55,7 +55,7 @@ internal sealed class PipelineExecution(
         (long bytes, long began) = (0, time.GetTimestamp());
         foreach (RoutedCommand command in commands)
         {
-            var end = new ExecutionEnd();
+            var end = new ExecutionEnd(listener);
             if (_isStopped || bytes >= Limits.RoutedPipelineBytesMax ||
                 time.GetElapsedTime(began).TotalSeconds >= Limits.RoutedPipelineSecondsMax ||
                 (_current = run(command, end)) is null ||

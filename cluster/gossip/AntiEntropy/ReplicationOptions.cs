@@ -20,7 +20,7 @@ internal sealed record ReplicationOptions
     public long AcknowledgeMilliseconds { get; init; } = 10;
 
     /// <summary>Journal bytes a peer may be behind before its stream waits for it.</summary>
-    public long WindowBytes { get => field > 0 ? field : Math.Min(Limits.WindowBytesMax, Budget.WindowBytes); init; }
+    public long WindowBytes { get => field > 0 ? field : Budget.StreamWindowBytes; init; }
 
     /// <summary>The round-trip time that the windows are sized for. Between regions they grow in proportion beyond it.</summary>
     public long WindowRoundTripMilliseconds { get; init; } = 30;

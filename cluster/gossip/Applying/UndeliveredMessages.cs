@@ -7,9 +7,6 @@ namespace Marekvs.Cluster.Gossip.Applying;
 /// <summary>Measures the messages that have arrived and not yet reached their protocol. Any thread may call it.</summary>
 internal sealed class UndeliveredMessages(PeerBudget budget)
 {
-    /// <summary>One very large value must not count as a flood.</summary>
-    private const int WeightMax = 4 * 1024 * 1024;
-
     private readonly ConcurrentDictionary<ushort, long> _batchBytes = new();
     private long _bytes;
     private long _notificationBytes;
@@ -46,7 +43,7 @@ internal sealed class UndeliveredMessages(PeerBudget budget)
 
     private void Count(ushort node, byte[] message, long sign)
     {
-        Interlocked.Add(ref _bytes, sign * (Math.Min(message.Length, WeightMax) + PeerBudget.MessageOverheadBytes));
+        Interlocked.Add(ref _bytes, sign * (Math.Min(message.Length, PeerBudget.MessageWeightMax) + PeerBudget.MessageOverheadBytes));
         if (message is [(byte)MessageKind.Batch, ..])
         {
             _batchBytes.AddOrUpdate(node, static (_, change) => change, static (_, bytes, change) => bytes + change, sign * message.Length);

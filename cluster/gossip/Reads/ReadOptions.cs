@@ -1,4 +1,3 @@
-using Marekvs.Abstractions;
 using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Reads;
@@ -87,7 +86,7 @@ internal sealed record ReadOptions
     public int TogetherBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>Bytes under way to one asker.</summary>
-    public long WindowBytes { get => field > 0 ? field : Math.Min(Limits.WindowBytesMax, Budget.WindowBytes); init; }
+    public long WindowBytes { get => field > 0 ? field : Budget.StreamWindowBytes; init; }
 
     /// <summary>Pieces of one key under way. Each takes milliseconds to join, and what clients wait for stands behind them.</summary>
     public int PiecesUnderWayMax { get; init; } = 4;

@@ -259,6 +259,11 @@ internal sealed class RoutedCalls(IStreamProgress streams, RoutingOptions option
         _calls.Remove(call.Id);
         _windows[call.Node].Release(call.Id);
         _arrived.Remove(call);
+        if (call is { Length: > ReplyWindow.SmallBytesMax, Stop: not CallStop.Abandon })
+        {
+            send(new Outgoing(call.Node, Lane.Prompt, SignalMessage.Stop(call.Id, CallStop.Abandon)));
+        }
+
         call.Caller.Complete(end == RoutedEnd.Answered
             ? new RoutedReply(end, [.. call.Reply!], call.Written) { Reach = call.Reach }
             : new RoutedReply(end, [], 0));

@@ -9,7 +9,8 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// <param name="Node">The peer.</param>
 /// <param name="Id">Its number there.</param>
 /// <param name="Command">The command.</param>
-internal sealed record RoutedRun(ushort Node, ulong Id, RoutedCommand Command)
+/// <param name="Replies">The window of its connection.</param>
+internal sealed record RoutedRun(ushort Node, ulong Id, RoutedCommand Command, ReplyWindow Replies)
 {
     /// <summary>Whether it has been handed to the node; before that it waits for its client's writes, or until the
     /// peer has fetched long replies.</summary>
@@ -17,7 +18,7 @@ internal sealed record RoutedRun(ushort Node, ulong Id, RoutedCommand Command)
 
     public bool Waits { get; set; }
 
-    /// <summary>What was asked for before it started.</summary>
+    /// <summary>What the sender has asked for.</summary>
     public CallStop? Stop { get; set; }
 
     public byte[]? Reply { get; set; }
@@ -48,7 +49,7 @@ internal sealed class RoutedRuns(
 
     private CausalBarrier Barrier => streams.Barrier;
 
-    public void Connect(ushort node) => _peers[node] = new Peer();
+    public void Connect(ushort node, byte version) => _peers[node] = new Peer(new ReplyWindow(options), version);
 
     /// <summary>Nobody waits for the replies any more.</summary>
     public void Disconnect(ushort node)
@@ -60,6 +61,7 @@ internal sealed class RoutedRuns(
                 sink.Stop(run, CallStop.Abandon);
             }
 
+            peer.Replies.Close();
             _behind.RemoveAll(run => run.Node == node);
         }
     }
@@ -73,7 +75,7 @@ internal sealed class RoutedRuns(
         }
 
         peer.LastId = id;
-        var run = new RoutedRun(node, id, command);
+        var run = new RoutedRun(node, id, command, peer.Replies);
         if (!IsWelcome(peer, command))
         {
             Refuse(run);
@@ -91,23 +93,24 @@ internal sealed class RoutedRuns(
         }
     }
 
-    /// <summary>The sender's client wants to wait no longer.</summary>
+    /// <summary>The sender's client wants to wait no longer. Abandoning a call that has ended acknowledges its reply.</summary>
     public void Stop(ushort node, ulong id, CallStop how)
     {
-        if (!_peers[node].Runs.TryGetValue(id, out RoutedRun? run))
-        {
-            return;
-        }
-
-        run.Stop = how;
+        RoutedRun? run = _peers[node].Runs.GetValueOrDefault(id);
+        run?.Stop = how;
         if (run is { IsStarted: true, Reply: null })
         {
             sink.Stop(run, how);
         }
-        else if (how == CallStop.Abandon)
+        else if (run is not null && how == CallStop.Abandon)
         {
             _behind.Remove(run);
             Forget(run);
+        }
+
+        if (how == CallStop.Abandon)
+        {
+            _peers[node].Replies.Release(id);
         }
     }
 
@@ -136,6 +139,7 @@ internal sealed class RoutedRuns(
         }
 
         run.Waits = true;
+        run.Replies.Release(run.Id);
         send(new Outgoing(run.Node, Lane.Prompt, SignalMessage.Write(MessageKind.RoutedWaits, run.Id)));
         LeaveToOthers(run);
     }
@@ -151,10 +155,18 @@ internal sealed class RoutedRuns(
             return;
         }
 
+        bool isAbandoned = run.Stop == CallStop.Abandon;
+        run.Replies.Hold(run.Id, _peers[run.Node].Acknowledges && !isAbandoned ? reply?.Length ?? 0 : 0);
         if (reply is null)
         {
             Forget(run);
             Refuse(run);
+            return;
+        }
+
+        if (isAbandoned)
+        {
+            Forget(run);
             return;
         }
 
@@ -256,8 +268,12 @@ internal sealed class RoutedRuns(
         peer.HeldBytes -= run.Reply?.Length ?? 0;
     }
 
-    private sealed class Peer
+    private sealed class Peer(ReplyWindow replies, byte version)
     {
+        public ReplyWindow Replies => replies;
+
+        public bool Acknowledges => version >= MessageVersions.ReplyAcknowledgements;
+
         public ulong LastId { get; set; }
 
         public Dictionary<ulong, RoutedRun> Runs { get; } = [];

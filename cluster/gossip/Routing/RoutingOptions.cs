@@ -37,4 +37,7 @@ internal sealed record RoutingOptions
 
     /// <summary>Bytes of replies that may be held here for one peer; its next commands wait until it has them.</summary>
     public long HeldBytesMax { get => field > 0 ? field : Math.Min(64 * 1024 * 1024, Budget.QueueBytes); init; }
+
+    /// <summary>See <see cref="ReplyWindow"/>. It fills before <see cref="HeldBytesMax"/> holds up commands with small replies too.</summary>
+    public long ReplyWindowBytes => HeldBytesMax / 2;
 }

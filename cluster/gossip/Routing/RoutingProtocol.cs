@@ -11,7 +11,7 @@ namespace Marekvs.Cluster.Gossip.Routing;
 /// entry -> owner   Request   behind the entry's journal, so that the owner has what the client wrote; also at third nodes
 /// owner -> entry   Waits     it waits for keys: should the owner be lost now, it has had no effect
 /// owner -> entry   KeepAlive it is working on a large key: its timeout starts again
-/// entry -> owner   Stop      the client wants to wait no longer
+/// entry -> owner   Stop      the client wants to wait no longer, or has its large reply
 /// owner -> entry   Reply     behind the owner's journal; the client gets it when what it tells of is here
 /// entry -> owner   More      the reply is longer than one message
 /// owner -> entry   Part      more of it
@@ -76,7 +76,7 @@ internal sealed class RoutingProtocol : IPeerProtocol
         _steps[node] = new Step(_streams.OwnEnd, version);
         _isAllInStep = false;
         Unsent.Connect(node);
-        Runs.Connect(node);
+        Runs.Connect(node, version);
         UpdateOwners();
     }
 

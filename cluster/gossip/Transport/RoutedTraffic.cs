@@ -124,6 +124,8 @@ internal sealed class RoutedTraffic : ICommandRouter, IRoutingSink
     {
         public void Waits() => traffic.Tell(_ => traffic.Protocol.Runs.Waits(run));
 
+        public Task? Reserve(long bytes) => run.Replies.Reserve(run.Id, bytes);
+
         public void Ended(byte[]? reply, long journalPosition) => traffic.Tell(_ =>
         {
             traffic._executions.Remove(run);

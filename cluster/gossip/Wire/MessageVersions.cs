@@ -7,7 +7,10 @@ namespace Marekvs.Cluster.Gossip.Wire;
 internal static class MessageVersions
 {
     /// <summary>What this node speaks. Nodes of the first version say 0.</summary>
-    public const byte Own = 11;
+    public const byte Own = 12;
+
+    /// <summary>The first version that acknowledges large replies to forwarded commands.</summary>
+    public const byte ReplyAcknowledgements = 12;
 
     /// <summary>The version that added the responder's clock to repair records.</summary>
     public const byte RepairClock = 9;

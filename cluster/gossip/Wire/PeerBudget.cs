@@ -9,6 +9,9 @@ internal sealed class PeerBudget(Func<long> heapBytes)
     /// <summary>About what a queued message takes besides its content.</summary>
     public const int MessageOverheadBytes = 64;
 
+    /// <summary>A queued message counts up to this size, so that one very large value is not taken for a flood.</summary>
+    public const int MessageWeightMax = 4 * 1024 * 1024;
+
     private const int WindowsPerQueue = 4;
 
     /// <summary>Leaves each buffer its own maximum.</summary>
@@ -23,6 +26,9 @@ internal sealed class PeerBudget(Func<long> heapBytes)
     /// <summary>For one flow control window to one peer.</summary>
     public long WindowBytes => Math.Max(
         Limits.WindowBytesMin, heapBytes() / Limits.WindowHeapShare * Limits.FullWindowPeersMax / Math.Max(Peers, Limits.FullWindowPeersMax));
+
+    /// <summary>For the replication stream and for remote reads, which gain nothing from more within a region.</summary>
+    public long StreamWindowBytes => Math.Min(Limits.WindowBytesMax, WindowBytes);
 
     /// <summary>For what waits for one peer. It exceeds the windows of the stream, remote reads and forwarding together.</summary>
     public long QueueBytes => WindowsPerQueue * WindowBytes;

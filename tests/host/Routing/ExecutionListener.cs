@@ -20,6 +20,11 @@ internal sealed class ExecutionListener : IExecutionListener
     /// <summary>The thread that has told of the end.</summary>
     public int EndedOn { get; private set; }
 
+    /// <summary>Large replies wait for this.</summary>
+    public Task ReplyTurn { get; init; } = Task.CompletedTask;
+
+    public Task? Reserve(long bytes) => ReplyTurn.IsCompleted ? null : ReplyTurn;
+
     public void Waits() => _waiting.SetResult();
 
     public void Ended(byte[]? reply, long journalPosition)

@@ -26,6 +26,29 @@ public sealed class PeerExecutorTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow(false)]
+    [DataRow(true)]
+    public async Task Write_WhoseLargeReplyMustWait_IsRolledBack_AndThenRunsOnceUnlessAbandoned(bool isAbandoned)
+    {
+        string name = $"$100000\r\n{new string('a', 100_000)}\r\n";
+        await _node.ConverseAsync($"*4\r\n$7\r\nBAG.PUT\r\n$1\r\nk\r\n{name}$1\r\nv\r\nBAG.PUT k b v\r\n");
+        var turn = new TaskCompletionSource();
+        var listener = new ExecutionListener { ReplyTurn = turn.Task };
+        IExecution execution = _node.Executor.Start(Take("k"), listener);
+        await Eventually.HoldsAsync("it waits, and is kept alive", () => execution.IsLongRunning);
+        Assert.AreEqual(":2\r\n", await _node.ConverseAsync("PROBE.SIZE k\r\n"));
+        if (isAbandoned)
+        {
+            execution.Stop(CallStop.Abandon);
+        }
+
+        turn.SetResult();
+
+        Assert.IsTrue((isAbandoned ? null : name) == (await listener.WhenEnded).Reply);
+        Assert.AreEqual(isAbandoned ? ":2\r\n" : ":1\r\n", await _node.ConverseAsync("PROBE.SIZE k\r\n"));
+    }
+
+    [TestMethod]
     public async Task FastCommand_HasEnded_WhenItsStartReturns()
     {
         await _node.ConverseAsync("BAG.PUT k a v\r\n");

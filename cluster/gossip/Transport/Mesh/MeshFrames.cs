@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Crdt;
+using Marekvs.Cluster.Gossip.Wire;
 
 namespace Marekvs.Cluster.Gossip.Transport.Mesh;
 
@@ -23,10 +24,6 @@ internal static class MeshFrames
     /// <summary>Bytes of a message: the longest entry of a journal fits into one.</summary>
     public const int MessageBytesMax = Limits.EntryBytesMax + (1024 * 1024);
 
-    /// <summary>A message counts for no more where bytes that wait are bounded, or a long one would never get through.
-    /// </summary>
-    public const int WeightMax = 4 * 1024 * 1024;
-
     public const int HeaderBytes = 8;
 
     /// <summary>A message of only this byte asks for a keep-alive. No message kind has this number.</summary>
@@ -36,7 +33,7 @@ internal static class MeshFrames
     private const uint GoesOn = 1u << 31;
 
     /// <summary>What a message counts for where bytes that wait are bounded.</summary>
-    public static int WeightOf(byte[] message) => Math.Min(message.Length, WeightMax);
+    public static int WeightOf(byte[] message) => Math.Min(message.Length, PeerBudget.MessageWeightMax);
 
     /// <summary>Puts a short message into one frame, as it is.</summary>
     public static byte[] Wrap(ReadOnlySpan<byte> bytes)
