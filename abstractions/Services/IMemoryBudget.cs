@@ -18,6 +18,9 @@ public interface IMemoryBudget
     /// <summary>The share of the store's write buffers.</summary>
     long WriteBufferBytes { get; }
 
+    /// <summary>The share of the heap, which holds keys and buffers.</summary>
+    long HeapBytes { get; }
+
     /// <summary>The current share of the keys.</summary>
     long KeyBytes { get; }
 

@@ -29,9 +29,6 @@ internal sealed class BufferAccount(BufferBudget budget)
     /// <summary>Whether its command waits for the store or the replicas to catch up, which is not the client's fault.</summary>
     public bool IsThrottled { get; set; }
 
-    /// <summary>Whether its command has been received whole, and waits in the keyspace, as for a disk read.</summary>
-    public bool IsParked { get; set; }
-
     /// <summary>Whether its current command has asked for stalled clients to be evicted. It does so once, since its reply may never fit.
     /// </summary>
     public bool HasReclaimed { get; set; }

@@ -20,18 +20,22 @@ internal sealed class BufferBudget
     // The total with each buffer capped at one share. Small buffers go by it, so that one large buffer does not hold them up.
     private long _cappedBytes;
 
+    public BufferBudget() => LargeRequests = new LargeRequestQueue(() => SoftLimit / 16);
+
     /// <summary>The heap.</summary>
     public HeapRoom Room { get; set; } = HeapRoom.OfProcess;
 
     /// <summary>The heap's share of the memory budget. With <c>memory.max</c> alone it is less than the heap's limit.</summary>
     public Func<long> HeapShareBytes { get; set; } = static () => long.MaxValue;
 
-    public LargeRequestQueue LargeRequests { get; } = new();
+    public LargeRequestQueue LargeRequests { get; }
+
+    public OutputSpill Spill { get; } = new();
 
     /// <summary>What clients that do not read may hold together.</summary>
     public long Limit => Room.Capacity / 100 * Limits.UnreadOutputPercent;
 
-    /// <summary>The output of other clients above which stalled ones are evicted for a read with a large reply.</summary>
+    /// <summary>The output of other clients above which a read with a large reply waits, and stalled ones are evicted for it.</summary>
     public long OutputBytesMax => Limit / 2;
 
     /// <summary>The reply buffers that connections keep for reuse. They are not part of the total.</summary>
@@ -39,9 +43,6 @@ internal sealed class BufferBudget
 
     /// <summary>The part of the output that cannot be evicted. Nobody waits for it, since it may never be read.</summary>
     public long ExemptBytes { get; set; }
-
-    /// <summary>The output of the other clients that were stalled at the last check.</summary>
-    public long StalledBytes { get; set; }
 
     /// <summary>Whether the heap was nearly full at the last check.</summary>
     public bool IsHeapShort { get; set; }
@@ -54,7 +55,7 @@ internal sealed class BufferBudget
     /// </summary>
     public long Share => Math.Max(1, Limit / 16);
 
-    /// <summary>The input and output buffers of all clients.</summary>
+    /// <summary>The input and output buffers of all clients, including spilled ones.</summary>
     public long Bytes => Volatile.Read(ref _inputBytes) + Volatile.Read(ref _outputBytes);
 
     /// <summary>Whether a client's commands have to wait as soon as its socket is full.</summary>
@@ -66,17 +67,18 @@ internal sealed class BufferBudget
     /// <summary>The commands that wait for memory for their reply.</summary>
     public int WaitingCount => _waitingCount;
 
-    /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down.</summary>
+    /// <summary>The counterpart of <see cref="Limit"/> that only slows clients down and spills their output.</summary>
     private long SoftLimit => Math.Min(Limit, HeapShareBytes() / 100 * Limits.UnreadOutputPercent);
-
-    /// <summary>The output above which large reads wait. They wait for stalled clients only where those get evicted.</summary>
-    private long WaitBytes => Math.Min(OutputBytesMax, (SoftLimit / 2) + StalledBytes);
 
     /// <summary>Above this, what cannot wait is refused.</summary>
     private long RefusalBytes => Limit + (Limit / 2);
 
     /// <summary>Whether a client's large request has to join <see cref="LargeRequests"/>.</summary>
     public bool IsInputFullFor(BufferAccount account) => Volatile.Read(ref _inputBytes) - account.InputBytes > SoftLimit / 4;
+
+    /// <summary>Whether more output for a client has to wait on disk. The reply that it has just produced is left out.</summary>
+    public bool MustSpill(BufferAccount account) =>
+        SoftLimit < Limit && Volatile.Read(ref _outputBytes) - Spill.Bytes - (account.OutputBytes - account.QueuedBytes) > SoftLimit / 2;
 
     public void CountCapped(long change) => Interlocked.Add(ref _cappedBytes, change);
 
@@ -113,7 +115,7 @@ internal sealed class BufferBudget
             }
 
             bool isGranted = canWait
-                ? !reclaims && (_admitted == account || HasRoomFor(account) || (!isLarge && Volatile.Read(ref _cappedBytes) <= WaitBytes))
+                ? !reclaims && (_admitted == account || HasRoomFor(account) || (!isLarge && Volatile.Read(ref _cappedBytes) <= OutputBytesMax))
                 : !isLarge || (IsReclaimDue ? others <= Limit / 4 : bytes <= Share || others <= RefusalBytes);
             account.SetReply(isGranted ? bytes : 0);
             return isGranted;
@@ -184,7 +186,7 @@ internal sealed class BufferBudget
     }
 
     private bool HasRoomFor(BufferAccount account) =>
-        !IsReclaimDue && Volatile.Read(ref _outputBytes) - account.OutputBytes - ExemptBytes <= WaitBytes;
+        !IsReclaimDue && Volatile.Read(ref _outputBytes) - account.OutputBytes - ExemptBytes <= OutputBytesMax;
 
     /// <summary>The newest among those with the most round trips.</summary>
     private LinkedListNode<(BufferAccount Account, TaskCompletionSource Turn)>? FindLikeliestReader()

@@ -181,7 +181,6 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
             EvictDownTo(Math.Max(holders.Sum(static holder => holder.Weight) / 2, Budget.Share), holders.Select(static holder => (holder.Session, holder.Weight)));
         }
 
-        Budget.StalledBytes = limited.Where(static holder => holder.Stall >= StallMin).Sum(static holder => holder.Session.Buffers.OutputBytes);
         Budget.ExemptBytes = sessions.Where(static session => session.NoEvict || session.IsReplica).Sum(static session => session.Buffers.OutputBytes);
         return Headroom(limit, total);
     }

@@ -25,8 +25,8 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     private const int TlsBytes = 3 * Limits.ReplyPartBytes;
 
     private readonly Lock _lock = new();
-    private readonly Queue<Part> _parts = new();
-    private Part? _last;
+    private readonly Queue<OutputPart> _parts = new();
+    private OutputPart? _last;
     private Task _sending = Task.CompletedTask;
     private TaskCompletionSource? _taken;
     private long _waitingBytes;
@@ -104,7 +104,11 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         lock (_lock)
         {
             _isBroken = true;
-            _parts.Clear();
+            while (_parts.TryDequeue(out OutputPart? part))
+            {
+                part.Dispose();
+            }
+
             _last = null;
             session.Buffers.SetQueued(0);
         }
@@ -169,20 +173,27 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
             _pushBytes += writer is null ? bytes.Length : 0;
             Count(bytes.Length);
-            if (writer is not null && bytes.Length > Limits.ReplyPartBytes)
-            {
-                Enqueue(new Part(writer.Capacity, writer.Detach()[^bytes.Length..]));
-                return true;
-            }
-
+            BufferBudget budget = session.Clients.Memory.Budget;
+            bool spills = _waitingBytes > Limits.ReplyPartBytes && budget.MustSpill(session.Buffers);
             while (bytes.Length > 0)
             {
-                if (_last is not { Room: > 0 })
+                if (!spills && writer is not null && bytes.Length > Limits.ReplyPartBytes)
                 {
-                    Enqueue(new Part((int)Math.Min(Limits.ReplyPartBytes, _waitingBytes)));
+                    Enqueue(new MemoryPart(writer.Capacity, writer.Detach()[^bytes.Length..]));
+                    break;
                 }
 
-                bytes = bytes[_last.Add(bytes)..];
+                if (_last is not { Room: > 0 })
+                {
+                    OutputPart? file = spills ? budget.Spill.TryCreatePart(_waitingBytes) : null;
+                    spills = file is not null;
+                    Enqueue(file ?? new MemoryPart((int)Math.Min(Limits.ReplyPartBytes, _waitingBytes)));
+                }
+
+                (int held, int added) = (_last.Capacity, _last.Add(bytes));
+                Hold(_last.Capacity - held);
+                spills &= added > 0;
+                bytes = bytes[added..];
             }
 
             return true;
@@ -190,7 +201,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
     }
 
     [MemberNotNull(nameof(_last))]
-    private void Enqueue(Part part)
+    private void Enqueue(OutputPart part)
     {
         _parts.Enqueue(_last = part);
         Hold(part.Capacity);
@@ -215,14 +226,11 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
                     await Task.Yield();
                 }
 
-                if (!TryTake(out Part? part, out ReadOnlyMemory<byte> bytes))
+                if (!TryWriteNext())
                 {
                     return;
                 }
 
-                pipe.Write(bytes.Span);
-                part?.Return();
-                CountSent(bytes.Length);
                 flush = pipe.FlushAsync();
             }
         }
@@ -240,19 +248,15 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
         }
     }
 
-    /// <summary>Takes the next bytes to send, when those before are sent.</summary>
-    /// <param name="part">The part that ends with them, or null.</param>
-    /// <param name="bytes">The bytes.</param>
+    /// <summary>Writes the next bytes into the connection, when those before are sent.</summary>
     /// <returns>False when nothing waits: the loop sends by itself again.</returns>
-    private bool TryTake(out Part? part, out ReadOnlyMemory<byte> bytes)
+    private bool TryWriteNext()
     {
         lock (_lock)
         {
-            part = null;
-            bytes = default;
             TakenAt = session.Clients.Time.GetTimestamp();
             Count(-_partBytes);
-            if (!_parts.TryPeek(out Part? first))
+            if (!_parts.TryPeek(out OutputPart? first))
             {
                 session.Buffers.SetQueued(0);
                 _isSending = false;
@@ -260,12 +264,12 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
                 return false;
             }
 
-            bytes = first.Take(Limits.ReplyPartBytes);
-            Hold(HeldByConnection(bytes.Length) - HeldByConnection(_partBytes) - (first.IsTaken ? first.Capacity : 0));
-            _partBytes = bytes.Length;
+            int bytes = first.MoveTo(pipe, Limits.ReplyPartBytes);
+            Hold(HeldByConnection(bytes) - HeldByConnection(_partBytes) - (first.IsTaken ? first.Capacity : 0));
+            CountSent(_partBytes = bytes);
             if (first.IsTaken)
             {
-                part = _parts.Dequeue();
+                _parts.Dequeue().Dispose();
                 _last = _parts.Count == 0 ? null : _last;
             }
 
@@ -309,52 +313,4 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
     /// <summary>The memory that the connection needs for a part that the client has not taken.</summary>
     private int HeldByConnection(int partBytes) => session.IsEncrypted ? TlsBytes : (int)BitOperations.RoundUpToPowerOf2((uint)partBytes);
-
-    /// <summary>Bytes that wait together: a rented buffer that is filled up, or one taken over as it is.</summary>
-    private sealed class Part
-    {
-        private readonly byte[]? _rented;
-        private readonly ReadOnlyMemory<byte> _bytes;
-        private int _filled;
-        private int _taken;
-
-        public Part(int length)
-        {
-            _bytes = _rented = ArrayPool<byte>.Shared.Rent(length);
-            Capacity = _rented.Length;
-        }
-
-        public Part(int capacity, ReadOnlyMemory<byte> whole) => (Capacity, _bytes, _filled) = (capacity, whole, whole.Length);
-
-        /// <summary>The size of its buffer, which is freed only when all of it has been taken.</summary>
-        public int Capacity { get; }
-
-        public int Room => _rented is null ? 0 : _rented.Length - _filled;
-
-        public bool IsTaken => _taken == _filled;
-
-        public int Add(ReadOnlySpan<byte> bytes)
-        {
-            int count = Math.Min(bytes.Length, Room);
-            bytes[..count].CopyTo(_rented.AsSpan(_filled));
-            _filled += count;
-            return count;
-        }
-
-        public ReadOnlyMemory<byte> Take(int bytesMax)
-        {
-            int count = Math.Min(_filled - _taken, bytesMax);
-            ReadOnlyMemory<byte> bytes = _bytes.Slice(_taken, count);
-            _taken += count;
-            return bytes;
-        }
-
-        public void Return()
-        {
-            if (_rented is not null)
-            {
-                ArrayPool<byte>.Shared.Return(_rented);
-            }
-        }
-    }
 }

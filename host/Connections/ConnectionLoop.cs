@@ -136,6 +136,7 @@ internal sealed class ConnectionLoop
             _session.Transaction.End();
             _session.Buffers.Close();
             _reader.Close();
+            _session.Writer.Reset(0);
         }
 
         if (_session.IsEvicted && _output.IsIdle)
@@ -355,13 +356,16 @@ internal sealed class ConnectionLoop
         return Step.Close;
     }
 
+    /// <summary>Whether a command waits for the disk or for another node, and not for other clients.</summary>
+    private bool EndsSoon(Step step) => step == Step.Parked
+        ? !_session.Ticket.IsBlocked
+        : step == Step.Away && !_session.LastCommand!.Spec.Has(CommandFlags.Blocking) && _session.Routing.Acknowledgements is null;
+
     private ValueTask<bool> WaitAsync(Step step) => step switch
     {
-        Step.Parked when !_session.Ticket.IsBlocked => WaitForDiskAsync(),
-        Step.Parked => WaitWatchingAsync(SessionWait.Keys),
-        Step.Away when !_session.LastCommand!.Spec.Has(CommandFlags.Blocking) && _session.Routing.Acknowledgements is null =>
-            WaitForNodeAsync(),
-        Step.Away => WaitWatchingAsync(SessionWait.Keys),
+        Step.Parked or Step.Away when !EndsSoon(step) => WaitWatchingAsync(SessionWait.Keys),
+        Step.Parked => WaitForDiskAsync(),
+        Step.Away => WaitForNodeAsync(),
         Step.Held => WaitWatchingAsync(SessionWait.Pause),
         Step.Deferred => WaitForMemoryAsync(),
         _ => ValueTask.FromResult(true),
@@ -378,9 +382,9 @@ internal sealed class ConnectionLoop
         Task ahead = _session.Ticket.HasMissedCopies
             ? PipelineKeys.CopyAsync(_dispatcher, _session, _input.Segment.Span, _input.Offset)
             : Task.CompletedTask;
-        (_session.Buffers.IsParked, _session.Buffers.IsThrottled) = (true, _session.Ticket.IsThrottled);
+        _session.Buffers.IsThrottled = _session.Ticket.IsThrottled;
         await _session.Ticket.WhenReady();
-        _session.Buffers.IsParked = _session.Buffers.IsThrottled = false;
+        _session.Buffers.IsThrottled = false;
         await ahead;
         if (_session.Ticket.TakesLong && !Thread.CurrentThread.IsThreadPoolThread)
         {
@@ -411,13 +415,20 @@ internal sealed class ConnectionLoop
         return !_session.IsKilled;
     }
 
-    /// <summary>A request keeps its turn for as long as it keeps its buffer, unless it blocks.</summary>
+    /// <summary>A request counts in the queue for as long as it keeps its buffer, unless it blocks.</summary>
     private void EndQueuedRequest(Step step)
     {
-        if (_isRequestQueued && (step is not (Step.Parked or Step.Away) || _session.Ticket.IsBlocked))
+        if (!_isRequestQueued)
+        {
+            return;
+        }
+
+        LargeRequestQueue queue = _session.Clients.Memory.Budget.LargeRequests;
+        queue.NoteReceived(_session.Buffers, _reader.BufferBytes);
+        if (!EndsSoon(step))
         {
             _isRequestQueued = false;
-            _session.Clients.Memory.Budget.LargeRequests.Leave(_session.Buffers);
+            queue.Leave(_session.Buffers);
         }
     }
 
@@ -563,9 +574,11 @@ internal sealed class ConnectionLoop
             return isSafe && !_session.IsKilled;
         }
 
-        _session.Pushes.Drain(_output, static (bytes, output) => output.Send(bytes));
+        SendPushes();
         return _output.IsOpen && KeepsHardLimit();
     }
+
+    private void SendPushes() => _session.Pushes.Drain(_output, static (bytes, output) => output.Send(bytes));
 
     /// <summary>Waits until what the connection wrote is on disk. When the disk refuses, an error goes out instead of
     /// all replies that waited, and the connection ends: nobody can say what of the commands will last.</summary>
@@ -640,6 +653,12 @@ internal sealed class ConnectionLoop
         taken.GetAwaiter().UnsafeOnCompleted(_session.Wake);
         while (!taken.IsCompleted)
         {
+            if (_session.Writer.Length == 0 && !_session.Ticket.IsStreaming)
+            {
+                // In the output they can be spilled.
+                SendPushes();
+            }
+
             CountBuffers();
             _session.IsHeldBack = !_input.HasEnded &&
                 !(_isTrusted && _input.Length < Limits.CommandBytesAheadMax && memory.MayReadAhead(_session) && HasRoomFor(_input.Length));

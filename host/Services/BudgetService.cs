@@ -16,6 +16,8 @@ internal sealed class BudgetService(NodeMemory memory, LiveSettings live) : IMem
 
     public long WriteBufferBytes => memory.Budget.Store.WriteBufferBytes;
 
+    public long HeapBytes => memory.HeapShareBytes;
+
     public long KeyBytes => Math.Min(memory.Budget.KeyBytes, memory.Governor.KeyCeiling);
 
     public long EvictionBytes => live.EvictionInForce.BytesMax;

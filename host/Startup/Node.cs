@@ -208,7 +208,7 @@ internal sealed class Node : IAsyncDisposable
                 Messages = blueprint.Messages,
                 Executor = executor,
                 Tls = blueprint.Tls.ForPeers,
-                HeapBytes = () => blueprint.Memory.HeapBytes,
+                HeapBytes = () => blueprint.Memory.HeapShareBytes,
                 CatchUp = () => Task.WhenAll(
                     blueprint.Phases.SelectMany(static phases => phases.RequiredMaps).Concat(RequiredMaps).Select(blueprint.Shared.CatchUpAsync)),
             });

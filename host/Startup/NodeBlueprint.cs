@@ -56,12 +56,13 @@ internal sealed class NodeBlueprint : IAsyncDisposable
             BusyMilliseconds = settings.Get(SettingTable.BusyMilliseconds),
         };
         Clients = new ClientRegistry(Live, new ServerStatistics(), time, logs.CreateLogger<ClientRegistry>()) { Scripts = scripts };
-        Clients.Memory.Budget.HeapShareBytes = () => Memory.HeapBytes;
+        Clients.Memory.Budget.HeapShareBytes = () => Memory.HeapShareBytes;
         Clients.Users.AllowsChannelsAtFirst = settings.Get(SettingTable.AllowsChannelsAtFirst);
         Data = new NodeKeyspace(settings, Live, Memory.Governor, Run.StartedAt)
         {
             Opening = new KeyspaceOpening(time, Lifetime.StopRequested) { Databases = settings.Get(SettingTable.Databases) },
         };
+        Clients.Memory.Budget.Spill.CreateFile = freeBytes => Data.IsOpen ? Data.Keyspace.TryCreateScratchFile(freeBytes) : null;
         Cluster = new NodeCluster(settings, Clients, time);
         Requests = new PeerRequests(() => Cluster.Current.View, () => Data.Keyspace.JournalPositions.End, time);
         Admission = new ClientAdmission(Clients, Data, Cluster, Lifetime, Extensions);

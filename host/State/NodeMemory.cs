@@ -17,11 +17,12 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
 
     private readonly Lock _lock = new();
     private IStore? _store;
+    private long _heapShareBytes = settings.Budget.HeapShareBytes;
 
     public MemoryBudget Budget { get; private set; } = settings.Budget;
 
     /// <summary>The heap size from which the limits of buffers are derived.</summary>
-    public long HeapBytes => Math.Min(Budget.HeapShareBytes, HeapRoom.OfProcess.Capacity);
+    public long HeapShareBytes => Math.Min(_heapShareBytes, HeapRoom.OfProcess.Capacity);
 
     public MemoryGovernor Governor { get; } = new(time);
 
@@ -93,6 +94,7 @@ internal sealed class NodeMemory(NodeSettings settings, TimeProvider time)
     private void Apply(MemoryBudget budget)
     {
         Budget = budget with { StoreTaken = _store?.Resize(budget.StoreOffer) };
+        _heapShareBytes = Budget.HeapShareBytes;
         Governor.SetTarget(Budget.TargetBytes, Budget.YoungBytes, Budget.KeyBytesMin, Budget.HeapKeyBytesMax);
     }
 }

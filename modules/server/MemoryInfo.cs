@@ -71,7 +71,7 @@ internal sealed class MemoryInfo(
         text.Add("budget_runtime", budget.RuntimeBytes);
         text.Add("budget_block_cache", budget.CacheBytes);
         text.Add("budget_write_buffers", budget.WriteBufferBytes);
-        text.Add("budget_heap", HeapRoom.OfProcess.Capacity);
+        text.Add("budget_heap", budget.HeapBytes);
         text.Add("budget_keys", budget.KeyBytes);
         text.Add("budget_collections", budget.Collections);
     }

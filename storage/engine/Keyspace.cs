@@ -542,6 +542,10 @@ public sealed class Keyspace : IReplica, IAsyncDisposable
         return _runner.Execute(transaction, session, writer, ticket);
     }
 
+    /// <summary>Creates an unbuffered temporary file on the data disk, or returns null if that is too full.</summary>
+    /// <param name="freeBytesMin">The free space that the disk must have.</param>
+    public Stream? TryCreateScratchFile(long freeBytesMin) => _data.Scratch!.TryCreateUnbuffered(freeBytesMin);
+
     /// <summary>Whether everything up to a journal position is synced.</summary>
     /// <param name="position">See <see cref="CallTicket.JournalPosition"/>.</param>
     public bool IsSynced(long position) => _journal.Synced >= position;

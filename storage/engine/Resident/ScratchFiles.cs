@@ -1,3 +1,5 @@
+using Marekvs.Storage.Engine.Journal;
+
 namespace Marekvs.Storage.Engine.Resident;
 
 /// <summary>Temporary files. They are on the data disk, because a container's temporary directory may be memory.</summary>
@@ -7,11 +9,16 @@ internal sealed class ScratchFiles(string directory)
 
     private long _created;
 
+    public FileStream Create() => Create(BufferBytes);
+
+    /// <summary>Returns null if the disk has less free space.</summary>
+    public FileStream? TryCreateUnbuffered(long freeBytesMin) => DiskRoom.FreeBytesOf(directory) >= freeBytesMin ? Create(bufferBytes: 0) : null;
+
     /// <summary>The file is unlinked at once, so that a crash leaves no data behind.</summary>
-    public FileStream Create()
+    private FileStream Create(int bufferBytes)
     {
         string path = Path.Combine(directory, $"scratch-{Interlocked.Increment(ref _created)}.tmp");
-        var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Delete, BufferBytes);
+        var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Delete, bufferBytes);
         File.Delete(path);
         return file;
     }

@@ -66,36 +66,50 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task LargeReads_UnderMemoryMaxAlone_Wait_ButNotForStalledClients_AndEvictNobody()
+    [DataRow(false, 1 + 2 + 4 + 8 + 16)]
+    [DataRow(true, 5)]
+    public void QueuedRequests_SkipEverMoreStalledSenders_ButSlowOnesOneByOne(bool doArrive, int skipped)
     {
-        Budget.Room = new HeapRoom(1000L * HeapBytes, static () => 0, static () => { }, _node.Time);
-        Budget.HeapShareBytes = static () => HeapBytes;
-        await ConnectAsync(2, Read);
-        await Eventually.HoldsAsync("both stall", () => _node.Clients.Sessions.Count(static session => session.Output.WaitingBytes > 0) == 2);
-        MemoryConnection reader = _node.Connect();
-        await reader.SendAsync(Read);
-        await Eventually.HoldsAsync("the reader waits", () => Budget.WaitingCount == 1);
+        LargeRequestQueue queue = Budget.LargeRequests;
+        BufferAccount[] accounts = [.. Enumerable.Range(0, Clients).Select(_ => new BufferAccount(Budget))];
+        Task[] turns = [.. accounts.Select(queue.Enter)];
+        queue.Sweep();
 
-        _node.Time.Advance(TimeSpan.FromSeconds(1));
+        for (int i = 0; i < 5; i++)
+        {
+            queue.Sweep();
+            if (doArrive)
+            {
+                queue.NoteReceived(accounts[i], 1);
+            }
+        }
 
-        Assert.IsTrue(Reply == await reader.ReceiveAsync(Reply.Length));
-        Assert.AreEqual(0, _node.Statistics.EvictedClients);
+        Assert.AreEqual(skipped + 1, turns.Count(static turn => turn.IsCompleted));
     }
 
     [TestMethod]
-    [DataRow(false, 0)]
-    [DataRow(true, Clients - 4)]
-    public void QueuedRequests_AllContinueBehindStalledSenders_ButNotBehindSlowCommands(bool isParked, int waiting)
+    [DataRow(false, 3 + 5)]
+    [DataRow(true, 3)]
+    public void QueuedRequests_BehindSlowCommands_FillAWindow_AndThenContinueOneByOne(bool isThrottled, int expected)
     {
-        var queue = new LargeRequestQueue();
-        Task[] turns = [.. Enumerable.Range(0, Clients).Select(_ => queue.Enter(new BufferAccount(Budget) { IsParked = isParked }))];
+        var queue = new LargeRequestQueue(static () => 250);
+        BufferAccount[] accounts = [.. Enumerable.Range(0, Clients).Select(_ => new BufferAccount(Budget) { IsThrottled = isThrottled })];
+        Task[] turns = [.. accounts.Select(queue.Enter)];
 
-        for (int i = 0; i < 4; i++)
+        int running = 0;
+        for (int sweep = 0; sweep < 11; sweep++)
         {
+            while (turns[running].IsCompleted)
+            {
+                queue.NoteReceived(accounts[running++], 100);
+            }
+
             queue.Sweep();
         }
 
-        Assert.AreEqual(waiting, turns.Count(static turn => !turn.IsCompleted));
+        Assert.AreEqual(expected, running);
+        Array.ForEach(accounts[..running], queue.Leave);
+        Assert.IsTrue(turns[running].IsCompleted);
     }
 
     [TestMethod]
@@ -267,7 +281,7 @@ public sealed class BufferBudgetTests : IAsyncDisposable
     }
 
     [TestMethod]
-    public async Task LargeRequest_BehindStalledOnes_WaitsForFourSweepsAtMost()
+    public async Task LargeRequest_BehindStalledOnes_WaitsForAFewSweeps()
     {
         await BeginLargeRequestsAsync();
         int stalled = Budget.LargeRequests.Count;
@@ -276,7 +290,7 @@ public sealed class BufferBudgetTests : IAsyncDisposable
         Task sent = healthy.SendAsync(Write[FirstPartBytes..]);
         Assert.AreEqual("+PONG\r\n", await _node.ConverseAsync("PING\r\n"));
 
-        for (int sweep = 0; sweep < 4; sweep++)
+        for (int sweep = 0; sweep < 5; sweep++)
         {
             _node.Clients.Memory.Sweep();
         }

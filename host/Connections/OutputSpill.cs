@@ -1,0 +1,72 @@
+using Marekvs.Abstractions;
+
+namespace Marekvs.Host.Connections;
+
+/// <summary>Temporary files for the unread output of clients. They keep a node within <c>memory.max</c> without a wait or an eviction.
+/// </summary>
+internal sealed class OutputSpill
+{
+    private long _bytes;
+
+    /// <summary>Creates an unbuffered file if the disk has the given free space, and otherwise returns null.</summary>
+    public Func<long, Stream?> CreateFile { get; set; } = static _ => null;
+
+    /// <summary>The size of all files.</summary>
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>Files grow with the backlog, so that a client needs few, and one that never catches up still frees its oldest.</summary>
+    /// <param name="waitingBytes">The client's backlog.</param>
+    /// <returns>Null if the output has to stay in memory.</returns>
+    public OutputPart? TryCreatePart(long waitingBytes)
+    {
+        try
+        {
+            return CreateFile(Bytes + Limits.SpillFreeDiskBytesMin) is { } file ? new FilePart(this, file, int.CreateSaturating(waitingBytes)) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private sealed class FilePart(OutputSpill spill, Stream file, int lengthMax) : OutputPart
+    {
+        private int _lengthMax = lengthMax;
+
+        public override int Capacity => Length;
+
+        public override int Room => _lengthMax - Length;
+
+        /// <summary>A failed write appends nothing, and leaves no room.</summary>
+        public override int Add(ReadOnlySpan<byte> bytes)
+        {
+            int count = Math.Min(bytes.Length, Room);
+            try
+            {
+                file.Position = Length;
+                file.Write(bytes[..count]);
+            }
+            catch (IOException)
+            {
+                _lengthMax = Length;
+                return 0;
+            }
+
+            Length += count;
+            Interlocked.Add(ref spill._bytes, count);
+            return count;
+        }
+
+        public override void Dispose()
+        {
+            Interlocked.Add(ref spill._bytes, -Length);
+            file.Dispose();
+        }
+
+        protected override void Read(int offset, Span<byte> target)
+        {
+            file.Position = offset;
+            file.ReadExactly(target);
+        }
+    }
+}
