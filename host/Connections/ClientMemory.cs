@@ -1,3 +1,4 @@
+using System.Numerics;
 using Marekvs.Abstractions;
 using Marekvs.Abstractions.Commands;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,7 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
     private const int ToleranceDivisor = 64;
 
     private const int PartBytesMin = 2048;
+    private const int PartsPerSend = 4;
 
     // These fit into the heap's reserve, so that a full node can still be administered.
     private const int ConnectionsAlwaysAccepted = 64;
@@ -54,6 +56,16 @@ internal sealed class ClientMemory(ClientRegistry clients, IEnumerable<Session> 
         }
 
         return bytes;
+    }
+
+    /// <summary>How much of a client's output goes into its connection at once. That cannot be spilled if the client stalls, so it is
+    /// less while memory is short. Pooled buffers come in powers of two.</summary>
+    public int SendBytesOf(Session session, long bytes)
+    {
+        int count = (int)Math.Min(bytes, Limits.ReplyPartBytes);
+        return count > PartsPerSend * PartBytesMin && Budget.MustSpill(session.Buffers)
+            ? Math.Min(count, PartsPerSend << BitOperations.Log2((uint)PartBytes))
+            : count;
     }
 
     /// <summary>Whether the heap has room for state that outlives a command. Small amounts are added up before it is checked.

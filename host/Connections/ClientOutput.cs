@@ -135,7 +135,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
 
     private ReadOnlySpan<byte> SendPart(ReadOnlySpan<byte> bytes, bool mayGoOn)
     {
-        int count = Math.Min(bytes.Length, Limits.ReplyPartBytes);
+        int count = session.Clients.Memory.SendBytesOf(session, bytes.Length);
         pipe.Write(bytes[..count]);
         CountSent(count);
         ValueTask<FlushResult> flush = pipe.FlushAsync();
@@ -264,7 +264,7 @@ internal sealed class ClientOutput(Session session, PipeWriter pipe)
                 return false;
             }
 
-            int bytes = first.MoveTo(pipe, Limits.ReplyPartBytes);
+            int bytes = first.MoveTo(pipe, session.Clients.Memory.SendBytesOf(session, _waitingBytes));
             Hold(HeldByConnection(bytes) - HeldByConnection(_partBytes) - (first.IsTaken ? first.Capacity : 0));
             CountSent(_partBytes = bytes);
             if (first.IsTaken)

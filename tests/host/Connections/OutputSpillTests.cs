@@ -43,6 +43,18 @@ public sealed class OutputSpillTests : IAsyncDisposable
     }
 
     [TestMethod]
+    public async Task ManyStalledClients_HoldLittleMemoryEach()
+    {
+        await StallAsync(Read);
+        await StallAsync(Read);
+        long before = Budget.Bytes - Budget.Spill.Bytes;
+
+        await StallAsync(Read);
+
+        await Eventually.HoldsAsync("each holds under 48 KB", () => Budget.Bytes - Budget.Spill.Bytes - before < Clients * 48_000);
+    }
+
+    [TestMethod]
     public async Task UnreadPushes_AreSpilledInOrder()
     {
         MemoryConnection[] clients = await StallAsync(Read);
