@@ -101,8 +101,11 @@ public static class Limits
     /// <summary>The share of the heap that the buffers of clients that do not read may take together.</summary>
     public const int UnreadOutputPercent = 25;
 
-    /// <summary>Unread output is spilled only while the free disk space exceeds what is spilled already by this much.</summary>
+    /// <summary>The free disk space that files with unread output must leave.</summary>
     public const int SpillFreeDiskBytesMin = 1024 * 1024 * 1024;
+
+    /// <summary>Open files with unread output. More could leave the store without file descriptors.</summary>
+    public const int SpillFilesMax = 2048;
 
     /// <summary>All buffers of a client count towards eviction once it has been stalled for this long; sooner if others compete for
     /// the memory.</summary>

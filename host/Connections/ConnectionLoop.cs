@@ -136,7 +136,6 @@ internal sealed class ConnectionLoop
             _session.Transaction.End();
             _session.Buffers.Close();
             _reader.Close();
-            _session.Writer.Reset(0);
         }
 
         if (_session.IsEvicted && _output.IsIdle)

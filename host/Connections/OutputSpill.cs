@@ -6,7 +6,11 @@ namespace Marekvs.Host.Connections;
 /// </summary>
 internal sealed class OutputSpill
 {
+    private const int FileBytesMin = 4 * 1024 * 1024;
+
     private long _bytes;
+    private long _reservedBytes;
+    private int _files;
 
     /// <summary>Creates an unbuffered file if the disk has the given free space, and otherwise returns null.</summary>
     public Func<long, Stream?> CreateFile { get; set; } = static _ => null;
@@ -19,9 +23,17 @@ internal sealed class OutputSpill
     /// <returns>Null if the output has to stay in memory.</returns>
     public OutputPart? TryCreatePart(long waitingBytes)
     {
+        int length = (int)Math.Clamp(waitingBytes, FileBytesMin, int.MaxValue);
         try
         {
-            return CreateFile(Bytes + Limits.SpillFreeDiskBytesMin) is { } file ? new FilePart(this, file, int.CreateSaturating(waitingBytes)) : null;
+            if (_files >= Limits.SpillFilesMax || CreateFile(_reservedBytes - Bytes + length + Limits.SpillFreeDiskBytesMin) is not { } file)
+            {
+                return null;
+            }
+
+            var part = new FilePart(this, file, length);
+            CountFile(1, length);
+            return part;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -29,13 +41,19 @@ internal sealed class OutputSpill
         }
     }
 
+    private void CountFile(int sign, long lengthMax)
+    {
+        Interlocked.Add(ref _files, sign);
+        Interlocked.Add(ref _reservedBytes, sign * lengthMax);
+    }
+
     private sealed class FilePart(OutputSpill spill, Stream file, int lengthMax) : OutputPart
     {
-        private int _lengthMax = lengthMax;
+        private bool _hasFailed;
 
         public override int Capacity => Length;
 
-        public override int Room => _lengthMax - Length;
+        public override int Room => _hasFailed ? 0 : lengthMax - Length;
 
         /// <summary>A failed write appends nothing, and leaves no room.</summary>
         public override int Add(ReadOnlySpan<byte> bytes)
@@ -48,7 +66,7 @@ internal sealed class OutputSpill
             }
             catch (IOException)
             {
-                _lengthMax = Length;
+                _hasFailed = true;
                 return 0;
             }
 
@@ -60,6 +78,7 @@ internal sealed class OutputSpill
         public override void Dispose()
         {
             Interlocked.Add(ref spill._bytes, -Length);
+            spill.CountFile(-1, lengthMax);
             file.Dispose();
         }
 

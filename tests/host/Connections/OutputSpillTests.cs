@@ -90,6 +90,21 @@ public sealed class OutputSpillTests : IAsyncDisposable
     }
 
     [TestMethod]
+    [DataRow(long.MaxValue, Limits.SpillFilesMax)]
+    [DataRow(Limits.SpillFreeDiskBytesMin + 30_000_000L, 3)]
+    public void Files_LeaveDescriptorsAndDiskSpace(long freeBytes, int files)
+    {
+        var spill = new OutputSpill { CreateFile = needed => needed <= freeBytes ? new MemoryStream() : null };
+
+        OutputPart[] parts = [.. Enumerable.Range(0, files + 1).Select(_ => spill.TryCreatePart(10_000_000)).OfType<OutputPart>()];
+
+        Assert.HasCount(files, parts);
+        parts[0].Dispose();
+        using OutputPart? next = spill.TryCreatePart(10_000_000);
+        Assert.IsNotNull(next);
+    }
+
+    [TestMethod]
     public async Task KilledClients_FreeTheirFiles()
     {
         await StallAsync(Read);
