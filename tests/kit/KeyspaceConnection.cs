@@ -63,6 +63,9 @@ public sealed class KeyspaceConnection : ISession
     /// <summary>The ticket of the call under way.</summary>
     public CallTicket Ticket { get; } = new();
 
+    /// <summary>Where its replies are written.</summary>
+    public RespWriter Writer => _writer;
+
     /// <inheritdoc/>
     public bool Push(ReadOnlySpan<byte> bytes)
     {
@@ -155,6 +158,12 @@ public sealed class KeyspaceConnection : ISession
         ExecuteOutcome outcome;
         while ((outcome = execute()) == ExecuteOutcome.Parked)
         {
+            if (_writer is { Length: 0, Capacity: > Abstractions.Limits.ReplyPartBytes })
+            {
+                // A node's connection may release its buffer while it waits, too.
+                _writer.Reset(0);
+            }
+
             ValueTask ready = Ticket.WhenReady();
             bool hasWaited = !ready.IsCompleted;
             await ready;

@@ -65,6 +65,25 @@ public sealed class SlicedElementTests
         AssertSameData(plain, sliced);
     }
 
+    [TestMethod]
+    public async Task LargeReply_OfACommittedCommand_IsNotRefusedByTheBufferBudget()
+    {
+        await using KeyspaceRunner node = await OpenAsync(Small with { RunsInline = false }, Hash + new string('@', 30));
+        long entries = node.Keyspace.Statistics.JournalEntries;
+        node.Connection.Writer.Reserving = _ =>
+        {
+            if (node.Keyspace.Statistics.JournalEntries > entries)
+            {
+                throw new InsufficientMemoryException();
+            }
+        };
+
+        string reply = node.Run($"HEXPIRE a 90 FIELDS 20000 {string.Join(' ', Enumerable.Range(0, 20_000))}");
+
+        Assert.StartsWith("*20000\r\n", reply);
+        Assert.IsGreaterThan(entries + 1, node.Keyspace.Statistics.JournalEntries);
+    }
+
     /// <summary>These commands look for the ends of the stream once per entry, while the entries that they have removed are still stored.</summary>
     [TestMethod]
     [DataRow("XDEL a", false)]

@@ -102,8 +102,26 @@ internal sealed class SlicedCommand(SliceServices services, Reservation reservat
             return ExecuteOutcome.Parked;
         }
 
-        writer.Raw(_reply.Written);
+        WriteReply(writer);
         return ExecuteOutcome.Done;
+    }
+
+    /// <summary>The command cannot be rolled back any more, so its client must not be told that it was refused.</summary>
+    private void WriteReply(RespWriter writer)
+    {
+        (Action<long>? reserving, writer.Reserving) = (writer.Reserving, null);
+        try
+        {
+            writer.Raw(_reply.Written);
+        }
+        catch (OutOfMemoryException)
+        {
+            writer.Error("OOM the command was executed, but no memory is left for its reply"u8);
+        }
+        finally
+        {
+            writer.Reserving = reserving;
+        }
     }
 
     /// <summary>Runs the handler and commits its writes. It blocks, and holds no lock.</summary>
