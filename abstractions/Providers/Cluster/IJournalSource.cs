@@ -11,6 +11,9 @@ public interface IJournalSource
     /// <summary>A position behind which lies only what other nodes wrote.</summary>
     long OwnEnd => End.Position;
 
+    /// <summary>A running total of the bytes that this node has written itself.</summary>
+    long OwnBytes => End.Position;
+
     /// <summary>The position up to which the journal is on disk.</summary>
     long Synced { get; }
 

@@ -240,7 +240,7 @@ internal sealed class Replicator(
                 Pump(session, now);
             }
 
-            bound = session.IsInOtherRegion ? bound : Math.Min(bound, session.Backlog.Bound(session.Sender, session.HeardAt, now));
+            bound = session.IsInOtherRegion ? bound : Math.Min(bound, session.Backlog.Bound(replica.Journal, session.Sender, session.HeardAt, now));
             if (_members.Contains(session.Node))
             {
                 retained = Math.Min(retained, session.Sender.Kept);

@@ -71,6 +71,9 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     /// <summary>Journal bytes the peer has not acknowledged.</summary>
     public long Lag => replica.Journal.End.Position - _acknowledged;
 
+    /// <summary>A running total of the entries' bytes sent.</summary>
+    public long SentBytes { get; private set; }
+
     public bool IsStreaming => _isStreaming;
 
     /// <summary>Up to when this node had written as the stream began. It may leave out what is older.</summary>
@@ -211,6 +214,7 @@ internal sealed class StreamSender(IReplica replica, ReplicationOptions options)
     private byte[] Batch(long now)
     {
         _saidAt = now;
+        SentBytes += _entries.Length;
         _isFull = _entries.Length >= options.BatchBytes / 2;
         _message.Clear();
         BatchMessage.Write(

@@ -54,6 +54,7 @@ internal sealed class JournalLog : IDisposable
     private long _first;
     private long _end;
     private long _ownEnd;
+    private long _ownBytes;
     private long _synced;
     private ulong _sequence;
     private bool _refused;
@@ -105,6 +106,9 @@ internal sealed class JournalLog : IDisposable
 
     /// <summary>A position behind which lies nothing that this node wrote.</summary>
     public long OwnEnd => Volatile.Read(ref _ownEnd);
+
+    /// <summary>The size of the entries that this node has written since the journal was opened.</summary>
+    public long OwnBytes => Volatile.Read(ref _ownBytes);
 
     /// <summary>Position up to which the journal is on disk.</summary>
     public long Synced => Volatile.Read(ref _synced);
@@ -254,7 +258,12 @@ internal sealed class JournalLog : IDisposable
             body.CopyTo(entry[JournalEntry.HeaderBytes..]);
             JournalEntry.Seal(entry, _end, ++_sequence, stamp, closed, origin, records);
             end = _end + padded;
-            Volatile.Write(ref _ownEnd, origin.Node == Node ? end : _ownEnd);
+            if (origin.Node == Node)
+            {
+                Volatile.Write(ref _ownEnd, end);
+                Volatile.Write(ref _ownBytes, _ownBytes + padded);
+            }
+
             Volatile.Write(ref _end, end);
             Appended++;
         }

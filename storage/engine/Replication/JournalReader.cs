@@ -40,6 +40,8 @@ internal sealed class JournalReader(
 
     public long OwnEnd => journal.OwnEnd;
 
+    public long OwnBytes => journal.OwnBytes;
+
     public long Synced => journal.Synced;
 
     public long Resume(JournalCursor reader)

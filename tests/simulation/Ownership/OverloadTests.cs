@@ -17,6 +17,23 @@ public sealed class OverloadTests
     [DataRow(true)]
     public void Clients_FasterThanAPeer_AreSlowedDownEvenly(bool keepAll) => OutrunAPeer(BacklogBytes, keepAll);
 
+    /// <summary>The journal also holds the writes of other nodes, so these alone can keep it beyond its bound.</summary>
+    [TestMethod]
+    public void Clients_BehindAPeerThatAlsoWrites_AreNotStarved()
+    {
+        using MovingCluster cluster = Form(8 * BacklogBytes);
+        cluster.Network.Slow(2, 100);
+        Write(cluster, steps: 100);
+        string key = cluster.Keys("other").First();
+        cluster.Run(cluster.Nodes[1], "SET", key, new string('v', 8 * BacklogBytes));
+
+        int[] written = [.. Enumerable.Range(0, 6).Select(_ => Write(cluster, steps: 70).Min())];
+
+        Assert.IsGreaterThan(1, written.Min(), string.Join(' ', written));
+        Write(cluster, steps: 1000);
+        Assert.IsLessThan(9 * BacklogBytes, LagOf(cluster));
+    }
+
     [TestMethod]
     public void Backlog_WithoutABound_IsFound() => Assert.Throws<AssertFailedException>(() => OutrunAPeer(1L << 40, keepAll: false));
 
